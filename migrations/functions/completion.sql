@@ -1,8 +1,77 @@
 -- Completing jobs in a transaction of their handler.
 
+-- Completes all of these runs, or none. `ids` are ascending, and their rows are locked in that order.
+-- The answer is about the first run that no longer has its job, as src/handler/queries/complete.sql says.
+-- Trap: under SERIALIZABLE, a scan of all of live would conflict with each other completion.
+CREATE OR REPLACE FUNCTION {schema}.complete_jobs(
+  worker text, ids bigint[], runs int[], last_note text, attachments json[], OUT answer smallint)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+SET plan_cache_mode = force_generic_plan
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_complete_jobs$
+DECLARE
+  twin record;
+BEGIN
+  FOR nth IN 1 .. cardinality(ids) LOOP
+    PERFORM FROM live job
+    WHERE job.id = ids[nth] AND job.run_count = runs[nth]
+      AND job.claimed_by = worker AND job.state + 0 = {state.claimed}
+    FOR UPDATE;
+    IF NOT FOUND THEN
+      answer := CASE WHEN has_completed(worker, ids[nth], runs[nth])
+                     THEN {settle.completed} ELSE {settle.refused} END;
+      RETURN;
+    END IF;
+  END LOOP;
+
+  -- A row that was written by hand may have an ID that is in finished already. Its end goes to the journal.
+  FOR twin IN
+    WITH gone AS (
+      DELETE FROM live job
+      WHERE job.id = ANY (ids)
+      RETURNING job.*, {status.completed} AS status, {event.completed} AS outcome, 0 AS failed,
+        NULL::json AS new_carry, last_note AS note, attachments[width_bucket(job.id, ids)] AS attachment),
+    stored AS (
+      {finish}
+      ON CONFLICT DO NOTHING
+      RETURNING id)
+    SELECT gone.id, gone.run_count, gone.claimed_at, gone.attachment
+    FROM gone
+    WHERE gone.id NOT IN (SELECT stored.id FROM stored)
+  LOOP
+    INSERT INTO journal (job_id, run_no, event, claimed_by, claimed_at, note, attachment)
+    VALUES (twin.id, greatest(twin.run_count, 0), {event.completed}, worker, twin.claimed_at,
+            last_note, twin.attachment)
+    ON CONFLICT DO NOTHING;
+  END LOOP;
+  answer := {settle.accepted};
+END
+$venturi_complete_jobs$;
+
+-- True if this run has completed its job, even if the job was requeued since.
+CREATE OR REPLACE FUNCTION {schema}.has_completed(worker text, job bigint, run int) RETURNS boolean
+LANGUAGE plpgsql STABLE
+AS $venturi_has_completed$
+BEGIN
+  PERFORM FROM finished ended, generate_series(1, (SELECT 1)) in_order
+  WHERE ended.id BETWEEN job AND job AND ended.run_count = run
+    AND ended.claimed_by = worker AND ended.outcome = {event.completed}
+  ORDER BY ended.id LIMIT 1;
+  IF NOT FOUND THEN
+    PERFORM FROM journal entry, generate_series(1, (SELECT 1)) in_order
+    WHERE entry.job_id = job AND entry.run_no BETWEEN run AND run
+      AND entry.claimed_by = worker AND entry.event = {event.completed}
+    ORDER BY entry.run_no LIMIT 1;
+  END IF;
+  RETURN FOUND;
+END
+$venturi_has_completed$;
+
 -- Deletes the rows of jobs, and returns them. The caller has locked them under the fence of their claims.
--- A handler's transaction completes jobs with it. That transaction lacks our settings, so a plain DELETE would read a small table as
--- a whole. Under SERIALIZABLE it would then conflict with every other completion.
+-- Handlers of schema 42 and older complete jobs with it.
 -- Index: live_pkey.
 CREATE OR REPLACE FUNCTION {schema}.delete_locked(ids bigint[]) RETURNS SETOF {schema}.live
 LANGUAGE plpgsql VOLATILE STRICT ROWS 1

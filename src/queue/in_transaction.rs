@@ -81,7 +81,7 @@ where
             return Some(if self.is_chain { EnqueueChain(keyed).into() } else { keyed.into() });
         }
         let Some(Request::Enqueue(jobs)) = self.requests.pop_front() else { return None };
-        Some(Enqueue { calls: vec![jobs], channel: self.channel.clone() }.into())
+        Some(Enqueue { calls: vec![jobs], channel: self.channel.clone(), keeps_ids: false }.into())
     }
 
     /// Gets the next requests when all are answered. Calls `merge` for each task that has met a pending job.

@@ -48,7 +48,7 @@ use crate::schema::check::{CheckVersion, Version};
 use crate::schema::migration::check_version;
 use crate::schema::setup::CheckSetup;
 use crate::sql::news::News;
-use crate::sql::notify::Notify;
+use crate::sql::notify::{Naming, Notify};
 use crate::sql::session::LockWait;
 use crate::sql::statement::{AnyStatement, Reply};
 use crate::time::{later, sooner};
@@ -365,7 +365,8 @@ impl QueueEngine {
             return self.next_alone();
         }
         let jobs = calls.iter().map(|call| call.request.clone()).collect();
-        Some((Enqueue { calls: jobs, channel: None }.into(), QueuePurpose::Enqueue(calls, None)))
+        let keeps_ids = self.may_send_news_behind() && notifying::naming_of(&calls) == Naming::KeptIds;
+        Some((Enqueue { calls: jobs, channel: None, keeps_ids }.into(), QueuePurpose::Enqueue(calls, None)))
     }
 
     /// A call that shares its statement with no other. `gather` stopped at it.

@@ -10,12 +10,14 @@ use std::time::Instant;
 
 use crate::connection::link::StatementId;
 use crate::handler::queries::wake::Wake;
+use crate::job::submit::NewJobs;
 use crate::sql::news::News;
-use crate::sql::notify::Notify;
+use crate::sql::notification::FEW_JOBS;
+use crate::sql::notify::{Naming, Notify};
 use crate::sql::session::LockWait;
 use crate::sql::statement::AnyStatement;
 
-use super::call::{CallId, Response};
+use super::call::{Call, CallId, Response};
 use super::{QueueEngine, QueuePurpose};
 
 /// A notification that was sent behind new jobs.
@@ -30,12 +32,16 @@ impl QueueEngine {
         self.settings.pooled = pooled;
     }
 
-    /// Sends the notification about new jobs behind them, if it is known without the answer. A pooler could give the two
-    /// transactions to two sessions.
+    /// A pooler could give the two transactions to two sessions.
+    pub(super) fn may_send_news_behind(&self) -> bool {
+        self.settings.notify && !self.settings.pooled
+    }
+
+    /// Sends the notification about new jobs behind them, if it is known without the answer.
     pub(super) fn send_news_behind(&mut self, purpose: QueuePurpose) -> QueuePurpose {
         let small = purpose.bytes() <= TOGETHER && !purpose.is_copy();
         match purpose {
-            QueuePurpose::Enqueue(calls, None) if small && self.settings.notify && !self.settings.pooled => {
+            QueuePurpose::Enqueue(calls, None) if small && self.may_send_news_behind() => {
                 let mut news = News::default();
                 for job in calls.iter().flat_map(|call| call.request.rows()) {
                     if job.delay > 0.0 || job.due_at.is_some() {
@@ -43,8 +49,7 @@ impl QueueEngine {
                     }
                     news.add_job(&job.kind, 0.0);
                 }
-                let names_job = calls.iter().map(|call| call.request.len()).sum::<usize>() == 1;
-                let notify = Notify { names_job, ..news.take_notification(&self.channel) };
+                let notify = Notify { naming: naming_of(&calls), ..news.take_notification(&self.channel) };
                 let id = self.execute(notify.clone().into(), LockWait::Long);
                 QueuePurpose::Enqueue(calls, Some((id, notify)))
             }
@@ -84,7 +89,7 @@ impl QueueEngine {
     /// the right to take locks, or the server the memory. If that fails too, workers find the jobs when they poll.
     pub(super) fn notification_failed(&mut self, answers: Vec<(CallId, Response)>, notify: Notify) {
         if self.link.is_up() && !notify.keys.is_empty() {
-            let notify = Notify { keys: Vec::new(), names_job: false, ..notify };
+            let notify = Notify { keys: Vec::new(), naming: Naming::None, ..notify };
             self.refused_news = Some((notify.clone().into(), QueuePurpose::Notify(answers, notify)));
         } else {
             self.answer_all(answers);
@@ -98,5 +103,15 @@ impl QueueEngine {
         } else {
             self.done.push((id, response));
         }
+    }
+}
+
+/// How the notification behind these calls names their jobs.
+pub(super) fn naming_of(calls: &[Call<NewJobs>]) -> Naming {
+    let kinds = calls.iter().flat_map(|call| call.request.rows()).map(|job| &job.kind);
+    match Vec::from_iter(kinds.take(FEW_JOBS + 1)).as_slice() {
+        [_] => Naming::LastId,
+        all @ [first, ..] if all.len() <= FEW_JOBS && all.iter().all(|kind| kind == first) => Naming::KeptIds,
+        _ => Naming::None,
     }
 }

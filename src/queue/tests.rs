@@ -243,14 +243,30 @@ fn a_call_is_answered_when_its_notification_has_been_sent() {
 fn new_jobs_and_their_notification_are_sent_together() {
     let mut queue = TestQueue::ready();
     queue.enqueue(1, 0.0);
-    assert!(matches!(queue.in_flight[1].1.get::<Notify>(), Some(it) if it.names_job && it.payload == "v1;a;0"));
+    assert!(
+        matches!(queue.in_flight[1].1.get::<Notify>(), Some(it) if it.naming == Naming::LastId && it.payload == "v1;a;0")
+    );
     queue.store();
     queue.reply(Reply::new::<Notify>(true));
     queue.enqueue_many(2, 3);
-    assert!(
-        matches!(queue.in_flight[1].1.get::<Notify>(), Some(it) if !it.names_job),
-        "one of them is not the only one"
-    );
+    assert!(queue.in_flight[0].1.get::<Enqueue>().unwrap().keeps_ids);
+    assert_eq!(queue.in_flight[1].1.get::<Notify>().unwrap().naming, Naming::KeptIds);
+    queue.store();
+    queue.reply(Reply::new::<Notify>(true));
+    queue.enqueue_many(3, 17);
+    assert_eq!(queue.in_flight[1].1.get::<Notify>().unwrap().naming, Naming::None);
+}
+
+#[test]
+fn behind_a_pooler_a_few_jobs_are_named_and_leave_nothing_in_the_session() {
+    for (jobs, named) in [(16, Some(16)), (17, None)] {
+        let mut queue = TestQueue::ready_with(QueueSettings { pooled: true, ..QueueSettings::default() });
+        queue.enqueue_many(1, jobs);
+        assert!(!queue.sent().get::<Enqueue>().unwrap().keeps_ids);
+        queue.store();
+        let news = crate::sql::notification::parse(&queue.sent().get::<Notify>().unwrap().payload);
+        assert_eq!(news.jobs.map(|(_, ids)| ids.len()), named);
+    }
 }
 
 #[test]
@@ -262,7 +278,7 @@ fn a_notification_follows_the_answer_if_it_depends_on_it_or_if_there_is_a_pooler
     queue.enqueue(1, 0.0);
     assert_eq!(queue.in_flight.len(), 1);
     queue.store();
-    assert!(matches!(queue.sent().get::<Notify>(), Some(it) if !it.names_job));
+    assert!(matches!(queue.sent().get::<Notify>(), Some(it) if it.naming == Naming::None));
 }
 
 #[test]

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 use std::time::Duration;
 
-use crate::sql::notification;
+use crate::sql::notification::{self, Claimant, FEW_JOBS};
 use crate::sql::notify::Notify;
 use crate::time::seconds;
 
@@ -13,8 +13,8 @@ use crate::time::seconds;
 pub(crate) struct News {
     /// Kinds with new jobs that are ready.
     ready: BTreeSet<String>,
-    /// The ID of that job, if there is only one.
-    only_job: Option<i64>,
+    /// The IDs of all those jobs, or none. Workers take each ID for a job of each kind, so there are none for several kinds.
+    named: Vec<i64>,
     /// Kinds with new jobs that are scheduled, and the seconds until the first of them is due.
     due: BTreeMap<String, f64>,
     /// Running jobs that a caller has asked to end.
@@ -34,18 +34,20 @@ impl News {
             && !self.has_left_wakes
     }
 
-    /// Adds a job that workers can claim by its ID, if it is the only ready one.
+    /// Adds a job that workers can claim by its ID, if only a few of one kind are ready.
     pub(crate) fn add_named(&mut self, kind: &str, job: i64, due_in: f64) {
-        let is_first = self.ready.is_empty() && due_in <= 0.0;
-        self.add_job(kind, due_in);
-        if is_first {
-            self.only_job = Some(job);
+        let joins = (1..FEW_JOBS).contains(&self.named.len()) && self.ready.contains(kind);
+        if due_in <= 0.0 && (joins || self.ready.is_empty()) {
+            self.ready.insert(kind.to_owned());
+            self.named.push(job);
+        } else {
+            self.add_job(kind, due_in);
         }
     }
 
     pub(crate) fn add_job(&mut self, kind: &str, due_in: f64) {
         if due_in <= 0.0 {
-            self.only_job = None;
+            self.named.clear();
             if !self.ready.contains(kind) {
                 self.ready.insert(kind.to_owned());
             }
@@ -70,9 +72,29 @@ impl News {
         let kinds: Vec<&str> = kinds.iter().map(String::as_str).collect();
         let cancelled: Vec<i64> = take(&mut self.cancelled).into_iter().collect();
         let mut notify = Notify::new(channel, &kinds, due_in, &cancelled);
-        if let Some(job) = self.only_job.take() {
-            notify.payload = notification::with_job(&notify.payload, job);
+        if !self.named.is_empty() {
+            notify.payload = notification::with_jobs(&notify.payload, Claimant::ByRank, &take(&mut self.named));
         }
         notify
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn news_names_all_its_ready_jobs_or_none() {
+        let around = |other: fn(&mut News)| {
+            let mut news = News::default();
+            news.add_named("a", 1, 0.0);
+            other(&mut news);
+            news.add_named("a", 3, 0.0);
+            news.take_notification("channel").payload
+        };
+        assert_eq!(around(|news| news.add_named("a", 2, 0.0)), "v1;a;0;job=1,2,3");
+        assert_eq!(around(|news| news.add_named("b", 2, 5.0)), "v1;a;0;job=1,3");
+        assert_eq!(around(|news| news.add_named("b", 2, 0.0)), "v1;a,b;0");
+        assert_eq!(around(|news| news.add_job("a", 0.0)), "v1;a;0");
     }
 }

@@ -16,7 +16,7 @@
 //!
 //! `;wake=17` names a job of these kinds that has a row in the table `wake`. With `;wakes`, a worker that stops leaves some rows there to the others.
 //!
-//! `;job=17` names the only new job, which the worker whose turn it is claims at once (`src/worker/turns.rs`). With `;left=17,18`, a worker
+//! `;job=17,18` names all new jobs. The worker whose turn it is claims each at once (`src/worker/turns.rs`). With `;left=17,18`, a worker
 //! names jobs that it could not start, and with `;passed=17,18` jobs that it has no slot for. `;peers` says that a worker has begun or
 //! ceased to take turns.
 //!
@@ -35,7 +35,7 @@ const CANCEL: &str = "cancel=";
 /// Begins the part that tells when the jobs are due by the server's clock.
 const AT: &str = "at=";
 
-/// Begins the part that names the only new job.
+/// Begins the part that names all new jobs.
 const JOB: &str = "job=";
 
 /// Says that someone has changed a schedule. `schedule_changed` in `migrations/functions/schedules.sql` sends it.
@@ -61,6 +61,9 @@ const COMMITS: &str = "commits=";
 
 /// Says that the outbox is in use. Only workers of schema 37 read the number behind it.
 const RELAY: &str = "relay=";
+
+/// More ready jobs than this are not named, because they are for all workers at once. The SQL function `announce_ids` has the same limit.
+pub(crate) const FEW_JOBS: usize = 16;
 
 /// Instead of kinds that are too many or cannot be written.
 pub(crate) const ALL: &str = "*";
@@ -177,6 +180,7 @@ pub(crate) fn encode_all(kinds: &[&str], due_in: Duration, cancelled: &[i64]) ->
 }
 
 /// The same text, with the only new job, as `notify.sql` writes it.
+#[cfg(test)]
 pub(crate) fn with_job(text: &str, job: i64) -> String {
     with_jobs(text, Claimant::ByRank, &[job])
 }

@@ -11,8 +11,17 @@ pub(crate) struct Notify {
     pub(crate) payload: String,
     /// The interests that it concerns. None means all workers.
     pub(crate) keys: Vec<i64>,
-    /// Names the last job that this session has stored. It is the only new one.
-    pub(crate) names_job: bool,
+    pub(crate) naming: Naming,
+}
+
+/// The jobs that the server adds to a notification which is sent before their IDs are known.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Naming {
+    None,
+    /// The last job that this session has stored. It is the only new one.
+    LastId,
+    /// The jobs whose insert has left their IDs in this session.
+    KeptIds,
 }
 
 impl Notify {
@@ -21,7 +30,7 @@ impl Notify {
     pub(crate) fn new(channel: &str, kinds: &[&str], due_in: Duration, cancelled: &[i64]) -> Self {
         let keys = if cancelled.is_empty() { interest::in_news_of(channel, kinds) } else { Vec::new() };
         let payload = notification::encode_all(kinds, due_in, cancelled);
-        Self { channel: channel.to_owned(), payload, keys, names_job: false }
+        Self { channel: channel.to_owned(), payload, keys, naming: Naming::None }
     }
 }
 
@@ -33,7 +42,13 @@ impl Operation for Notify {
     const DOING: &'static str = "sending a notification";
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(&self.channel), param(&self.payload), param(&self.keys), param(self.names_job)]
+        vec![
+            param(&self.channel),
+            param(&self.payload),
+            param(&self.keys),
+            param(self.naming != Naming::None),
+            param(self.naming == Naming::KeptIds),
+        ]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

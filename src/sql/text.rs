@@ -61,7 +61,7 @@ impl Text {
         Self { name, template, coordinator: None, call_columns: None }
     }
 
-    /// For a `SELECT * FROM` one function, which returns one row with these columns. Its text form has next to nothing to plan.
+    /// For a `SELECT * FROM` one function, which returns these columns. Its text form has next to nothing to plan.
     pub(crate) const fn plain_call(self, columns: ColumnNames) -> Self {
         Self { call_columns: Some(columns), ..self }
     }
@@ -87,7 +87,10 @@ impl Text {
     /// The same for clients that only pass text.
     pub(super) fn render_text_form(self, schema: &SchemaName) -> String {
         let sql = with_parts((self.template)());
-        let template = if self.call_columns.is_some() { text_form::of_call(&sql) } else { text_form::of_query(&sql) };
+        let template = match self.call_columns {
+            Some(columns) => text_form::of_call(&sql, columns),
+            None => text_form::of_query(&sql),
+        };
         self.with_name(render(&template, schema))
     }
 

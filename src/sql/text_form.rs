@@ -25,8 +25,11 @@ pub(super) fn of_query(sql: &str) -> String {
     format!("{head}\n{joint} result AS MATERIALIZED ({main}\n)\n{ENCODE}")
 }
 
-pub(super) fn of_call(sql: &str) -> String {
-    sql.trim_end().replacen("\nSELECT * FROM ", "\nSELECT encode(record_send(", 1) + "), 'hex') AS value"
+/// A function with one column returns a plain value instead of a row.
+pub(super) fn of_call(sql: &str, columns: ColumnNames) -> String {
+    let row = if columns.len() == 1 { "ROW" } else { "" };
+    sql.trim_end().replacen("\nSELECT * FROM ", &format!("\nSELECT encode(record_send({row}("), 1)
+        + ")), 'hex') AS value"
 }
 
 pub(crate) struct EncodedRow {

@@ -12,11 +12,8 @@ use super::runs::Runs;
 use super::shutdown::Shutdown;
 use super::timer::Timer;
 use super::turns::Ranks;
-use crate::sql::notification::ALL;
+use crate::sql::notification::{ALL, FEW_JOBS};
 use crate::time::{later, seconds};
-
-/// More jobs than this are for all workers at once.
-const FEW_JOBS: usize = 16;
 
 /// Only the engine has it mutably.
 pub(crate) struct WorkerContext {

@@ -318,7 +318,7 @@ fn writable(id: i64, at: SystemTime) {
 fn new_jobs(rows: usize) -> [AnyStatement; 2] {
     let job = NewJob::new("a".into(), Priority::Normal, RawValue::NULL.to_owned());
     let keyed = Arc::new(KeyedJob { job: Arc::new(job.clone()), stance: None, skip: Vec::new() });
-    let plain = Enqueue { calls: vec![NewJobs::new(vec![job; rows])], channel: None };
+    let plain = Enqueue { calls: vec![NewJobs::new(vec![job; rows])], channel: None, keeps_ids: false };
     let keyed = EnqueueKeyed { rows: vec![keyed; rows], wait: false, notify: false };
     [plain.into(), keyed.into()]
 }

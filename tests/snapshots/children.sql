@@ -32,7 +32,8 @@ found AS (
     NULL::text AS once_key, NULL::bigint AS progress_done, NULL::bigint AS progress_total,
     j.waits_for, j.waits_until, NULL::jsonb AS waits, j.parent, j.children, NULL::json AS payload, NULL::json AS carry, j.attachment
   FROM ended e
-  JOIN LATERAL (SELECT j.* FROM "venturi".jobs j WHERE j.id = e.id OFFSET 0) j ON j.finished_at IS NOT NULL),
+  -- The second condition takes the unfinished jobs out of the plan.
+  CROSS JOIN LATERAL (SELECT j.* FROM "venturi".jobs j WHERE j.id = e.id AND j.finished_at IS NOT NULL OFFSET 0) j),
 -- Says which rows of `found` fit into an answer of `room` bytes. `place` is a row's place in the order, and `bytes` is what it takes
 -- (NULL: nothing). The first row with bytes always fits. Count and sum only grow, so the rows that fit are a prefix.
 sized AS (

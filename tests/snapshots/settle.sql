@@ -16,6 +16,7 @@
 -- A job that someone asked to cancel ends as cancelled, unless its run has completed without a successor.
 -- Rows: one per run of the input: job, run, unread (of all completed jobs, as parts/unread.sql),
 --   awaited_by (the kinds whose jobs may wait in the lanes of any of these runs), answer
+-- Rows: one per run of the input: job, run, successor (if this statement has stored one), unread (of all completed jobs, as parts/unread.sql), answer
 --   0 accepted
 --   1 refused: the claim is not this worker's any more, and its result was never stored
 --   2 busy: this worker still has the claim, but another transaction holds the row; try again later
@@ -105,7 +106,7 @@ noted AS (
   WHERE (status > 3 OR NOT $9::bool) AND id NOT IN (SELECT id FROM stored)
   ON CONFLICT DO NOTHING),
 answered AS MATERIALIZED (
-  SELECT r.id, r.run_count, r.outcome, coalesce(
+  SELECT r.id, r.run_count, r.outcome, r.next_kind IS NOT NULL AS continues, coalesce(
     CASE WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone WHERE status = 5) THEN 5
          WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone UNION ALL SELECT id, run_count FROM back) THEN 0
          WHEN EXISTS (
@@ -125,7 +126,8 @@ answered AS MATERIALIZED (
            AND NOT EXISTS (SELECT 1 FROM "venturi".finished f WHERE f.id = r.id OFFSET 0) THEN 3 END,
     1)::smallint AS answer
   FROM result r)
-SELECT a.id AS job, a.run_count AS run, a.answer, (
+SELECT a.id AS job, a.run_count AS run, a.answer,
+  CASE WHEN a.continues THEN (SELECT h.successor FROM held h WHERE h.id = a.id LIMIT 1) END AS successor, (
   SELECT
     -- An aggregate over the completed jobs `done`: bigint[], as the function conclude_signals has it. It has to be read before their journals
     -- are deleted. Plain jobs have no journal, so one probe for the range of their IDs mostly spares them the call.

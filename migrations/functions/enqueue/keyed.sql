@@ -364,10 +364,10 @@ BEGIN
   due_in := greatest(extract(epoch FROM due) - extract(epoch FROM at), 0);
   IF store_keyed.notify AND wakes THEN
     -- In the format that workers parse.
-    PERFORM announce_jobs(format('v1;%s;%s%s',
+    PERFORM announce_ids(format('v1;%s;%s%s',
       CASE WHEN store_keyed.kind COLLATE "C" ~ '[,;]' THEN '*' ELSE store_keyed.kind END, ceil(due_in * 1000)::bigint,
       CASE WHEN due_in > 0 THEN format(';at=%s', ceil(extract(epoch FROM due) * 1000)::bigint) END),
-      CASE WHEN answer = 'inserted' AND due_in = 0 THEN store_keyed.id END);
+      CASE WHEN answer = 'inserted' AND due_in = 0 THEN ARRAY[store_keyed.id] END);
   END IF;
 END
 $venturi_store_keyed$;

@@ -11,23 +11,25 @@ AS $venturi_outbox_key$
   SELECT hashtextextended(format('venturi outbox %s %s', purpose, (current_schemas(false))[2]), 0)
 $venturi_outbox_key$;
 
--- Sends `news` with the commit, or stores it in the outbox. `job` is the only new job, or NULL.
+-- Sends `news` with the commit, or stores it in the outbox. `jobs` are all new jobs, or NULL. A transaction names up to 16.
 -- A role that may not write the outbox only notifies, as any role can.
-CREATE OR REPLACE FUNCTION {schema}.announce_jobs(news text, job bigint) RETURNS void
+CREATE OR REPLACE FUNCTION {schema}.announce_ids(news text, jobs bigint[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 SET enable_bitmapscan = off
-AS $venturi_announce_jobs$
+AS $venturi_announce_ids$
 DECLARE
   channel CONSTANT text := (current_schemas(false))[2];
-  calls   CONSTANT bigint := coalesce(nullif(current_setting('venturi.announced', true), '')::bigint, 0) + 1;
-  counted CONSTANT text := set_config('venturi.announced', calls::text, true);
+  named   CONSTANT bigint[] := CASE WHEN cardinality(jobs) <= 16 THEN jobs ELSE '{NULL}' END;
+  earlier CONSTANT bigint := coalesce(nullif(current_setting('venturi.announced', true), '')::bigint, 0);
+  total   CONSTANT bigint := earlier + cardinality(named);
+  counted CONSTANT text := set_config('venturi.announced', total::text, true);
   began   CONSTANT timestamptz := clock_timestamp();
   closes  timestamptz;
 BEGIN
   -- The server merges the equal notifications of an import. A text that may be too long must fail here, and not in the relay.
-  IF calls > 16 OR octet_length(news) > 7000 THEN
+  IF total > 16 OR octet_length(news) > 7000 THEN
     PERFORM pg_notify(channel, news);
     RETURN;
   END IF;
@@ -38,13 +40,29 @@ BEGIN
   END IF;
   -- The lock comes before the look at the clock. So a relay that gets the lock after `closes` knows that no row will follow.
   IF closes IS NOT NULL AND pg_try_advisory_xact_lock_shared(outbox_key('write')) THEN
-    INSERT INTO outbox SELECT txid_current(), calls, announce_jobs.job, announce_jobs.news WHERE clock_timestamp() < closes
+    FOR place IN 1 .. cardinality(named) LOOP
+      INSERT INTO outbox
+      SELECT txid_current(), earlier + place, named[place], announce_ids.news
+      WHERE clock_timestamp() < closes
       ON CONFLICT DO NOTHING;
-    IF FOUND THEN
-      RETURN;
-    END IF;
+      EXIT WHEN NOT FOUND;
+      IF place = cardinality(named) THEN
+        RETURN;
+      END IF;
+    END LOOP;
   END IF;
-  PERFORM pg_notify(channel, concat(news, ';job=' || job, CASE WHEN calls = 1 THEN ';commits=1' END));
+  PERFORM pg_notify(channel, concat(news, ';job=' || nullif(array_to_string(named, ','), ''),
+                                    CASE WHEN earlier = 0 THEN ';commits=1' END));
+END
+$venturi_announce_ids$;
+
+-- The same for one job, or NULL. Queues of schema 42 and older call it.
+CREATE OR REPLACE FUNCTION {schema}.announce_jobs(news text, job bigint) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_announce_jobs$
+BEGIN
+  PERFORM announce_ids(news, ARRAY[job]);
 END
 $venturi_announce_jobs$;
 

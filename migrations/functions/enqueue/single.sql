@@ -1,5 +1,4 @@
--- Stores one job, as src/queue/queries/enqueue.sql stores many. The statements in an application's transaction are not prepared, and
--- to plan that one would cost more than all other work for the job. A function keeps its plans.
+-- Stores one job, as insert_jobs stores several, but at less cost.
 --   news   the notification without its times. NULL: the caller notifies the workers
 CREATE OR REPLACE FUNCTION {schema}.insert_job(
   news text, kind text, priority smallint, payload json, dedup_key text, delay double precision, due timestamptz, trace text,
@@ -24,9 +23,9 @@ BEGIN
   END IF;
   due_in := nullif(date_part('epoch', visible - at), 0);
   IF news IS NOT NULL AND due_in IS NULL THEN
-    PERFORM announce_jobs(news || ';0', id);
+    PERFORM announce_ids(news || ';0', ARRAY[id]);
   ELSIF news IS NOT NULL THEN
-    PERFORM announce_jobs(
+    PERFORM announce_ids(
       format('%s;%s;at=%s', news, ceil(1000 * extract(epoch FROM visible - at)), ceil(1000 * extract(epoch FROM visible))), NULL);
   END IF;
 END

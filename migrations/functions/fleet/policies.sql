@@ -90,11 +90,10 @@ BEGIN
     next_kind,
     json_build_object('job', NEW.id, 'cancelled', is_cancelled, 'error', NEW.note,
                       'task', coalesce(NEW.payload, (SELECT p.body FROM payload p WHERE p.job_id = NEW.id))),
-    NEW.priority, 0, NULL, NULL, 'independent', '*', NULL, NULL, false, false, NEW.trace) e;
+    NEW.priority, 0, NULL, NULL, 'independent', '*', NULL, NULL, false, true, NEW.trace) e;
   IF NEW.origins IS NOT NULL OR NEW.lane > '' THEN
     UPDATE live l SET origins = with_origin(NEW.origins, NEW.kind, NEW.lane) WHERE l.id = next_job;
   END IF;
-  PERFORM wake_workers(next_kind);
   RETURN NULL;
 END
 $venturi_job_given_up$;

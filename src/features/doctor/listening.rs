@@ -10,7 +10,7 @@ use std::time::Duration;
 use crate::connection::database::Database;
 use crate::connection::pooler::{CANNOT_LISTEN, LISTEN_ELSEWHERE};
 use crate::sql::notification;
-use crate::sql::notify::Notify;
+use crate::sql::notify::{Naming, Notify};
 
 use super::{Finding, Severity, found};
 
@@ -48,7 +48,7 @@ impl ListenTest {
     }
 
     pub(crate) fn announcement(&self) -> Notify {
-        Notify { channel: self.channel.clone(), payload: self.text.clone(), keys: Vec::new(), names_job: false }
+        Notify { channel: self.channel.clone(), payload: self.text.clone(), keys: Vec::new(), naming: Naming::None }
     }
 
     /// Whether this is the test's notification. Others may arrive before it.

@@ -51,17 +51,11 @@ pub(crate) struct Complete {
 impl Operation for Complete {
     /// The result of a completion in the caller's transaction.
     type Output = Settled;
-    const TEXT: Text = sql!("complete");
+    const TEXT: Text = sql!("complete").plain_call(&["answer"]);
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![
-            param(&*self.worker),
-            param(self.id.job),
-            param(self.id.run),
-            param(self.note.as_deref()),
-            param(self.attachment.as_deref().map(AsJson)),
-        ]
+        completions(&[self])
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
@@ -74,25 +68,28 @@ impl Operation for Complete {
 pub(crate) struct CompleteAll(pub(crate) Vec<Complete>);
 
 impl Operation for CompleteAll {
-    /// The first job that was not completed.
-    type Output = Option<i64>;
-    const TEXT: Text = sql!("complete_all");
+    /// The answer for the first job that can't be completed. Then none is.
+    type Output = Settled;
+    const TEXT: Text = Complete::TEXT;
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
-        let rows: &[&Complete] = &Vec::from_iter(&self.0);
-        vec![
-            param(rows.first().map(|row| &*row.worker)),
-            column(rows, |row| row.id.job),
-            column(rows, |row| row.id.run),
-            param(rows.first().and_then(|row| row.note.as_deref())),
-            column(rows, |row| row.attachment.as_deref().map(AsJson)),
-        ]
+        completions(&Vec::from_iter(&self.0))
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        get(only(rows)?, "missed")
+        answer(only(rows)?)
     }
+}
+
+fn completions<'a>(rows: &[&'a Complete]) -> Vec<Param<'a>> {
+    vec![
+        param(rows.first().map(|row| &*row.worker)),
+        column(rows, |row| row.id.job),
+        column(rows, |row| row.id.run),
+        param(rows.first().and_then(|row| row.note.as_deref())),
+        column(rows, |row| row.attachment.as_deref().map(AsJson)),
+    ]
 }
 
 /// The newest entries, for the job's own handler.

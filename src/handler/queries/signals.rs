@@ -53,7 +53,7 @@ impl Operation for SendSignal {
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         let row = only(rows)?;
-        Ok((outcome(row)?, get(row, "job")?))
+        Ok((outcome(get(row, "answer")?)?, get(row, "job")?))
     }
 
     fn order_key(&self) -> Option<String> {
@@ -75,7 +75,7 @@ pub(crate) struct SendSignalInside {
 impl Operation for SendSignalInside {
     type Output = SignalOutcome;
     /// Its function passes the signal on to the node by itself, and notifies where workers listen.
-    const TEXT: Text = sql!("signal_inside").on_coordinator();
+    const TEXT: Text = sql!("signal_inside").on_coordinator().plain_call(&["send_signal"]);
     const DOING: &'static str = SendSignal::DOING;
     const WRITES: bool = true;
 
@@ -84,12 +84,12 @@ impl Operation for SendSignalInside {
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        outcome(only(rows)?)
+        outcome(get(only(rows)?, "send_signal")?)
     }
 }
 
-fn outcome(row: &Row) -> Result<SignalOutcome, ReadError> {
-    match get(row, "answer")? {
+fn outcome(answer: &str) -> Result<SignalOutcome, ReadError> {
+    match answer {
         "sent" => Ok(SignalOutcome::Sent),
         "not needed" => Ok(SignalOutcome::NotNeeded),
         "already finished" => Ok(SignalOutcome::AlreadyFinished),

@@ -144,6 +144,35 @@ impl Operation for StoreSteps {
     }
 }
 
+/// Stores a step in a transaction of its handler.
+#[derive(Clone, Debug)]
+pub(crate) struct StoreStepInside {
+    pub(crate) worker: Arc<str>,
+    pub(crate) step: StepResult,
+}
+
+impl Operation for StoreStepInside {
+    type Output = StepAnswer;
+    const TEXT: Text = sql!("store_step_inside").plain_call(&["answer", "xid", "row_xid"]);
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        let StepResult { id, name, result, began_at, .. } = &self.step;
+        vec![
+            param(&*self.worker),
+            param(id.job),
+            param(id.run),
+            param(&**name),
+            param(result.as_deref().map(AsJson)),
+            param(began_at.map(Stamp::from)),
+        ]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        step_answer(only(rows)?)
+    }
+}
+
 pub(super) fn step_answer(row: &Row) -> Result<StepAnswer, ReadError> {
     match get::<i16>(row, "answer")? {
         code::step::STORED => Ok(StepAnswer::Stored(Writer { xid: get(row, "xid")?, row_xid: get(row, "row_xid")? })),
@@ -175,7 +204,7 @@ pub(crate) struct FoundStep {
 
 impl Operation for FindSteps {
     type Output = Vec<FoundStep>;
-    const TEXT: Text = sql!("find_steps");
+    const TEXT: Text = sql!("find_steps").plain_call(&["name", "is_there", "is_open"]);
     const DOING: &'static str = "checking that earlier steps were committed";
 
     fn params(&self) -> Vec<Param<'_>> {

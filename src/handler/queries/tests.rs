@@ -113,3 +113,19 @@ fn a_renewal_in_between_does_not_disturb_a_completion() {
     assert_eq!(complete(&mut transaction, &texts, ME, id), Settled::Accepted);
     transaction.commit().unwrap();
 }
+
+#[test]
+fn a_batch_is_completed_as_a_whole_or_says_why_not() {
+    let mut db = Db::new();
+    let [first, second, done] = [(); 3].map(|()| db.claimed_one(ME));
+    db.ask(completion(ME, done));
+    let lost = RunId { run: 2, ..second };
+    for (other, answer, status) in [
+        (lost, Settled::Refused, "claimed"),
+        (done, Settled::Completed, "claimed"),
+        (second, Settled::Accepted, "completed"),
+    ] {
+        assert_eq!(db.ask(CompleteAll(vec![completion(ME, first), completion(ME, other)])), answer);
+        assert_eq!(db.job(first.job).status, status);
+    }
+}

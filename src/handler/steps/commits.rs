@@ -173,18 +173,18 @@ impl Step {
         &self,
         method: &'static str,
         doing: &str,
-        answer: Option<&StepAnswer>,
+        answer: &StepAnswer,
     ) -> Result<i64, Error> {
-        match answer {
-            Some(&StepAnswer::Stored(writer)) => {
+        match *answer {
+            StepAnswer::Stored(writer) => {
                 self.steps.state().commits.add(&self.name, method, writer);
                 Ok(writer.xid)
             }
-            Some(StepAnswer::Lost) | None => {
+            StepAnswer::Lost => {
                 let what = format!("{doing}: this run no longer has the job; roll back, and stop the work");
                 Err(Error::new(ErrorKind::ClaimLost, what))
             }
-            Some(StepAnswer::Earlier(_) | StepAnswer::Again) => {
+            StepAnswer::Earlier(_) | StepAnswer::Again => {
                 self.keep_name(super::Use::Unconfirmed);
                 let what = format!("{doing}: it is stored already; roll back, and the next run finds it");
                 Err(Error::new(ErrorKind::Conflict, what))

@@ -10,24 +10,12 @@
 --   $10 kinds text[]  $11 priorities smallint[]  $12 payloads json[]  $13 dedup_keys text[]  $14 delays float8[]
 --   $15 due timestamptz[]  $16 traces text[]  $17 start_within float8[]  $18 lanes text[]   as enqueue.sql
 --   $19 debounce_at_most float8[]  $20 until_ended bool[]  $21 formerly text[]  the former names of each kind, one on a line
+--   $22 is_chain bool      no job is stored before those in front of it, and a job needs no key. Behind the first one that is
+--                          not stored, each round only looks. So the caller can decide about all candidates at once.
 -- Rows: the function's, one per job, in the order of the input.
 -- Locks: as the function.  Index: as the function.
-WITH found AS MATERIALIZED (
-  SELECT e.*, t.nth AS place, $7::bigint AS room, CASE WHEN e.found_payload IS NOT NULL THEN
-    octet_length(e.found_payload::text) + coalesce(octet_length(e.found_carry::text), 0) END AS bytes
-  FROM unnest($1::text[], $2::text[], $3::json[], $4::text[], $8::text[], $9::float8[], $10::text[], $11::smallint[],
-              $12::json[], $13::text[], $14::float8[], $15::timestamptz[], $16::text[], $17::float8[], $18::text[], $19::float8[], $20::bool[],
-              $21::text[])
-    WITH ORDINALITY t (decision, expected, carry, skip, once_key, once_for, kind, priority, payload, dedup_key, delay, due_at,
-                       trace, start_within, lane, debounce_at_most, until_ended, formerly, nth)
-  CROSS JOIN LATERAL {schema}.store_keyed(
-    t.kind, t.payload, t.priority, t.delay, t.due_at, t.dedup_key, t.decision, t.expected, t.carry, t.skip::bigint[],
-    $5::bool, $6::bool, coalesce(t.trace, {schema}.current_trace()), t.start_within, t.once_key, t.once_for,
-    NULL, t.lane, t.debounce_at_most, t.until_ended, string_to_array(t.formerly, chr(10))) e),
-{sized}
--- A round without a candidate may have stored its job, so its answer always comes.
-SELECT CASE WHEN s.has_room OR s.bytes IS NULL THEN s.answer ELSE 'busy' END AS answer, s.id, s.version, s.due_in, s.wakes,
-  CASE WHEN s.has_room THEN s.found_payload END AS found_payload, CASE WHEN s.has_room THEN s.found_carry END AS found_carry,
-  s.found_priority, s.found_created_at, s.found_visible_at, s.found_run_count, s.found_failure_count
-FROM sized s
-ORDER BY s.place
+SELECT * FROM {schema}.store_all_keyed(
+  $1::text[], $2::text[], $3::json[], $4::text[], $5::bool, $6::bool, $7::bigint, $8::text[],
+  $9::float8[], $10::text[], $11::smallint[], $12::json[], $13::text[], $14::float8[],
+  $15::timestamptz[], $16::text[], $17::float8[], $18::text[], $19::float8[], $20::bool[],
+  $21::text[], $22::bool)

@@ -1,4 +1,4 @@
--- enqueue_keyed_one: as enqueue_keyed, for one job. It is short, because a transaction of the application plans it each time.
+-- enqueue_keyed_one: as enqueue_keyed, for one job.
 --   $1 decision  $2 expected  $3 carry  $4 skip  $5 wait  $6 notify  $7 once_key  $8 once_for  $9 debounce_at_most  $10 until_ended
 --   $11 kind  $12 priority  $13 payload  $14 dedup_key  $15 delay  $16 due  $17 trace  $18 start_within  $19 lane  $20 formerly   as the function
 -- Rows: one, the function's.  Locks: as the function.  Index: as the function.

@@ -14,7 +14,10 @@ use crate::queue::queries::{columns, values};
 use crate::sql::prelude::*;
 use crate::text::Json;
 
-const ENQUEUE_KEYED_ONE: Text = sql!("enqueue_keyed_one").plain_call(&[
+const ENQUEUE_KEYED_ONE: Text = sql!("enqueue_keyed_one").plain_call(ROUND);
+
+/// The columns of `store_keyed`.
+const ROUND: &[&str] = &[
     "answer",
     "id",
     "version",
@@ -27,7 +30,7 @@ const ENQUEUE_KEYED_ONE: Text = sql!("enqueue_keyed_one").plain_call(&[
     "found_visible_at",
     "found_run_count",
     "found_failure_count",
-]);
+];
 
 #[derive(Clone, Debug)]
 pub(crate) struct EnqueueKeyed {
@@ -145,19 +148,8 @@ impl EnqueueKeyed {
         let formerly = param(once.map(|once| once.formerly.to_vec()).unwrap_or_default());
         Some(Command::new(ENQUEUE_KEYED_ONE, asked.into_iter().chain(values(&row.job)).chain([formerly]).collect()))
     }
-}
 
-impl Operation for EnqueueKeyed {
-    /// In the order of the request.
-    type Output = Vec<KeyedAnswer>;
-    const TEXT: Text = sql!("enqueue_keyed");
-    const WRITES: bool = true;
-
-    fn commands(&self) -> Vec<Command<'_>> {
-        vec![self.single().unwrap_or_else(|| Command::new(Self::TEXT, self.params()))]
-    }
-
-    fn params(&self) -> Vec<Param<'_>> {
+    fn several(&self, is_chain: bool) -> Command<'_> {
         let rows: Vec<&KeyedJob> = self.rows.iter().map(|row| &**row).collect();
         let jobs: Vec<&NewJob> = rows.iter().map(|row| &*row.job).collect();
         let asked = [
@@ -175,8 +167,20 @@ impl Operation for EnqueueKeyed {
             column(&jobs, |job| job.debounce_at_most.map(seconds)),
             column(&jobs, |job| job.once.as_ref().map(|once| once.until_ended)),
             column(&jobs, |job| job.once.as_ref().map(|once| once.formerly.join("\n"))),
+            param(is_chain),
         ];
-        asked.into_iter().chain(columns(&jobs)).chain(options).collect()
+        Command::new(Self::TEXT, asked.into_iter().chain(columns(&jobs)).chain(options).collect())
+    }
+}
+
+impl Operation for EnqueueKeyed {
+    /// In the order of the request.
+    type Output = Vec<KeyedAnswer>;
+    const TEXT: Text = sql!("enqueue_keyed").plain_call(ROUND);
+    const WRITES: bool = true;
+
+    fn commands(&self) -> Vec<Command<'_>> {
+        vec![self.single().unwrap_or_else(|| self.several(false))]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
@@ -215,15 +219,11 @@ pub(crate) struct EnqueueChain(pub(crate) EnqueueKeyed);
 
 impl Operation for EnqueueChain {
     type Output = Vec<KeyedAnswer>;
-    const TEXT: Text = sql!("enqueue_chain");
+    const TEXT: Text = EnqueueKeyed::TEXT;
     const WRITES: bool = true;
 
     fn commands(&self) -> Vec<Command<'_>> {
-        vec![self.0.single().unwrap_or_else(|| Command::new(Self::TEXT, self.params()))]
-    }
-
-    fn params(&self) -> Vec<Param<'_>> {
-        self.0.params()
+        vec![self.0.single().unwrap_or_else(|| self.0.several(true))]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

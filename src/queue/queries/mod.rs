@@ -22,7 +22,7 @@ use crate::time;
 const ENQUEUE_ONE: Text = sql!("enqueue_one").plain_call(&["id", "due_in"]);
 const COPY_PAYLOAD: Text = sql!("copy_payload").on_coordinator();
 
-/// Larger payloads go to a table of their own, as in `enqueue.sql`.
+/// Larger payloads go to a table of their own, as in the SQL function `insert_jobs`.
 const INLINE: usize = 1_024;
 
 /// The signature, no flags, no extension.
@@ -41,6 +41,8 @@ pub(crate) struct Enqueue {
     pub(crate) calls: Vec<NewJobs>,
     /// Where to notify workers with the commit. `None` means that the caller does it afterwards.
     pub(crate) channel: Option<String>,
+    /// Leaves the IDs of several jobs in the session, so that the notification behind it can name them.
+    pub(crate) keeps_ids: bool,
 }
 
 impl Enqueue {
@@ -60,7 +62,7 @@ pub(crate) struct NewId {
 impl Operation for Enqueue {
     /// In the order of the request.
     type Output = Vec<NewId>;
-    const TEXT: Text = sql!("enqueue");
+    const TEXT: Text = sql!("enqueue").plain_call(&["ids", "due_in"]);
     const WRITES: bool = true;
 
     fn commands(&self) -> Vec<Command<'_>> {
@@ -69,15 +71,22 @@ impl Operation for Enqueue {
         if let [job] = rows[..] {
             return vec![Command::new(ENQUEUE_ONE, [param(news)].into_iter().chain(values(job)).collect())];
         }
-        let params = [param(self.channel.as_deref()), param(news)].into_iter().chain(columns(&rows));
+        let params = [param(news), param(self.keeps_ids)].into_iter().chain(columns(&rows));
         vec![Command::new(Self::TEXT, params.collect())]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        if rows.len() != self.len() {
-            return Err(ReadError::new(format!("{} numbers for {} new jobs", rows.len(), self.len())));
+        let row = only(rows)?;
+        if self.len() == 1 {
+            return Ok(vec![NewId { id: get(row, "id")?, due_in: wait(row, "due_in")? }]);
         }
-        each(rows, |row| Ok(NewId { id: get(row, "id")?, due_in: wait(row, "due_in")? }))
+        let ids = get::<Option<Vec<i64>>>(row, "ids")?.unwrap_or_default();
+        let waits = get::<Option<Vec<Option<f64>>>>(row, "due_in")?.unwrap_or_default();
+        let jobs: Vec<NewId> = ids.into_iter().zip(waits).map(|(id, due_in)| NewId { id, due_in }).collect();
+        if jobs.len() != self.len() {
+            return Err(ReadError::new(format!("{} numbers for {} new jobs", jobs.len(), self.len())));
+        }
+        Ok(jobs)
     }
 
     fn notified_kinds(&self) -> Option<Vec<&str>> {

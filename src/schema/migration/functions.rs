@@ -1,8 +1,11 @@
 //! The SQL functions of the schema, which `migrate` installs after its last step.
 
+use crate::sql::text::{with_part, with_parts};
+
 const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/guards.sql"),
     include_str!("../../../migrations/functions/enqueue/single.sql"),
+    include_str!("../../../migrations/functions/enqueue/several.sql"),
     include_str!("../../../migrations/functions/enqueue/relay.sql"),
     include_str!("../../../migrations/functions/enqueue/keyed.sql"),
     include_str!("../../../migrations/functions/enqueue/enqueue.sql"),
@@ -38,6 +41,7 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/lanes/lingering.sql"),
     include_str!("../../../migrations/functions/lanes/deprecated.sql"),
     include_str!("../../../migrations/functions/workflows/wakes.sql"),
+    include_str!("../../../migrations/functions/workflows/steps_inside.sql"),
     include_str!("../../../migrations/functions/workflows/cancel.sql"),
     include_str!("../../../migrations/functions/workflows/signal_rows.sql"),
     include_str!("../../../migrations/functions/workflows/signal_ids.sql"),
@@ -63,8 +67,11 @@ const FILES: &[&str] = &[
 
 /// The template of the script that installs all functions.
 pub(crate) fn script() -> String {
+    // Functions name their tables without the schema, as their copies for Citus expect.
+    let finish = with_parts("{finish}".to_owned()).replace("{schema}.", "");
+    let functions = with_part(&FILES.join("\n"), "{finish}", &finish);
     // Most functions rely on the `search_path` of their caller, so the server can't check their bodies here.
-    format!("SET LOCAL check_function_bodies = off;\n\n{}", FILES.join("\n"))
+    format!("SET LOCAL check_function_bodies = off;\n\n{functions}")
 }
 
 #[cfg(test)]

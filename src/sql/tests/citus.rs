@@ -9,7 +9,11 @@ const FOR_COORDINATOR: [&str; 8] =
     ["check", "interest", "inventory", "listen", "notify", "push_or_start", "signal_inside", "take_turns"];
 
 /// A statement with one of these changes or locks something. The others also work with the rights of a reader.
-const WRITES: [&str; 22] = [
+const WRITES: [&str; 26] = [
+    "complete_jobs(",
+    "store_step_inside(",
+    "insert_jobs(",
+    "store_all_keyed(",
     "cancel_chains(",
     "store_keyed(",
     "nextval(",

@@ -1,5 +1,7 @@
 //! The outbox for the notifications of transactions.
 
+use std::time::Duration;
+
 use test_support::wait::{eventually, until};
 
 use super::notifying::{heard, listener};
@@ -130,4 +132,53 @@ fn a_worker_takes_turns_until_it_says_otherwise_or_its_session_ends() {
     }
     drop(other);
     until("the lock is gone", || !has_turns(&mut db));
+}
+
+/// The jobs that each notification about ready ones names.
+fn named(db: &mut Db, listener: &mut Client) -> Vec<Vec<i64>> {
+    let ready = heard(db, listener).into_iter().map(|text| parse(&text)).filter(|news| news.due_in.is_zero());
+    ready.map(|news| news.jobs.map(|(_, ids)| ids).unwrap_or_default()).collect()
+}
+
+#[test]
+fn a_few_jobs_are_named_with_their_commit_behind_it_and_through_the_outbox() {
+    test_support::not_on_citus!("the coordinator does not know the IDs");
+    let mut db = Db::new();
+    let mut listener = listener(&db);
+    let channel = db.schema.as_str().to_owned();
+    let told = |jobs| Enqueue { channel: Some(channel.clone()), ..enqueue(jobs) };
+    let store = |db: &mut Db, jobs: Enqueue| Vec::from_iter(db.ask(jobs).iter().map(|it| it.id));
+
+    let ids = store(&mut db, told(vec![job("a"); 16]));
+    assert_eq!(named(&mut db, &mut listener), [ids]);
+    for jobs in [vec![job("a"); 17], vec![job("a"), job("b")]] {
+        store(&mut db, told(jobs));
+        assert_eq!(named(&mut db, &mut listener), [[0_i64; 0]]);
+    }
+
+    let ids = store(&mut db, Enqueue { keeps_ids: true, ..enqueue(vec![job("a"); 3]) });
+    db.ask(Notify { naming: Naming::KeptIds, keys: Vec::new(), ..Notify::new(&channel, &["a"], Duration::ZERO, &[]) });
+    assert_eq!(named(&mut db, &mut listener), [ids]);
+
+    let ids = eventually("a transaction uses the outbox", || {
+        relay(&mut db, true);
+        let ids = store(&mut db, told(vec![job("a"); 3]));
+        named(&mut db, &mut listener).is_empty().then_some(ids)
+    });
+    relay(&mut db, false);
+    assert_eq!(named(&mut db, &mut listener).concat(), ids);
+}
+
+#[test]
+fn a_follow_up_is_named() {
+    test_support::not_on_citus!("a node notifies nobody");
+    let mut db = Db::new();
+    let run = db.claimed_one(ME);
+    db.run(
+        "INSERT INTO {schema}.policy (kind, follow_up, on_cancel, delays, jitter, least_delay) \
+         SELECT kind, 'next', false, ARRAY[1], 0, 0 FROM {schema}.live",
+    );
+    let mut listener = listener(&db);
+    db.settle_one(ME, bare(run, JournalEvent::Dead));
+    assert_eq!(named(&mut db, &mut listener), [[db.value::<i64>("SELECT id FROM {schema}.live")]]);
 }

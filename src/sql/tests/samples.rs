@@ -153,6 +153,10 @@ pub(crate) fn samples() -> Vec<AnyStatement> {
     .collect()
 }
 
+pub(crate) fn step_result(id: RunId, name: &str) -> StepResult {
+    StepResult { id, name: name.into(), result: Some(json("1")), part_of: None, began_at: None, last_step: None }
+}
+
 /// Those for a transaction of the application's.
 pub(crate) fn samples_inside() -> Vec<AnyStatement> {
     let id = RunId { job: 1, run: 1 };
@@ -161,8 +165,9 @@ pub(crate) fn samples_inside() -> Vec<AnyStatement> {
     vec![
         complete.clone().into(),
         CompleteAll(vec![complete]).into(),
+        StoreStepInside { worker: ME.into(), step: step_result(id, "s") }.into(),
         enqueue(vec![job("a"), job("a")]).into(),
-        Enqueue { calls: vec![NewJobs::new(vec![job("a")])], channel: Some("c".into()) }.into(),
+        Enqueue { calls: vec![NewJobs::new(vec![job("a")])], channel: Some("c".into()), keeps_ids: false }.into(),
         EnqueueKeyed {
             rows: vec![keyed("k", Some(Decision::With(Some(json("1"))))), keyed("l", None)],
             wait: true,
@@ -423,7 +428,7 @@ pub(crate) fn job(kind: &str) -> NewJob {
 }
 
 pub(crate) fn enqueue(rows: Vec<NewJob>) -> Enqueue {
-    Enqueue { calls: vec![NewJobs::new(rows)], channel: None }
+    Enqueue { calls: vec![NewJobs::new(rows)], channel: None, keeps_ids: false }
 }
 
 pub(crate) fn survey_of(kinds: &[&'static str], worker: &str) -> NextWork {

@@ -150,9 +150,7 @@ fn own() -> Vec<AnyStatement> {
 }
 
 fn of_application() -> Vec<AnyStatement> {
-    let of_workflow = |it: &AnyStatement| {
-        it.is::<CheckClaims>() || it.is::<StoreSteps>() || it.is::<FindSteps>() || it.is::<ReadSteps>()
-    };
+    let of_workflow = |it: &AnyStatement| it.is::<CheckClaims>() || it.is::<FindSteps>() || it.is::<ReadSteps>();
     let shared =
         samples().into_iter().filter(|it| of_workflow(it) || it.is::<SendSignalInside>() || it.is::<ReadJob>());
     shared.chain(samples_inside()).collect()

@@ -70,7 +70,7 @@ fn each_column_comes_back_unchanged() {
 #[test]
 fn each_statement_for_a_transaction_of_the_applications_has_a_text_form() {
     let mut db = Db::new();
-    let names = "enqueue enqueue_keyed enqueue_chain signal_inside steps check_claims store_steps find_steps complete";
+    let names = "enqueue enqueue_keyed signal_inside steps check_claims store_step_inside find_steps complete";
     let samples = samples();
     for name in names.split(' ') {
         let command = samples.iter().flat_map(|it| it.commands()).find(|it| it.text.name == name).unwrap();
@@ -86,11 +86,14 @@ fn each_statement_for_a_transaction_of_the_applications_has_a_text_form() {
 }
 
 #[test]
-fn a_single_job_is_one_plain_call_that_knows_the_columns_of_its_function() {
+fn each_usual_statement_of_a_transaction_is_one_plain_call_that_knows_the_columns_of_its_function() {
     let mut db = Db::new();
     let samples = samples();
-    for name in ["enqueue_one", "enqueue_keyed_one"] {
-        let command = samples.iter().flat_map(|it| it.commands()).find(|it| it.text.name == name).unwrap();
+    let enqueues = ["enqueue_one", "enqueue_keyed_one", "enqueue", "enqueue_keyed"];
+    let others = ["complete", "store_step_inside", "find_steps", "signal_inside", "push_or_start"];
+    for name in enqueues.into_iter().chain(others) {
+        let sample = samples.iter().find(|it| it.commands()[0].text.name == name).unwrap();
+        let command = sample.commands().remove(0);
         let typed = db.client.prepare(&db.texts.sql(command.text)).unwrap();
         let columns: Vec<&str> = typed.columns().iter().map(|it| it.name()).collect();
         assert_eq!(command.text.call_columns, Some(&columns[..]), "{name}");
@@ -99,11 +102,15 @@ fn a_single_job_is_one_plain_call_that_knows_the_columns_of_its_function() {
         let values = statement.params();
         let params: Vec<_> = values.iter().map(|it| (it as _, Type::TEXT)).collect();
         let plan = db.client.query_typed(&format!("EXPLAIN (COSTS OFF) {}", statement.sql()), &params).unwrap();
-        assert_eq!(plan.iter().map(|line| line.get(0)).collect::<Vec<&str>>(), ["Result"], "{name}");
+        let plan: Vec<&str> = plan.iter().map(|line| line.get(0)).collect();
+        assert!(plan.iter().all(|node| node.ends_with("Result") || node.ends_with("ProjectSet")), "{name}: {plan:?}");
 
-        let value: String = db.client.query_typed_one(&statement.sql(), &params).unwrap().get("value");
-        let rows = statement.read([value].into_iter().collect()).unwrap();
-        let newest = format!("SELECT max(id) FROM {}.live", db.texts.schema.quoted());
-        assert_eq!(get(&rows[0], "id"), Ok(db.client.query_one(&newest, &[]).unwrap().get::<_, i64>(0)), "{name}");
+        let values = db.client.query_typed(&statement.sql(), &params).unwrap();
+        let rows = statement.read(values.iter().map(|row| row.get::<_, String>("value")).collect()).unwrap();
+        if name.ends_with("_one") {
+            let newest = db.render("SELECT max(id) FROM {schema}.live");
+            assert_eq!(get(&rows[0], "id"), Ok(db.client.query_one(&newest, &[]).unwrap().get::<_, i64>(0)), "{name}");
+        }
+        sample.read(&[rows]).unwrap();
     }
 }

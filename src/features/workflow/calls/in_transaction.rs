@@ -15,7 +15,7 @@ use crate::handler::context::{COMPLETING, Context, completed};
 use crate::handler::outcome::TaskError;
 use crate::handler::output::buffer::OutputWrite;
 use crate::handler::queries::CompleteAll;
-use crate::handler::queries::steps::{ReadSteps, StoreSteps};
+use crate::handler::queries::steps::{ReadSteps, StoreStepInside};
 use crate::handler::request::Answer;
 use crate::handler::steps::{RunSteps, Running, Step};
 use crate::job::crash::Moment;
@@ -23,7 +23,6 @@ use crate::job::task::Task;
 use crate::panic_boundary::log_safely;
 use crate::queue::transactions::{Borrowed, Client, no_transaction};
 use crate::sql::Operation;
-use crate::worker::queries::settle::Settled;
 
 /// The result that an earlier run has stored. The open transaction may keep the worker from reaching the server.
 pub(crate) async fn result<T: DeserializeOwned>(
@@ -75,8 +74,8 @@ pub(crate) async fn store<T: Serialize + DeserializeOwned>(
         if !running.is_confirmed {
             step.checked_in_transaction(&session.ask(&step.check_in_transaction(), &doing).await?)?;
         }
-        let statement = StoreSteps { worker: step.worker(), steps: vec![step.entry(json)] };
-        let xid = step.stored_in_transaction(method, &doing, session.ask(&statement, &doing).await?.first())?;
+        let statement = StoreStepInside { worker: step.worker(), step: step.entry(json) };
+        let xid = step.stored_in_transaction(method, &doing, &session.ask(&statement, &doing).await?)?;
         Ok::<_, TaskError>(check_commits(&step.steps, Some(xid), session).await?)
     };
     watch(&running, stored).await?;
@@ -181,11 +180,7 @@ pub(crate) async fn complete_batch<T: Task>(
     for steps in steps {
         check_commits(&steps, None, &mut session).await?;
     }
-    let missed = complete(&mut session, &all).await?;
-    if let Some(missed) = all.0.iter().find(|it| Some(it.id.job) == missed) {
-        let is_completed = session.ask(missed, COMPLETING).await? == Settled::Completed;
-        return completed(if is_completed { Settled::Completed } else { Settled::Refused });
-    }
+    completed(complete(&mut session, &all).await?)?;
     for context in &mut open {
         context.has_sent_attachment = true;
     }

@@ -104,7 +104,7 @@ impl World {
         self.announce_with_commit(kind, job)
     }
 
-    /// Works like `announce_jobs`.
+    /// Works like `announce_ids`.
     pub(in crate::worker::tests) fn announce_with_commit(&mut self, kind: &str, job: i64) -> bool {
         let news = notification::with_job(&notification::encode(&[kind], Duration::ZERO), job);
         let notifies = self.time >= self.outbox.open_until;

@@ -1,0 +1,69 @@
+-- Steps in a transaction of their handler.
+-- Trap: under SERIALIZABLE, a scan of all of live or any read of the journal would conflict with the
+-- steps of other jobs.
+
+-- Stores the result of a step, if its run still has the job.
+--   xid       the ID of this transaction
+--   row_xid   the ID of its savepoint, if it has one
+CREATE OR REPLACE FUNCTION {schema}.store_step_inside(
+  worker text, job bigint, run int, name text, result json, began timestamptz,
+  OUT answer smallint, OUT xid bigint, OUT row_xid bigint)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+SET plan_cache_mode = force_generic_plan
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_store_step_inside$
+BEGIN
+  PERFORM FROM live held
+  WHERE held.id = job AND held.run_count = run
+    AND held.claimed_by = worker AND held.state + 0 = {state.claimed}
+  FOR KEY SHARE;
+  IF NOT FOUND THEN
+    answer := {step.lost};
+    RETURN;
+  END IF;
+  xid := txid_current();
+  INSERT INTO journal AS entry (job_id, run_no, event, at, note, attachment, claimed_at)
+  VALUES (job, run, {event.step}, statement_timestamp(), name, result, began)
+  ON CONFLICT DO NOTHING
+  -- xmin has only the lower 32 bits.
+  RETURNING xid + ((entry.xmin::text::bigint - xid) & 4294967295) INTO row_xid;
+  answer := CASE WHEN FOUND THEN {step.stored} ELSE {step.again} END;
+END
+$venturi_store_step_inside$;
+
+-- Says whether such steps are there. The status of the writer answers, unless `reads_journal` is set.
+CREATE OR REPLACE FUNCTION {schema}.find_steps(
+  job bigint, names text[], xids bigint[], row_xids bigint[], reads_journal boolean)
+RETURNS TABLE (name text, is_there boolean, is_open boolean)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+SET plan_cache_mode = force_generic_plan
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_find_steps$
+BEGIN
+  RETURN QUERY
+  SELECT step.name,
+    CASE
+      WHEN step.xid = txid_current_if_assigned() THEN txid_status(step.row_xid) = 'in progress'
+      WHEN NOT reads_journal THEN txid_status(step.row_xid) = 'committed'
+      ELSE (
+        SELECT true
+        FROM journal entry, generate_series(1, (SELECT 1)) in_order
+        WHERE entry.job_id = job AND entry.note BETWEEN step.name AND step.name
+          AND entry.event > {event.before_steps} AND (entry.event = {event.signal}) = false
+        ORDER BY entry.note LIMIT 1)
+    END IS TRUE,
+    CASE
+      -- A snapshot may count its own transaction as ended.
+      WHEN step.xid IS DISTINCT FROM txid_current_if_assigned()
+        AND txid_visible_in_snapshot(step.xid, txid_current_snapshot()) THEN false
+      ELSE txid_status(step.row_xid) IS DISTINCT FROM 'aborted'
+    END
+  FROM unnest(names, xids, row_xids) step (name, xid, row_xid);
+END
+$venturi_find_steps$;
