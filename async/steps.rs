@@ -80,9 +80,9 @@ type Boxed<'a, T> = Pin<Box<dyn Future<Output = Result<T, TaskError>> + Send + '
 ///
 /// # When a run has to end
 ///
-/// No step begins after a timeout, a lost claim or a cancel. Each new step first checks the claim in the database, and waits while that
-/// can't be reached. At shutdown, running steps finish, and the job pauses before the next one. That is no failure, and another worker
-/// resumes the job at once.
+/// No step begins after a timeout, a lost claim or a cancel. Each new step needs a fresh confirmation of the claim from the database, and
+/// waits while that can't be reached. At shutdown, running steps finish, and the job pauses before the next one. That is no failure, and
+/// another worker resumes the job at once.
 ///
 /// A rejected step returns an error. It ends the run, whatever the handler returns.
 ///

@@ -49,3 +49,7 @@ pub(crate) const DEFAULT_PAGE: u32 = 100;
 
 /// The most jobs or journal entries on a page. With payloads of 1 kB, this is about 1 MB.
 pub(crate) const MAX_PAGE: u32 = 1_000;
+
+/// For how long after it was sent a statement vouches for a claim, so that a step begins without a check of its own. It covers a round trip
+/// with a commit. The cancel of a running job returns this much later, so a later release must not raise it.
+pub(crate) const CONFIRMED_FOR: std::time::Duration = std::time::Duration::from_millis(25);

@@ -75,6 +75,10 @@ impl StatementClient {
                 is_sent.set(command.data.is_none());
                 Ok(vec![self.query(prepared, command).await.map_err(Fault::from_postgres)?])
             }
+            // On Citus, the coordinator takes locks before the function begins.
+            [(prepared, command)] if command.text.waits_briefly && self.texts.is_distributed() == Some(false) => {
+                Ok(vec![self.query(prepared, command).await.map_err(Fault::from_postgres)?])
+            }
             ready => {
                 let queries = ready.iter().map(|(prepared, command)| self.query(prepared, command));
                 self.transaction(wait, commands.last().map(|it| it.text), queries).await

@@ -41,8 +41,9 @@ pub(crate) enum HandlerRequest {
     Signals { notes: Vec<String>, sender: AnswerSender<Vec<StepEntry>> },
     /// Find out if these steps were committed.
     FindSteps(FindSteps, AnswerSender<Vec<FoundStep>>),
-    /// Find out if there is a reason not to begin a step.
-    CheckClaim { in_transaction: bool, last_step: Option<Arc<str>>, sender: AnswerSender<Verdict> },
+    /// Find out if there is a reason not to begin a step. A run `must_ask` the server if it has written in its own transactions,
+    /// because the worker's last reply knows nothing of that.
+    CheckClaim { in_transaction: bool, last_step: Option<Arc<str>>, must_ask: bool, sender: AnswerSender<Verdict> },
     /// Store the result of a step.
     StoreStep(StoreStep),
     /// The job has failed before, and this run has stored its first new step.

@@ -17,6 +17,9 @@ impl QueueEngine {
             self.blocked.push(now, call);
         } else {
             call.request.announce(&found, &mut self.news);
+            if !self.news.cancelled.is_empty() {
+                self.cancels.hold(now, call.id);
+            }
             self.finish(call.id, Response::Found(found));
         }
     }

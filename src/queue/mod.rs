@@ -7,6 +7,7 @@
 mod admin_calls;
 mod blocked;
 pub(crate) mod call;
+mod cancels;
 pub(crate) mod enqueue_tasks;
 pub(crate) mod following;
 pub(crate) mod in_transaction;
@@ -56,6 +57,7 @@ use crate::worker::recovery::queries::{Recover, Stale};
 
 use blocked::BlockedCalls;
 use call::{Call, CallId, RecoveredStale, Request, Response, WaitingCalls, overloaded, timed_out};
+use cancels::HeldCancels;
 use keyed::{KeyedCall, KeyedCalls, merge_too_slow};
 use notifying::SentNews;
 use recovering::find_stale;
@@ -161,6 +163,7 @@ pub(crate) struct QueueEngine {
     /// Calls with and without dedup keys take turns.
     keyed_is_next: bool,
     blocked: BlockedCalls,
+    cancels: HeldCancels,
     /// The next statement of the recovery in progress.
     recovery: Option<(AnyStatement, QueuePurpose)>,
     news: News,
@@ -200,6 +203,7 @@ impl QueueEngine {
             waiters: Waiters::new(now),
             keyed_is_next: false,
             blocked: BlockedCalls::default(),
+            cancels: HeldCancels::default(),
             recovery: None,
             news: News::default(),
             done: Vec::new(),
@@ -269,7 +273,7 @@ impl QueueEngine {
         let link = if self.wants_link() { self.link.deadline() } else { None };
         let look = if self.link.is_idle() { self.waiters.look_at() } else { None };
         let times = [self.waiting.deadline(), blocked, self.keyed.deadline(), self.waiters.late_at(), look, link];
-        times.into_iter().flatten().min()
+        times.into_iter().flatten().chain(self.cancels.deadline()).min()
     }
 
     fn advance(&mut self, now: Instant) {
@@ -279,6 +283,7 @@ impl QueueEngine {
             self.drop_link(now, &Fault::deadline());
         }
         self.keyed.pass_time(now);
+        self.outbox.extend(self.cancels.take_due(now));
         self.retry_blocked(now);
         self.give_up_late_calls(now);
         if self.wants_link() {
@@ -293,7 +298,8 @@ impl QueueEngine {
                 self.link.sent(id, purpose, now);
             }
         }
-        if self.state == QueueState::Closing && !self.has_work() && self.link.sent_at().is_none() {
+        let is_done = !self.has_work() && self.link.sent_at().is_none() && self.cancels.is_empty();
+        if self.state == QueueState::Closing && is_done {
             self.state = QueueState::Stopped;
             self.outbox.push_back(QueueOutput::Stopped);
         }
@@ -545,6 +551,6 @@ impl QueueEngine {
     }
 
     fn answer(&mut self, id: CallId, answer: Result<Response, Error>) {
-        self.outbox.push_back(QueueOutput::Answer(id, answer));
+        self.outbox.extend(self.cancels.let_pass(id, QueueOutput::Answer(id, answer)));
     }
 }

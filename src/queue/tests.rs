@@ -722,6 +722,22 @@ fn notified(queue: &TestQueue) -> &str {
 }
 
 #[test]
+fn the_cancel_of_a_running_job_returns_when_its_worker_trusts_no_earlier_reply() {
+    let mut queue = TestQueue::ready();
+    inquire(&mut queue, 1, cancel(true));
+    queue.reply(cancelled(Touched::Outcome(CancelOutcome::Requested, None)));
+    queue.reply(Reply::new::<Notify>(true));
+    inquire(&mut queue, 2, cancel(true));
+    queue.reply(cancelled(Touched::Outcome(CancelOutcome::Cancelled, None)));
+    queue.tell(QueueInput::Closed);
+    assert!(queue.answers.keys().eq(&[2]) && !queue.stopped, "other calls don't wait");
+    queue.now += crate::limits::CONFIRMED_FOR;
+    assert_eq!(queue.engine.deadline(), Some(queue.now));
+    queue.tell(QueueInput::Tick);
+    assert!(queue.answers[&1].is_ok() && queue.stopped);
+}
+
+#[test]
 fn an_admin_statement_is_sent_between_the_inserts() {
     let mut queue = TestQueue::ready();
     queue.enqueue(1, 0.0);
@@ -742,6 +758,9 @@ fn workers_are_notified_before_an_admin_call_is_answered() {
     queue.reply(cancelled(Touched::Outcome(CancelOutcome::Requested, None)));
     assert!(queue.answers.is_empty());
     assert_eq!(notified(&queue), "v1;*;3153600000000;cancel=7");
+    queue.now += crate::limits::CONFIRMED_FOR;
+    queue.tell(QueueInput::Tick);
+    assert!(queue.answers.is_empty());
     queue.reply(Reply::new::<Notify>(true));
     assert!(queue.answers[&1].is_ok());
     inquire(&mut queue, 2, ResumeKind("a".into()).into());

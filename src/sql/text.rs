@@ -46,6 +46,8 @@ pub(crate) struct Text {
     coordinator: Option<fn() -> String>,
     /// The columns, if this is a [plain call](Self::plain_call).
     pub(super) call_columns: Option<ColumnNames>,
+    /// See [`waiting_briefly`](Self::waiting_briefly).
+    pub(crate) waits_briefly: bool,
 }
 
 /// The text of the file with this name, beside the file that names it.
@@ -58,12 +60,17 @@ pub(crate) use sql;
 
 impl Text {
     pub(crate) const fn new(name: &'static str, template: fn() -> String) -> Self {
-        Self { name, template, coordinator: None, call_columns: None }
+        Self { name, template, coordinator: None, call_columns: None, waits_briefly: false }
     }
 
     /// For a `SELECT * FROM` one function, which returns these columns. Its text form has next to nothing to plan.
     pub(crate) const fn plain_call(self, columns: ColumnNames) -> Self {
         Self { call_columns: Some(columns), ..self }
+    }
+
+    /// For the call of a function that sets the short wait for locks by itself. That saves the transaction block around it.
+    pub(crate) const fn waiting_briefly(self) -> Self {
+        Self { waits_briefly: true, ..self }
     }
 
     /// For a text about notifications or catalogues, and for COPY. The coordinator of Citus does not pass these on.

@@ -243,11 +243,12 @@ impl Engine {
                     }
                 }
                 Directive::Rank(ranks) => cx.ranks = ranks,
-                Directive::Start(jobs) => cx.runs.start(cx.now, jobs),
+                Directive::Start(sent_at, jobs) => cx.runs.start(cx.now, sent_at, jobs),
                 Directive::Fill(jobs) => cx.runs.fill_batches(cx.now, jobs),
                 Directive::StartBatch(kind) => cx.runs.start_batch(cx.now, kind),
                 Directive::Cancel(id) => cx.runs.cancel(id),
                 Directive::Progressed(id) => cx.runs.progressed(id),
+                Directive::Confirm(id, confirmation) => cx.runs.confirm(id, confirmation),
                 Directive::Settle(result) => self.duties.exchanger.duty.settle(result),
                 Directive::Orphan(id) => self.duties.exchanger.duty.release_orphan(cx, id),
                 Directive::Row(id, row) => cx.runs.set_row(id, row),

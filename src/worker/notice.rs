@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use super::queries::next_work::WorkAhead;
 use super::queries::relay::OutboxState;
+use super::runs::confirmation::Confirmation;
 use super::runs::result::RunResult;
 use super::runs::run::RowState;
 use super::shutdown_report::LeftReason;
@@ -164,7 +165,8 @@ pub(super) enum Directive {
     /// The result of a check of the schema.
     Admit(Admission),
     Rank(Ranks),
-    Start(Vec<ClaimedJob>),
+    /// With the time at which their claim was sent.
+    Start(Instant, Vec<ClaimedJob>),
     /// Jobs that were claimed for open batches.
     Fill(Vec<ClaimedJob>),
     /// With the index of its kind.
@@ -173,6 +175,8 @@ pub(super) enum Directive {
     Cancel(RunId),
     /// This run has stored a new step.
     Progressed(RunId),
+    /// What the latest reply says about the claim of this run.
+    Confirm(RunId, Option<Confirmation>),
     Settle(Box<RunResult>),
     /// The server has a claim in this worker's name that has no run.
     Orphan(RunId),

@@ -51,12 +51,7 @@ BEGIN
     CASE
       WHEN step.xid = txid_current_if_assigned() THEN txid_status(step.row_xid) = 'in progress'
       WHEN NOT reads_journal THEN txid_status(step.row_xid) = 'committed'
-      ELSE (
-        SELECT true
-        FROM journal entry, generate_series(1, (SELECT 1)) in_order
-        WHERE entry.job_id = job AND entry.note BETWEEN step.name AND step.name
-          AND entry.event > {event.before_steps} AND (entry.event = {event.signal}) = false
-        ORDER BY entry.note LIMIT 1)
+      ELSE entry_of_step(job, step.name, false) IS NOT NULL
     END IS TRUE,
     CASE
       -- A snapshot may count its own transaction as ended.

@@ -210,3 +210,15 @@ BEGIN
   RETURN QUERY SELECT * FROM resume_jobs(ids, is_patient);
 END
 $venturi_wake_jobs$;
+
+-- The same for a worker, which skips locked jobs and waits only briefly for other locks.
+CREATE OR REPLACE FUNCTION {schema}.wake_briefly(ids bigint[], after bigint)
+RETURNS TABLE (job bigint, answer int, kind text)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+SET lock_timeout = '25ms'
+AS $venturi_wake_briefly$
+BEGIN
+  RETURN QUERY SELECT * FROM wake_jobs(ids, after, false);
+END
+$venturi_wake_briefly$;

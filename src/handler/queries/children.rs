@@ -24,15 +24,16 @@ pub(crate) struct StoreChildren {
 }
 
 impl Operation for StoreChildren {
-    /// With the kinds of the new jobs.
-    type Output = (StepAnswer, Vec<String>);
-    const TEXT: Text = sql!("store_children");
+    /// With the IDs of the jobs, unless an earlier statement has stored them.
+    type Output = (StepAnswer, Vec<i64>);
+    const TEXT: Text = sql!("store_children").waiting_briefly();
     const DOING: &'static str = "storing children";
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
         let step = [param(&*self.worker), param(self.id.job), param(self.id.run), param(&*self.name)];
-        let jobs = columns(&self.jobs.iter().collect::<Vec<_>>());
+        let [kinds, priorities, payloads, _dedup_keys, others @ ..] = columns(&self.jobs.iter().collect::<Vec<_>>());
+        let jobs = [kinds, priorities, payloads].into_iter().chain(others);
         step.into_iter().chain(jobs).chain([param(self.began_at.map(Stamp::from))]).collect()
     }
 
@@ -40,10 +41,10 @@ impl Operation for StoreChildren {
         let row = only(rows)?;
         // The caller needs their ids, also if an earlier attempt has stored them.
         let answer = match step_answer(row)? {
-            StepAnswer::Stored(_) => StepAnswer::Earlier(json(row, "result")?),
+            StepAnswer::Stored => StepAnswer::Earlier(json(row, "result")?),
             other => other,
         };
-        Ok((answer, get(row, "kinds")?))
+        Ok((answer, get::<Option<_>>(row, "ids")?.unwrap_or_default()))
     }
 }
 

@@ -32,7 +32,8 @@ found AS (
     NULL::text AS once_key, NULL::bigint AS progress_done, NULL::bigint AS progress_total,
     j.waits_for, j.waits_until, NULL::jsonb AS waits, j.parent, j.children, NULL::json AS payload, NULL::json AS carry, j.attachment
   FROM ended e
-  JOIN LATERAL (SELECT j.* FROM {schema}.jobs j WHERE j.id = e.id OFFSET 0) j ON j.finished_at IS NOT NULL),
+  -- The second condition takes the unfinished jobs out of the plan.
+  CROSS JOIN LATERAL (SELECT j.* FROM {schema}.jobs j WHERE j.id = e.id AND j.finished_at IS NOT NULL OFFSET 0) j),
 {sized}
 SELECT s.*, o.is_open, o.dead,
   CASE WHEN o.is_open AND $6::bool THEN ARRAY(

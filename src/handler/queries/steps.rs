@@ -109,7 +109,7 @@ pub(crate) struct Writer {
 /// The answer to one result of a step.
 #[derive(Clone, Debug)]
 pub(crate) enum StepAnswer {
-    Stored(Writer),
+    Stored,
     /// This was stored before.
     Earlier(Option<Json>),
     /// The job is not this run's any more, or the server has lost its last step.
@@ -118,10 +118,19 @@ pub(crate) enum StepAnswer {
     Again,
 }
 
+/// A claim whose job was not cancelled.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct HeldClaim {
+    /// The seconds that are left.
+    pub(crate) lease: f64,
+    /// The server's time.
+    pub(crate) at: SystemTime,
+}
+
 impl Operation for StoreSteps {
-    /// In the order of the request.
-    type Output = Vec<StepAnswer>;
-    const TEXT: Text = sql!("store_steps");
+    /// In the order of the request. A run that may begin its next step has its claim here.
+    type Output = Vec<(StepAnswer, Option<HeldClaim>)>;
+    const TEXT: Text = sql!("store_steps").waiting_briefly();
     const DOING: &'static str = "storing a step";
     const WRITES: bool = true;
 
@@ -140,7 +149,10 @@ impl Operation for StoreSteps {
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        each(rows, step_answer)
+        each(rows, |row| {
+            let at = get(row, "at")?;
+            Ok((step_answer(row)?, get::<Option<f64>>(row, "lease")?.map(|lease| HeldClaim { lease, at })))
+        })
     }
 }
 
@@ -152,7 +164,8 @@ pub(crate) struct StoreStepInside {
 }
 
 impl Operation for StoreStepInside {
-    type Output = StepAnswer;
+    /// Otherwise why it was not stored.
+    type Output = Result<Writer, StepAnswer>;
     const TEXT: Text = sql!("store_step_inside").plain_call(&["answer", "xid", "row_xid"]);
     const WRITES: bool = true;
 
@@ -169,13 +182,17 @@ impl Operation for StoreStepInside {
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        step_answer(only(rows)?)
+        let row = only(rows)?;
+        Ok(match step_answer(row)? {
+            StepAnswer::Stored => Ok(Writer { xid: get(row, "xid")?, row_xid: get(row, "row_xid")? }),
+            other => Err(other),
+        })
     }
 }
 
 pub(super) fn step_answer(row: &Row) -> Result<StepAnswer, ReadError> {
     match get::<i16>(row, "answer")? {
-        code::step::STORED => Ok(StepAnswer::Stored(Writer { xid: get(row, "xid")?, row_xid: get(row, "row_xid")? })),
+        code::step::STORED => Ok(StepAnswer::Stored),
         code::step::EARLIER => Ok(StepAnswer::Earlier(json(row, "result")?)),
         code::step::LOST => Ok(StepAnswer::Lost),
         code::step::AGAIN => Ok(StepAnswer::Again),

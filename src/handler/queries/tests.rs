@@ -129,3 +129,32 @@ fn a_batch_is_completed_as_a_whole_or_says_why_not() {
         assert_eq!(db.job(first.job).status, status);
     }
 }
+
+#[test]
+fn a_stored_step_says_whether_the_next_one_may_begin() {
+    let mut db = Db::new();
+    let [held, cancelled, locked, lost, forgetful] = [(); 5].map(|()| db.claimed_one(ME));
+    db.request_cancel(cancelled.job);
+    db.run(&format!("INSERT INTO {{schema}}.wake (job_id, xid, at, cancels) VALUES ({}, 1, now(), true)", locked.job));
+    let mut steps = Vec::from([locked, cancelled, held, RunId { run: 2, ..lost }].map(|id| step_result(id, "b")));
+    steps.push(StepResult { last_step: Some("a".into()), ..step_result(forgetful, "b") });
+    for stored in [StepAnswer::Stored, StepAnswer::Earlier(Some(json("1")))] {
+        let answers = db.ask(StoreSteps { worker: ME.into(), steps: steps.clone() });
+        let answers = answers.iter().map(|(answer, claim)| (answer, claim.is_some_and(|claim| claim.lease > 0.0)));
+        let lost = (&StepAnswer::Lost, false);
+        let expected = [(&stored, false), (&stored, false), (&stored, true), lost, lost];
+        assert_eq!(format!("{:?}", Vec::from_iter(answers)), format!("{expected:?}"));
+    }
+}
+
+#[test]
+fn a_call_without_a_transaction_block_has_the_short_wait_in_its_function() {
+    let mut db = Db::new();
+    let short = LockWait::Short.setting().unwrap().split('\'').nth(1).unwrap();
+    for text in samples().iter().flat_map(|it| it.commands()).map(|it| it.text).filter(|text| text.waits_briefly) {
+        let sql = format!(
+            "SELECT 'lock_timeout={short}' = ANY (proconfig) FROM pg_proc WHERE oid = E'{{schema_in_text}}.{text:?}'::regproc"
+        );
+        assert!(db.value::<bool>(&sql), "{text:?}");
+    }
+}

@@ -2,6 +2,8 @@
 
 use crate::sql::prelude::*;
 
+const WAKE_BRIEFLY: Text = sql!("wake_briefly").waiting_briefly();
+
 /// Does for these jobs what the table `wake` asks for.
 #[derive(Clone, Debug)]
 pub(crate) struct Wake {
@@ -33,8 +35,9 @@ impl Operation for Wake {
     const TEXT: Text = sql!("wake");
     const WRITES: bool = true;
 
-    fn params(&self) -> Vec<Param<'_>> {
-        vec![param(&self.jobs), param(self.after), param(self.waits)]
+    fn commands(&self) -> Vec<Command<'_>> {
+        let text = if self.waits { Self::TEXT } else { WAKE_BRIEFLY };
+        vec![Command::new(text, vec![param(&self.jobs), param(self.after)])]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

@@ -95,7 +95,9 @@ impl Step {
             Some(reason) => Answer::known(Ok(Verdict::End(reason))),
             None => {
                 let last_step = self.steps.state().commits.last_durable();
-                self.steps.ask(|sender| HandlerRequest::CheckClaim { in_transaction, last_step, sender })
+                // A transaction can't read the journal without conflicts, so only the check finds out that the last step is lost.
+                let must_ask = self.steps.state().commits.has_any() || in_transaction && last_step.is_some();
+                self.steps.ask(|sender| HandlerRequest::CheckClaim { in_transaction, last_step, must_ask, sender })
             }
         }
     }

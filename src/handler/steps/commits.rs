@@ -35,6 +35,11 @@ impl Commits {
         self.steps.contains_key(name) || self.committed.contains_key(name)
     }
 
+    /// True if this run has stored any step in a transaction.
+    pub(super) fn has_any(&self) -> bool {
+        !self.methods.is_empty()
+    }
+
     pub(super) fn last_durable(&self) -> Option<Arc<str>> {
         self.last_durable.clone()
     }
@@ -173,18 +178,18 @@ impl Step {
         &self,
         method: &'static str,
         doing: &str,
-        answer: &StepAnswer,
+        answer: &Result<Writer, StepAnswer>,
     ) -> Result<i64, Error> {
         match *answer {
-            StepAnswer::Stored(writer) => {
+            Ok(writer) => {
                 self.steps.state().commits.add(&self.name, method, writer);
                 Ok(writer.xid)
             }
-            StepAnswer::Lost => {
+            Err(StepAnswer::Lost) => {
                 let what = format!("{doing}: this run no longer has the job; roll back, and stop the work");
                 Err(Error::new(ErrorKind::ClaimLost, what))
             }
-            StepAnswer::Earlier(_) | StepAnswer::Again => {
+            Err(_) => {
                 self.keep_name(super::Use::Unconfirmed);
                 let what = format!("{doing}: it is stored already; roll back, and the next run finds it");
                 Err(Error::new(ErrorKind::Conflict, what))

@@ -267,7 +267,7 @@ impl Step {
     /// The result that was stored under this name before, if there is one.
     pub(crate) fn earlier(&self, answer: StepAnswer) -> Result<Option<Json>, Error> {
         match answer {
-            StepAnswer::Stored(_) => Ok(None),
+            StepAnswer::Stored => Ok(None),
             StepAnswer::Earlier(earlier) => Ok(earlier),
             StepAnswer::Lost | StepAnswer::Again => {
                 let what = format!(

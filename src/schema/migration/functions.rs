@@ -41,6 +41,8 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/lanes/lingering.sql"),
     include_str!("../../../migrations/functions/lanes/deprecated.sql"),
     include_str!("../../../migrations/functions/workflows/wakes.sql"),
+    include_str!("../../../migrations/functions/workflows/children.sql"),
+    include_str!("../../../migrations/functions/workflows/steps.sql"),
     include_str!("../../../migrations/functions/workflows/steps_inside.sql"),
     include_str!("../../../migrations/functions/workflows/cancel.sql"),
     include_str!("../../../migrations/functions/workflows/signal_rows.sql"),

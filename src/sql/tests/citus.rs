@@ -9,7 +9,10 @@ const FOR_COORDINATOR: [&str; 8] =
     ["check", "interest", "inventory", "listen", "notify", "push_or_start", "signal_inside", "take_turns"];
 
 /// A statement with one of these changes or locks something. The others also work with the rights of a reader.
-const WRITES: [&str; 26] = [
+const WRITES: [&str; 29] = [
+    "store_steps(",
+    "store_children(",
+    "wake_briefly(",
     "complete_jobs(",
     "store_step_inside(",
     "insert_jobs(",

@@ -354,6 +354,7 @@ fn workflows() -> Vec<AnyStatement> {
             .into(),
         RelayNews { opens: false }.into(),
         Wake { jobs: vec![1], after: Some(0), waits: false }.into(),
+        Wake { jobs: vec![1], after: None, waits: true }.into(),
         StoreChildren { worker: ME.into(), id, name: "s".into(), jobs: vec![job("a")].into(), began_at: None }.into(),
         ReadChildren { parent: 1, first: 1, last: 2, after: 0, rest: true }.into(),
         ForgetChildren(vec![1]).into(),

@@ -60,7 +60,7 @@ impl Claimer {
             cx.out.observe(Event::Claimed { count: got });
         }
         reply.malformed.iter().for_each(|row| cx.out.direct(Directive::Settle(RunResult::unreadable(&cx.rules, row))));
-        cx.out.direct(if fills { Directive::Fill(reply.jobs) } else { Directive::Start(reply.jobs) });
+        cx.out.direct(if fills { Directive::Fill(reply.jobs) } else { Directive::Start(sent_at, reply.jobs) });
         exhausted.into_iter().for_each(|kind| cx.out.direct(Directive::StartBatch(kind)));
         cx.out.notice(Notice::Claimed { jobs: got, may_be_more });
     }

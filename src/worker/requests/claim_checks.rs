@@ -1,11 +1,11 @@
 //! Decides whether a run may begin a step.
 //!
-//! A worker that was cut off or frozen doesn't know what has happened to its jobs. So the server is asked before each step, and
-//! no step begins without its reply. One statement asks for all runs that wait.
+//! A worker that was cut off or frozen doesn't know what has happened to its jobs. So no step begins without a new reply of the
+//! server. Mostly that is the reply to the claim or to the step before. Otherwise one statement asks for all runs that wait.
 
 use std::mem::take;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use crate::connection::fault::FaultKind;
 use crate::handler::cancellation::CancelReason;
@@ -15,6 +15,7 @@ use crate::job::id::RunId;
 use crate::sql::Operation;
 use crate::time::{later, seconds};
 use crate::worker::prelude::*;
+use crate::worker::runs::run::RowState;
 
 /// The time until a claim with an expired lease is checked again. It is renewed meanwhile.
 const CHECK_AGAIN: Duration = Duration::from_millis(300);
@@ -53,9 +54,14 @@ impl Duty for ClaimChecks {
         cx.soonest(self.waiting.iter().map(|it| it.not_before))
     }
 
-    fn on_request(&mut self, _: &WorkerContext, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
-        let HandlerRequest::CheckClaim { in_transaction, last_step, sender } = request else { return Some(request) };
-        self.waiting.push(Check { id, in_transaction, last_step, sender, not_before: Timer::default() });
+    fn on_request(&mut self, cx: &WorkerContext, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
+        let HandlerRequest::CheckClaim { in_transaction, last_step, must_ask, sender } = request else {
+            return Some(request);
+        };
+        match confirmed(cx, id, last_step.as_deref()).filter(|_| !must_ask) {
+            Some(at) => sender.send(Ok(Verdict::Begin(at))),
+            None => self.waiting.push(Check { id, in_transaction, last_step, sender, not_before: Timer::default() }),
+        }
         None
     }
 
@@ -65,6 +71,13 @@ impl Duty for ClaimChecks {
             self.waiting.clear();
         }
     }
+}
+
+/// The beginning of a step that needs no statement.
+fn confirmed(cx: &WorkerContext, id: RunId, last_step: Option<&str>) -> Option<SystemTime> {
+    let run = cx.runs.get(id)?;
+    let is_well = run.row == RowState::Claimed && !run.is_past_timeout(cx.now) && cx.connections.is_up(Link::Work);
+    run.confirmation.as_ref().filter(|_| is_well)?.admits(cx.now, last_step)
 }
 
 impl ClaimChecks {

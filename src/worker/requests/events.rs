@@ -1,5 +1,7 @@
 //! Tells observers what the requests of handlers have stored.
 
+use std::collections::BTreeSet;
+
 use crate::handler::queries::children::StoreChildren;
 use crate::handler::queries::steps::StepResult;
 use crate::handler::steps::Part;
@@ -22,14 +24,13 @@ pub(super) fn step_stored(cx: &WorkerContext, entry: &StepResult) {
     }
 }
 
-/// `new_kinds` is empty if an earlier statement has stored the children, so no child counts twice.
-pub(super) fn children_stored(cx: &WorkerContext, sent: &StoreChildren, new_kinds: &[String]) {
-    for child_kind in new_kinds {
+pub(super) fn children_stored(cx: &WorkerContext, sent: &StoreChildren) {
+    for child_kind in BTreeSet::from_iter(sent.jobs.iter().map(|job| &job.kind)) {
         cx.out.observe(Event::ChildrenEnqueued {
             job: sent.id.job_id(),
             run: sent.id.run_count(),
             kind: kind_of(cx, sent.id),
-            child_kind: child_kind.clone(),
+            child_kind: child_kind.to_string(),
             count: sent.jobs.iter().filter(|job| job.kind == *child_kind).count(),
         });
     }

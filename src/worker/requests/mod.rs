@@ -7,7 +7,7 @@ pub(crate) mod claim_checks;
 mod events;
 pub(crate) mod patience;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 
 use crate::connection::fault::{Fault, FaultKind};
@@ -21,10 +21,13 @@ use crate::handler::request::{AnswerSender, HandlerRequest, StoreStep};
 use crate::job::backoff::Retry;
 use crate::job::id::RunId;
 use crate::job::info::JobInfo;
+use crate::job::submit::NewJob;
+use crate::limits::CONFIRMED_FOR;
 use crate::sql::Operation;
 use crate::sql::notification::CancelledJobs;
 use crate::worker::notice::Directive;
 use crate::worker::prelude::*;
+use crate::worker::runs::confirmation::Confirmation;
 
 /// The most steps that one statement stores, and the bytes after which it takes no more.
 const MAX_STEPS: usize = 500;
@@ -32,6 +35,9 @@ const MAX_BYTES: usize = 1_000_000;
 
 /// Children for later are announced as due in so many seconds. Workers then scan for due jobs, and learn the true time.
 const DUE_SOON: f64 = 0.001;
+
+/// The server counts microseconds, so a child with a shorter delay may be ready.
+const SHORTEST_DELAY: f64 = 1e-6;
 
 /// The pause of all requests after a failure. It leaves the connection to exchanges.
 const PAUSE: Duration = Duration::from_millis(25);
@@ -48,6 +54,8 @@ pub(crate) struct Requests {
     /// Runs whose last request has failed: their backoff, and since when.
     failing: BTreeMap<RunId, (Timer, Retry, Instant)>,
     pause: Timer,
+    /// Cancels of running children, which are answered when those can begin no further step.
+    cancels: Vec<(Timer, AnswerSender<()>)>,
 }
 
 enum Waiting {
@@ -78,7 +86,8 @@ impl Duty for Requests {
     }
 
     fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        cx.soonest(self.failing.values().map(|(timer, ..)| *timer).chain([self.pause]))
+        let cancel = self.cancels.first().map(|(timer, _)| *timer);
+        cx.soonest(self.failing.values().map(|(timer, ..)| *timer).chain([self.pause]).chain(cancel))
     }
 
     fn on_request(&mut self, cx: &WorkerContext, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
@@ -127,6 +136,8 @@ impl Duty for Requests {
         if cx.shutdown.is_forced() && !cx.connections.is_up(Self::LINK) {
             self.waiting.clear();
         }
+        let due = self.cancels.partition_point(|(timer, _)| !timer.is_running(cx.now));
+        self.cancels.drain(..due).for_each(|(_, sender)| sender.send(Ok(())));
     }
 }
 
@@ -141,17 +152,27 @@ fn ask<O: Operation + Clone, T: 'static>(
     sender: AnswerSender<T>,
     then: impl FnOnce(&WorkerContext, &O, O::Output, AnswerSender<T>) -> Option<Request> + 'static,
 ) -> Request {
+    ask_with(operation, doing, sender, |_, cx, sent, output, sender| then(cx, sent, output, sender))
+}
+
+/// The same, if `then` needs the duty.
+fn ask_with<O: Operation + Clone, T: 'static>(
+    operation: O,
+    doing: &'static str,
+    sender: AnswerSender<T>,
+    then: impl FnOnce(&mut Requests, &WorkerContext, &O, O::Output, AnswerSender<T>) -> Option<Request> + 'static,
+) -> Request {
     Box::new(move |id| {
         let call = Call::new(operation, move |requests: &mut Requests, cx, sent: &O, reply| {
             if reply.as_ref().is_ok_and(|output| sent.should_retry(output)) && requests.repeats(cx, id) {
-                requests.waiting.push_front(Waiting::Single(id, ask(sent.clone(), doing, sender, then)));
+                requests.waiting.push_front(Waiting::Single(id, ask_with(sent.clone(), doing, sender, then)));
                 return Ok(());
             }
             let retry_in = requests.retry_in(cx, id, reply.as_ref().err().copied());
             let handled = if reply.is_ok() { Ok(()) } else { Err(Resend::In(retry_in.unwrap_or_default())) };
             let next = match reply {
-                Ok(output) => then(cx, sent, output, sender),
-                Err(_) if retry_in.is_some() => Some(ask(sent.clone(), doing, sender, then)),
+                Ok(output) => then(requests, cx, sent, output, sender),
+                Err(_) if retry_in.is_some() => Some(ask_with(sent.clone(), doing, sender, then)),
                 Err(fault) => {
                     sender.send(Err(fault.to_error(doing)));
                     None
@@ -194,29 +215,42 @@ fn read_children(read: ReadChildren, mut jobs: Vec<JobInfo>, sender: AnswerSende
 }
 
 fn store_children(store: StoreChildren, sender: AnswerSender<StepAnswer>) -> Request {
-    ask(store, StoreChildren::DOING, sender, |cx, sent, (stored, kinds), sender| {
-        events::children_stored(cx, sent, &kinds);
-        kinds.iter().for_each(|kind| cx.announce(kind, 0.0));
-        if sent.jobs.iter().any(|job| job.delay > 0.0 || job.due_at.is_some()) {
-            kinds.iter().for_each(|kind| cx.announce(kind, DUE_SOON));
+    ask(store, StoreChildren::DOING, sender, |cx, sent, (stored, ids), sender| {
+        if !ids.is_empty() {
+            events::children_stored(cx, sent);
         }
+        announce_children(cx, &ids, &sent.jobs);
         let StepAnswer::Again = stored else { return answer(cx, sent, stored, sender) };
         Some(store_children(sent.clone(), sender))
     })
 }
 
+/// Only the server knows whether a due time has passed, so such a child is announced in both ways.
+fn announce_children(cx: &WorkerContext, ids: &[i64], jobs: &[NewJob]) {
+    let children = || ids.iter().zip(jobs);
+    let ready = children().filter(|(_, job)| job.delay < SHORTEST_DELAY || job.due_at.is_some());
+    cx.made_ready(&Vec::from_iter(ready.map(|(id, job)| (*id, job.kind.to_string()))));
+    let later = children().filter(|(_, job)| job.delay > 0.0 || job.due_at.is_some());
+    BTreeSet::from_iter(later.map(|(_, job)| &job.kind)).into_iter().for_each(|kind| cx.announce(kind, DUE_SOON));
+}
+
 fn cancel(ids: Vec<i64>, sender: AnswerSender<()>) -> Request {
-    ask(CancelChildren(ids), CancelChildren::DOING, sender, |cx, sent, woken, sender| {
+    ask_with(CancelChildren(ids), CancelChildren::DOING, sender, |requests, cx, sent, woken, sender| {
         announce(cx, &woken);
-        woken.again.into_iter().for_each(|job| cx.out.notice(Notice::MayResume(job)));
-        answer(cx, sent, (), sender)
+        woken.again.iter().for_each(|job| cx.out.notice(Notice::MayResume(*job)));
+        if woken.cancelled.is_empty() && woken.again.is_empty() {
+            return answer(cx, sent, (), sender);
+        }
+        requests.cancels.push((Timer::at(cx.after(CONFIRMED_FOR)), sender));
+        None
     })
 }
 
 fn store_steps(cx: &WorkerContext, asked: Vec<StoreStep>) -> Call<Requests> {
     let (worker, steps) = (cx.rules.worker.clone(), asked.iter().map(|it| it.step.clone()).collect());
-    Call::new(StoreSteps { worker, steps }, |requests: &mut Requests, cx, _, reply| {
-        requests.steps_stored(cx, asked, reply)
+    let sent_at = cx.now;
+    Call::new(StoreSteps { worker, steps }, move |requests: &mut Requests, cx, _, reply| {
+        requests.steps_stored(cx, sent_at, asked, reply)
     })
 }
 
@@ -232,14 +266,22 @@ impl Requests {
         }
     }
 
-    fn steps_stored(&mut self, cx: &WorkerContext, asked: Vec<StoreStep>, reply: Replied<'_, StoreSteps>) -> Handled {
+    fn steps_stored(
+        &mut self,
+        cx: &WorkerContext,
+        sent_at: Instant,
+        asked: Vec<StoreStep>,
+        reply: Replied<'_, StoreSteps>,
+    ) -> Handled {
         let answers = match reply {
             Ok(answers) => answers,
             Err(fault) => return Err(self.steps_failed(cx, asked, fault)),
         };
-        for (it, answer) in asked.into_iter().zip(answers) {
+        for (it, (answer, claim)) in asked.into_iter().zip(answers) {
             self.failing.remove(&it.step.id);
-            if let StepAnswer::Stored(_) = answer {
+            let confirmation = claim.map(|claim| Confirmation::of_step(sent_at, cx.now, &it.step, claim));
+            cx.out.direct(Directive::Confirm(it.step.id, confirmation));
+            if let StepAnswer::Stored = answer {
                 events::step_stored(cx, &it.step);
             }
             if let StepAnswer::Again = answer { self.add_step(it) } else { it.sender.send(Ok(answer)) }

@@ -5,6 +5,7 @@
 
 pub(super) mod batches;
 pub(super) mod cancellations;
+pub(super) mod confirmation;
 mod counts;
 mod failure;
 mod hung;
@@ -28,6 +29,7 @@ use crate::job::id::RunId;
 use crate::time::later;
 
 use batches::Batches;
+use confirmation::Confirmation;
 use result::RunResult;
 use run::{Abort, AbortReason, HandlerState, RowState, Run};
 
@@ -156,8 +158,8 @@ impl Runs {
         self.runs.values().flat_map(|run| run.timers())
     }
 
-    /// Starts jobs that were claimed for free slots.
-    pub(super) fn start(&mut self, now: Instant, jobs: Vec<ClaimedJob>) {
+    /// Starts jobs that were claimed for free slots, by a statement that was sent at that time.
+    pub(super) fn start(&mut self, now: Instant, sent_at: Instant, jobs: Vec<ClaimedJob>) {
         for job in jobs {
             let Some(kind) = self.admit(now, &job) else { continue };
             if let Some(limits) = self.rules.kind(kind).and_then(|rule| rule.batch) {
@@ -165,6 +167,10 @@ impl Runs {
                 continue;
             }
             self.insert(now, kind, &job, None);
+            self.confirm(
+                job.id,
+                self.rules.kind(kind).and_then(|rule| Confirmation::of_claim(sent_at, now, &job, rule.lease)),
+            );
             self.observe_start(kind, &job, Duration::ZERO);
             self.out.output(Output::Start(Box::new(self.start_of(kind, job))));
         }
@@ -228,6 +234,12 @@ impl Runs {
         let timeout = self.rules.timeout_of(run.kind).map(|timeout| later(now, timeout));
         for id in run.batch.into_iter().flat_map(|batch| self.batches.runs(batch)).chain([id]) {
             self.runs.get_mut(&id).into_iter().for_each(|run| run.timeout.set(timeout));
+        }
+    }
+
+    pub(super) fn confirm(&mut self, id: RunId, confirmation: Option<Confirmation>) {
+        if let Some(run) = self.runs.get_mut(&id) {
+            run.confirmation = confirmation;
         }
     }
 
@@ -371,6 +383,7 @@ impl Runs {
     }
 
     pub(super) fn cancel(&mut self, id: RunId) {
+        self.confirm(id, None);
         if !self.take_back(id) {
             self.out.output(Output::Cancel(id, CancelReason::Requested));
         }

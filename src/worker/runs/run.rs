@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use super::confirmation::Confirmation;
 use super::splitting::FailedCall;
 use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
@@ -29,6 +30,7 @@ pub(crate) struct Run {
     pub(crate) has_children: bool,
     pub(crate) handler: HandlerState,
     pub(crate) row: RowState,
+    pub(crate) confirmation: Option<Confirmation>,
     /// A later run of the same job was claimed here, and given back.
     pub(super) superseded: bool,
     /// Set while a future is being stopped. A thread can't be stopped.
@@ -107,6 +109,7 @@ impl Run {
             has_children: false,
             handler: HandlerState::Running,
             row: RowState::Claimed,
+            confirmation: None,
             superseded: false,
             abort: None,
             timeout: Timer::default(),

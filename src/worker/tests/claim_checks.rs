@@ -6,9 +6,13 @@ use std::task::{Context, Poll, Waker};
 use super::contract::S;
 use super::world::{Behaviour, World, config, kind, ms};
 use crate::connection::pooler::Route;
+use crate::events::observer::Event;
 use crate::handler::cancellation::CancelReason::{self, ClaimLost, Requested, Shutdown, TimedOut};
-use crate::handler::request::{Answer, Fallback, HandlerRequest, Verdict, answer_channel};
+use crate::handler::queries::steps::StepAnswer;
+use crate::handler::request::{Answer, AnswerSender, Fallback, HandlerRequest, StoreStep, Verdict, answer_channel};
 use crate::job::id::RunId;
+use crate::limits::CONFIRMED_FOR;
+use crate::sql::samples;
 use crate::worker::kinds::KindRule;
 use crate::worker::settings::Config;
 use crate::worker::{Input, Link};
@@ -27,16 +31,33 @@ fn running(config: Config, rule: KindRule) -> World {
     world
 }
 
-fn ask(world: &mut World, job: i64) -> Answer<Verdict> {
+fn request<T>(world: &mut World, job: i64, request: impl FnOnce(AnswerSender<T>) -> HandlerRequest) -> Answer<T> {
     let (sender, answer) = answer_channel();
-    world.tell(
-        0,
-        Input::Asked(
-            RunId { job, run: 1 },
-            HandlerRequest::CheckClaim { in_transaction: false, last_step: None, sender },
-        ),
-    );
+    world.tell(0, Input::Asked(RunId { job, run: 1 }, request(sender)));
     answer
+}
+
+fn ask(world: &mut World, job: i64) -> Answer<Verdict> {
+    ask_after(world, job, None, false)
+}
+
+fn ask_after(world: &mut World, job: i64, last_step: Option<&str>, must_ask: bool) -> Answer<Verdict> {
+    let last_step = last_step.map(Into::into);
+    request(world, job, |sender| HandlerRequest::CheckClaim { in_transaction: false, last_step, must_ask, sender })
+}
+
+fn store(world: &mut World, job: i64) -> Answer<StepAnswer> {
+    let step = samples::step_result(RunId { job, run: 1 }, "stored");
+    request(world, job, |sender| HandlerRequest::StoreStep(StoreStep { step, sender }))
+}
+
+fn wait_for<T>(world: &mut World, mut answer: Answer<T>) {
+    let mut is_pending = true;
+    world.run_while(world.time + S(1), |_| {
+        is_pending &= Pin::new(&mut answer).poll(&mut Context::from_waker(Waker::noop())).is_pending();
+        is_pending
+    });
+    assert!(!is_pending);
 }
 
 fn after(seconds: u64, world: &mut World, answer: &mut Answer<Verdict>) -> Poll<Option<CancelReason>> {
@@ -140,7 +161,7 @@ fn only_behind_a_pooler_a_step_in_a_transaction_begins_without_a_reply() {
             0,
             Input::Asked(
                 RunId { job: 1, run: 1 },
-                HandlerRequest::CheckClaim { in_transaction: true, last_step: None, sender },
+                HandlerRequest::CheckClaim { in_transaction: true, last_step: None, must_ask: false, sender },
             ),
         );
         let fallback = HandlerRequest::InTransaction(Fallback::new(&answer, Ok(Verdict::Unconfirmed)));
@@ -148,4 +169,96 @@ fn only_behind_a_pooler_a_step_in_a_transaction_begins_without_a_reply() {
         assert_eq!(after(1, &mut world, &mut plain), Poll::Pending);
         assert_eq!(Pin::new(&mut answer).poll(&mut Context::from_waker(Waker::noop())).map(Result::unwrap), verdict);
     }
+}
+
+#[test]
+fn a_new_claim_is_the_check_for_the_first_step() {
+    for (wait, checks) in [(ms(0), 0), (CONFIRMED_FOR, 1)] {
+        let mut world = World::new(1);
+        world.behave(|_, _| Behaviour::stuck());
+        world.enqueue_many("a", 1);
+        world.add(config(1), vec![kind("a")]);
+        world.run_while(S(1), |world| world.nodes[0].events(|it| matches!(it, Event::Started { .. })) == 0);
+        world.run_until(world.time + wait);
+        let mut answer = ask(&mut world, 1);
+        assert_eq!(
+            (after(1, &mut world, &mut answer), world.nodes[0].sent("check_claims")),
+            (Poll::Ready(None), checks)
+        );
+    }
+}
+
+#[test]
+fn the_steps_of_several_runs_share_a_statement_which_is_the_check_for_their_next_ones() {
+    let mut world = running(config(4), kind("a"));
+    for stored in [1, 2, 3, 4].map(|job| store(&mut world, job)) {
+        wait_for(&mut world, stored);
+    }
+    let answers = [1, 2, 3, 4].map(|job| ask_after(&mut world, job, Some("stored"), false));
+    assert_eq!(answers.map(|mut answer| after(1, &mut world, &mut answer)), [Poll::Ready(None); 4]);
+    assert_eq!(["store_steps", "check_claims"].map(|name| world.nodes[0].sent(name)), [2, 0]);
+}
+
+#[test]
+fn a_stored_step_is_no_check_if_it_is_slow_or_not_the_last_or_beside_transactions() {
+    for (latency, last_step, must_ask) in
+        [(CONFIRMED_FOR, "stored", false), (ms(0), "other", false), (ms(0), "stored", true)]
+    {
+        let mut world = running(config(1), kind("a"));
+        world.latency = latency;
+        let stored = store(&mut world, 1);
+        wait_for(&mut world, stored);
+        world.server.request_cancel(1);
+        let mut answer = ask_after(&mut world, 1, Some(last_step), must_ask);
+        assert_eq!(after(1, &mut world, &mut answer), Poll::Ready(Some(Requested)));
+    }
+}
+
+#[test]
+fn a_step_that_is_stored_after_a_cancel_or_the_lease_admits_no_other() {
+    for reason in [Requested, ClaimLost] {
+        let mut fixed = config(1);
+        fixed.renew_leases = false;
+        let mut world = running(fixed, short_lease());
+        if reason == Requested {
+            world.server.request_cancel(1);
+        } else {
+            world.run_until(ms(3_200));
+        }
+        let stored = store(&mut world, 1);
+        wait_for(&mut world, stored);
+        let mut answer = ask_after(&mut world, 1, Some("stored"), false);
+        assert_eq!(after(1, &mut world, &mut answer), Poll::Ready(Some(reason)));
+    }
+}
+
+#[test]
+fn the_cancel_of_a_running_child_returns_when_no_earlier_reply_counts() {
+    let mut world = running(config(2), kind("a"));
+    let began = world.time;
+    let cancel = request(&mut world, 1, |sender| HandlerRequest::Cancel { jobs: vec![2], sender });
+    wait_for(&mut world, cancel);
+    assert!((CONFIRMED_FOR..2 * CONFIRMED_FOR).contains(&(world.time - began)));
+}
+
+#[test]
+fn a_few_children_are_claimed_without_a_search_by_any_worker_of_their_kind() {
+    let mut world = World::new(1);
+    world.behave(|_, _| Behaviour::stuck());
+    world.enqueue_many("a", 1);
+    for name in ["a", "b"] {
+        world.add(config(8), vec![kind(name)]);
+    }
+    world.run_until(ms(2_500));
+    let searches = |world: &World| [0, 1].map(|node| world.nodes[node].searches.len());
+    let before = searches(&world);
+    let jobs = Vec::from(["a", "a", "b", "b"].map(samples::job)).into();
+    let _stored = request(&mut world, 1, |sender| HandlerRequest::StoreChildren {
+        name: "all".into(),
+        jobs,
+        began_at: None,
+        sender,
+    });
+    world.run_until(ms(2_550));
+    assert_eq!(([0, 1].map(|node| world.claimed_by(node)), searches(&world)), ([3, 2], before));
 }

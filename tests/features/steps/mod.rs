@@ -6,6 +6,7 @@ mod blocked_calls;
 mod bulk_retries;
 mod cancelled_dead;
 mod chains;
+mod cost;
 mod crashing;
 mod family;
 mod flow;

@@ -255,16 +255,26 @@ fn lose_children_once(place: &Place, when: &str) {
 #[test]
 fn a_job_enqueues_its_children_again_if_the_server_has_lost_them() {
     test_support::not_on_citus!("it creates a trigger");
-    // Before the run reads how they stand, and before its pause is stored.
-    for (when, first_end) in [("NEW.event = 15", Retried), ("NEW.event = 7", Paused)] {
+    // Right after they were stored, and with the pause.
+    for when in ["NEW.event = 15", "NEW.event = 7"] {
         for front in [Front::Threads, Front::Futures] {
             let place = Place::new(front);
             lose_children_once(&place, when);
             place.start(&[Op::Spawn(vec![Flow(vec![step("child")])])]);
-            assert_eq!(place.work(), [first_end, Paused, Completed, Completed], "{when}");
+            assert_eq!(place.work(), [Paused, Paused, Completed, Completed], "{when}");
             assert_eq!(place.take_notes(), ["child", "completed"]);
         }
     }
+}
+
+#[test]
+fn a_race_that_finds_its_new_children_lost_is_retried() {
+    test_support::not_on_citus!("it creates a trigger");
+    both(|place| {
+        lose_children_once(place, "NEW.event = 15");
+        place.start(&[Op::Race(vec![Flow(vec![step("child")])], true)]);
+        assert_eq!(place.work(), [Retried, Paused, Completed, Completed]);
+    });
 }
 
 #[test]

@@ -22,7 +22,8 @@ pub(crate) async fn children<'a, T: Task>(
 ) -> Result<Vec<JobInfo>, TaskError> {
     let name = &*step.name;
     let check = async {
-        let ends = ends(step, name, || new_jobs(name, tasks), or_cancel).await?;
+        let ends =
+            ends(step, name, || new_jobs(name, tasks), if or_cancel { Rest::IfOneIsDead } else { Rest::Never }).await?;
         if ends.wait {
             step.cancel(if ends.has_dead { ends.rest } else { Vec::new() }).await?;
             return Ok(Standing::Blocked(vec![Wait {
@@ -54,12 +55,20 @@ pub(crate) fn results<T: Attaches>(name: &str, children: &[JobInfo]) -> Result<V
     children.iter().map(result).collect()
 }
 
-/// Enqueues the children unless they are stored, and says how they stand. With `rest`, it names those that have not ended.
+/// When a wait needs the IDs of the children that have not ended.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Rest {
+    Never,
+    IfOneIsDead,
+    Always,
+}
+
+/// Enqueues the children unless they are stored, and says how they stand.
 pub(super) async fn ends(
     step: &Step,
     name: &str,
     jobs: impl FnOnce() -> Result<Vec<NewJob>, TaskError>,
-    rest: bool,
+    rest: Rest,
 ) -> Result<ChildrenPage, TaskError> {
     let stored = step.children(name)?;
     let range = match stored {
@@ -74,7 +83,13 @@ pub(super) async fn ends(
     if let Some(jobs) = step.fixed_ends(name)? {
         return Ok(ChildrenPage { jobs, ..ChildrenPage::default() });
     }
-    let ends = step.read_ends(range, rest).await?;
+    let (.., count) = range;
+    let ends = if stored.is_none() && count > 0 && rest != Rest::Always {
+        // They are new. If they end before the pause is stored, the job is woken at once.
+        ChildrenPage { wait: true, ..ChildrenPage::default() }
+    } else {
+        step.read_ends(range, rest != Rest::Never).await?
+    };
     if !ends.wait {
         // A failover may have lost children that this run has stored, together with their step. The next run finds out.
         let is_final = stored.is_some();

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::SystemTime;
 
-use super::children::{ends, last_end, store_ends};
+use super::children::{Rest, ends, last_end, store_ends};
 use super::signal_waits::{close_if_empty, find_next, report_unreadable, taken_signal};
 use super::steps::store_part;
 use super::waits::{Receipt, Standing, store_winner, wait};
@@ -70,7 +70,7 @@ async fn race<R>(step: &Step, waits: FirstOf<'_, R>) -> Result<Standing<R>, Task
     let mut losers = Vec::new();
     let mut ended = Vec::new();
     for Children { name, jobs, then } in children {
-        let ends = ends(step, &name, jobs, cancels_losers).await?;
+        let ends = ends(step, &name, jobs, if cancels_losers { Rest::Always } else { Rest::Never }).await?;
         losers.extend(ends.rest);
         if ends.wait {
             blocked.push(part_of(step, Cause::Children, &name));
@@ -173,7 +173,7 @@ async fn replay<R>(step: &Step, waits: FirstOf<'_, R>, winner: Winner) -> Result
 /// They stay the winner. If one was requeued before their ends were fixed, the job waits for them alone.
 async fn replay_children<R>(step: &Step, children: Children<'_, R>) -> Result<Standing<R>, TaskError> {
     let Children { name, jobs, then } = children;
-    let ends = ends(step, &name, jobs, false).await?;
+    let ends = ends(step, &name, jobs, Rest::Never).await?;
     if ends.wait {
         // A wait beside this one may go first now.
         if step.has_turn() {

@@ -15,7 +15,10 @@ use crate::features::output::queries::StoreOutput;
 use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted};
 use crate::features::schedule::queries::{DeclareSchedules, FindDueSchedules, FireSchedules};
 use crate::features::throughput::queries::AddThroughput;
+use crate::handler::queries::children::StoreChildren;
 use crate::handler::queries::claims::{CheckClaims, ClaimState};
+use crate::handler::queries::steps::{HeldClaim, StepAnswer, StoreSteps};
+use crate::handler::queries::wake::{CancelChildren, Woken};
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::sql::statement::{AnyStatement, Reply};
@@ -47,8 +50,6 @@ impl Server {
                 row.is_some_and(|row| row.cancel_requested && row.is_of(id.run, worker))
             };
             Reply::new::<Cancellations>(runs.iter().filter(asked).copied().collect())
-        } else if let Some(CheckClaims { worker, runs, .. }) = inquiry.get() {
-            Reply::new::<CheckClaims>(runs.iter().map(|id| self.claim_state(*id, worker)).collect())
         } else if let Some(batch) = inquiry.get::<CleanupBatch>() {
             Reply::new::<CleanupBatch>(self.cleanup(batch))
         } else if let Some(batch) = inquiry.get::<CleanupOnce>() {
@@ -106,7 +107,29 @@ impl Server {
         } else if let Some(search) = inquiry.get::<NextReady>() {
             Reply::new::<NextReady>(self.next_ready(search).into_iter().collect())
         } else {
+            self.answer_handler(inquiry)
+        }
+    }
+
+    fn answer_handler(&mut self, inquiry: &AnyStatement) -> Reply {
+        if let Some(CheckClaims { worker, runs, .. }) = inquiry.get() {
+            Reply::new::<CheckClaims>(runs.iter().map(|id| self.claim_state(*id, worker)).collect())
+        } else if let Some(StoreSteps { worker, steps }) = inquiry.get() {
+            Reply::new::<StoreSteps>(steps.iter().map(|step| self.store_step(step.id, worker)).collect())
+        } else if let Some(StoreChildren { jobs, .. }) = inquiry.get() {
+            Reply::new::<StoreChildren>((StepAnswer::Stored, jobs.iter().map(|job| self.enqueue_new(job).id).collect()))
+        } else if let Some(CancelChildren(jobs)) = inquiry.get() {
+            Reply::new::<CancelChildren>(Woken { cancelled: jobs.clone(), ..Woken::default() })
+        } else {
             panic!("not modelled: {inquiry:?}")
+        }
+    }
+
+    fn store_step(&self, id: RunId, worker: &str) -> (StepAnswer, Option<HeldClaim>) {
+        match self.claim_state(id, worker) {
+            ClaimState::Held { lease, at } => (StepAnswer::Stored, Some(HeldClaim { lease, at })),
+            ClaimState::Cancelled => (StepAnswer::Stored, None),
+            ClaimState::Lost | ClaimState::StepLost => (StepAnswer::Lost, None),
         }
     }
 
