@@ -79,13 +79,15 @@ impl WorkerContext {
         self.connections.listens() && self.connections.is_up(Link::Watch)
     }
 
-    /// This worker has made these jobs ready. It claims a few by their IDs, and tells all workers of the others.
+    /// This worker has made these jobs ready. It claims a few by their IDs, or names them to the workers of their kind.
+    /// If they are many, it tells all workers of their kinds.
     pub(crate) fn made_ready(&self, jobs: &[(i64, String)]) {
         let are_few = jobs.len() <= FEW_JOBS;
         let mut others: BTreeSet<&str> = BTreeSet::new();
         for (job, name) in jobs {
             match self.rules.kind_index(name) {
                 Some(kind) if are_few => self.out.notice(Notice::MadeReady(kind, *job)),
+                None if are_few => self.out.notice(Notice::Announce(Announcement::ForOthers(name.clone(), *job))),
                 _ => _ = others.insert(name),
             }
         }

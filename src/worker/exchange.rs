@@ -202,7 +202,7 @@ impl Exchanger {
         self.claimer.settled(cx, link, &self.settler.kinds_of(rows));
         self.claimer.lanes_freed(cx, link, &reply.awaited_by);
         self.settler.warn_of_unread(cx, rows, &reply.unread);
-        self.settler.settled(cx, sent_at, rows, reply.settled);
+        self.settler.settled(cx, sent_at, rows, reply.settled, &reply.successors);
         if let Some((claim, claimed)) = sent.claim.as_ref().zip(reply.claim) {
             self.settler.gather(cx, sent_at);
             self.claimer.claimed(cx, link, sent_at, claim, claimed);

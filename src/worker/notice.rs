@@ -120,6 +120,8 @@ pub(crate) enum Announcement {
     Ready(String),
     /// A ready job, with the names of its kind.
     Job(Vec<&'static str>, i64, Claimant),
+    /// A ready job of a kind that this worker does not have.
+    ForOthers(String, i64),
     Due(String, Instant),
     /// Jobs of an unknown kind are ready.
     Any,

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use tokio_postgres::error::SqlState;
 
 use super::notice::Directive;
-use super::queries::settle::{Settle, Settled, Settlement, UnreadCounts};
+use super::queries::settle::{Settle, Settled, Settlement, Successors, UnreadCounts};
 use super::runs::result::{CountsAs, RunResult};
 use super::runs::run::RowState;
 use super::shutdown_report::LeftReason;
@@ -212,7 +212,9 @@ impl Settler {
         sent_at: Instant,
         sent: &[Settlement],
         replies: Vec<(RunId, Settled)>,
+        successors: &Successors,
     ) {
+        announce_successors(cx, sent, &replies, successors);
         self.alone = false;
         self.size.answered(sent.len(), cx.since(sent_at));
         for (id, reply) in replies {
@@ -288,6 +290,19 @@ impl Settler {
     }
 }
 
+/// After a lost reply, only the kind of a successor is known.
+fn announce_successors(cx: &WorkerContext, sent: &[Settlement], replies: &[(RunId, Settled)], ids: &Successors) {
+    let mut named = Vec::new();
+    for (run, successor) in sent.iter().filter_map(|row| Some((row.id, row.successor.as_ref()?))) {
+        if let Some(id) = ids.get(&run.job) {
+            named.push((*id, successor.kind.to_owned()));
+        } else if replies.contains(&(run, Settled::Landed)) {
+            cx.announce(successor.kind, 0.0);
+        }
+    }
+    cx.made_ready(&named);
+}
+
 /// The job was cancelled before its result was stored. That counts, whatever the result was.
 fn cancelled(cx: &WorkerContext, mut result: Box<RunResult>) {
     result.settlement.outcome = JournalEvent::Cancelled;
@@ -326,8 +341,6 @@ fn stored(cx: &WorkerContext, result: Box<RunResult>, row: RowState) {
             cx.out.notice(Notice::MadeReady(index, id.job));
         } else if is_pending {
             rule.names().for_each(|name| cx.announce(name, delay));
-        } else if outcome == JournalEvent::Completed && result.settlement.successor.is_some() {
-            cx.announce(kind, 0.0);
         }
     } else if is_pending {
         // It got its event when the row was found.

@@ -127,7 +127,7 @@ impl Notifier {
 struct Unsent {
     ready: BTreeSet<String>,
     /// By the names of their kind.
-    jobs: BTreeMap<(Vec<&'static str>, Claimant), Vec<i64>>,
+    jobs: BTreeMap<(Vec<String>, Claimant), Vec<i64>>,
     /// Kinds with jobs for later, and when the first of them is due.
     due: BTreeMap<String, Instant>,
     any: bool,
@@ -140,7 +140,10 @@ impl Unsent {
         match announcement {
             Announcement::Ready(kind) => _ = self.ready.insert(kind.clone()),
             Announcement::Job(names, job, claimant) => {
-                self.jobs.entry((names.clone(), *claimant)).or_default().push(*job)
+                self.jobs.entry((names.iter().copied().map(str::to_owned).collect(), *claimant)).or_default().push(*job)
+            }
+            Announcement::ForOthers(kind, job) => {
+                self.jobs.entry((vec![kind.clone()], Claimant::ByRank)).or_default().push(*job);
             }
             Announcement::Due(kind, at) => {
                 self.due.entry(kind.clone()).and_modify(|first| *first = *at.min(first)).or_insert(*at);
@@ -169,7 +172,7 @@ impl Unsent {
             tell(take(&mut self.due).keys().map(String::as_str).collect(), due_in)
         } else {
             let ((names, claimant), jobs) = self.jobs.pop_first()?;
-            let notify = tell(names, Duration::ZERO)?;
+            let notify = tell(names.iter().map(String::as_str).collect(), Duration::ZERO)?;
             Some(Notify { payload: notification::with_jobs(&notify.payload, claimant, &jobs), ..notify })
         }
     }

@@ -8,7 +8,8 @@ use crate::sql::text::with_part;
 use crate::worker::queries::claim::{CLAIM, Claim, Method};
 use crate::worker::queries::claim_reply::ClaimReply;
 use crate::worker::queries::settle::{
-    COMPLETED, DISCARDED, Settle, Settled, UnreadCounts, accepted, brief, settled, unread, with_accepted,
+    COMPLETED, DISCARDED, Settle, Settled, Successors, UnreadCounts, accepted, brief, settled, successors, unread,
+    with_accepted,
 };
 
 const EXCHANGE_NAMED: Text = Text::new("exchange_named", || exchange(COMPLETED, Method::Named));
@@ -55,6 +56,7 @@ pub(crate) struct Exchanged {
     pub(crate) unread: UnreadCounts,
     /// The kinds whose jobs may have waited for these runs to leave their lanes.
     pub(crate) awaited_by: Vec<String>,
+    pub(crate) successors: Successors,
     pub(crate) claim: Option<ClaimReply>,
 }
 
@@ -136,6 +138,8 @@ impl SettleAndClaim {
         let claim = self.claim.as_ref().map(|claim| ClaimReply::read(claim, claimed));
         let unread = settled_rows.first().map(unread).transpose()?.unwrap_or_default();
         let awaited_by = settled_rows.first().map_or(Ok(None), |row| get(row, "awaited_by"))?.unwrap_or_default();
-        Ok(Exchanged { settled, unread, awaited_by, claim })
+        let is_full = self.settle.as_ref().is_some_and(|settle| !settle.brief);
+        let successors = if is_full { successors(settled_rows)? } else { Successors::new() };
+        Ok(Exchanged { settled, unread, awaited_by, successors, claim })
     }
 }

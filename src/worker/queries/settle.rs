@@ -194,6 +194,14 @@ pub(super) fn unread(row: &Row) -> Result<UnreadCounts, ReadError> {
     pairs.collect()
 }
 
+/// The IDs of new successors, by the IDs of the jobs that they continue.
+pub(crate) type Successors = BTreeMap<i64, i64>;
+
+pub(super) fn successors(rows: &[Row]) -> Result<Successors, ReadError> {
+    let pairs = each(rows, |row| Ok(Some(get(row, "job")?).zip(get(row, "successor")?)))?;
+    Ok(pairs.into_iter().flatten().collect())
+}
+
 pub(super) fn settled(row: &Row) -> Result<(RunId, Settled), ReadError> {
     Ok((RunId { job: get(row, "job")?, run: get(row, "run")? }, answer(row)?))
 }

@@ -14,7 +14,7 @@
 --   $17 next_kinds text[]  $18 next_payloads json[]  $19 next_lanes text[]   the successor of a completed job (NULL: none).
 --     None of its children may be in the input.
 -- A job that someone asked to cancel ends as cancelled, unless its run has completed without a successor.
--- Rows: one per run of the input: job, run, unread (of all completed jobs, as parts/unread.sql),
+-- Rows: one per run of the input: job, run, successor (if this statement has stored one), unread (of all completed jobs, as parts/unread.sql),
 --   awaited_by (the kinds whose jobs may wait in the lanes of any of these runs), answer
 --   0 accepted
 --   1 refused: the claim is not this worker's any more, and its result was never stored
@@ -90,7 +90,7 @@ noted AS (
   WHERE (status > {status.completed} OR NOT $9::bool) AND id NOT IN (SELECT id FROM stored)
   ON CONFLICT DO NOTHING),
 answered AS MATERIALIZED (
-  SELECT r.id, r.run_count, r.outcome, coalesce(
+  SELECT r.id, r.run_count, r.outcome, r.next_kind IS NOT NULL AS continues, coalesce(
     CASE WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone WHERE status = {status.cancelled}) THEN {settle.cancelled}
          WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone UNION ALL SELECT id, run_count FROM back) THEN {settle.accepted}
          WHEN EXISTS (
@@ -110,7 +110,8 @@ answered AS MATERIALIZED (
            AND NOT EXISTS (SELECT 1 FROM {schema}.finished f WHERE f.id = r.id OFFSET 0) THEN {settle.landed} END,
     {settle.refused})::smallint AS answer
   FROM result r)
-SELECT a.id AS job, a.run_count AS run, a.answer, (
+SELECT a.id AS job, a.run_count AS run, a.answer,
+  CASE WHEN a.continues THEN (SELECT h.successor FROM held h WHERE h.id = a.id LIMIT 1) END AS successor, (
   SELECT
     {unread}
   FROM answered done

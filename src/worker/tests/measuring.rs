@@ -160,6 +160,7 @@ impl Server {
             Reply::new::<SettleAndClaim>(Exchanged {
                 awaited_by: Vec::new(),
                 unread: Default::default(),
+                successors: Default::default(),
                 settled: accepted(settle.iter().flat_map(|settle| settle.rows.iter().map(|row| row.id))),
                 claim: claim.as_ref().map(|claim| self.claim(claim)),
             })

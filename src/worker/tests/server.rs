@@ -293,6 +293,7 @@ impl Server {
             Reply::new::<SettleAndClaim>(Exchanged {
                 awaited_by: settle.as_ref().map(|settle| self.awaited_by(settle, claim.as_ref())).unwrap_or_default(),
                 unread: Default::default(),
+                successors: Default::default(),
                 settled: settle.as_ref().map(|settle| self.settle(settle)).unwrap_or_default(),
                 claim: claim.as_ref().map(|claim| self.claim(claim)),
             })

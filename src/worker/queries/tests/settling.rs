@@ -386,3 +386,13 @@ fn a_brief_settlement_tells_only_what_it_has_accepted() {
         assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.live WHERE state = 2"), 2);
     }
 }
+
+#[test]
+fn a_handover_names_its_successor() {
+    let mut db = Db::new();
+    let [plain, continued] = [(); 2].map(|()| bare(db.claimed_one(ME), JournalEvent::Completed));
+    let successor = crate::job::successor::Successor { kind: "a", payload: json("1"), lane: None };
+    let job = continued.id.job;
+    let reply = db.ask(settlement(ME, vec![plain, Settlement { successor: Some(Box::new(successor)), ..continued }]));
+    assert_eq!(Vec::from_iter(reply.successors), [(job, db.value::<i64>("SELECT id FROM {schema}.live"))]);
+}
