@@ -42,7 +42,10 @@ empty AS (
   DELETE FROM "venturi".turn t
   WHERE t.ctid = ANY (ARRAY(
     SELECT e.ctid FROM "venturi".turn e
-    WHERE e.since IS NULL AND e.checked_at < now() - interval '5 minutes' ORDER BY e.checked_at LIMIT $2::int FOR UPDATE SKIP LOCKED))
+    WHERE e.since IS NULL AND e.checked_at < now() - interval '1 minute'
+      -- A claim by ID stores a turn without a list, and renews it only every few jobs.
+      AND (e.job_ids IS NOT NULL OR e.checked_at < now() - interval '5 minutes')
+    ORDER BY e.checked_at LIMIT $2::int FOR UPDATE SKIP LOCKED))
   RETURNING 1),
 cooled AS (
   UPDATE "venturi".kind_state s SET cools_until = NULL

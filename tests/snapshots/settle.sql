@@ -14,9 +14,8 @@
 --   $17 next_kinds text[]  $18 next_payloads json[]  $19 next_lanes text[]   the successor of a completed job (NULL: none).
 --     None of its children may be in the input.
 -- A job that someone asked to cancel ends as cancelled, unless its run has completed without a successor.
--- Rows: one per run of the input: job, run, unread (of all completed jobs, as parts/unread.sql),
+-- Rows: one per run of the input: job, run, successor (if this statement has stored one), unread (of all completed jobs, as parts/unread.sql),
 --   awaited_by (the kinds whose jobs may wait in the lanes of any of these runs), answer
--- Rows: one per run of the input: job, run, successor (if this statement has stored one), unread (of all completed jobs, as parts/unread.sql), answer
 --   0 accepted
 --   1 refused: the claim is not this worker's any more, and its result was never stored
 --   2 busy: this worker still has the claim, but another transaction holds the row; try again later
