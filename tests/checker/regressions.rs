@@ -90,7 +90,7 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
     (
         "a child with a delay starts without a poll",
         r#"{"setup": {"silent_queue": true}, "workers": [{"kinds": [1], "slots": 4}],
-            "actions": ["Idle", {"Enqueue": {"kind": 1, "count": 1, "program": ["Gate"]}},
+            "actions": ["Idle",
                 {"Enqueue": {"count": 1, "program": [{"Children": {"kind": 1, "count": 1, "delay": 50}}]}},
                 {"Join": {"kinds": [0], "slots": 1}}, "Rest"]}"#,
     ),
@@ -188,9 +188,9 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
     ),
     (
         "a worker that finds plain jobs notices its first lane",
-        r#"{"setup": {"silent_queue": true}, "workers": [{"kinds": [1], "slots": 4, "strict_priority": true}],
+        r#"{"setup": {"silent_queue": true}, "workers": [{"kinds": [1], "slots": 20, "strict_priority": true}],
             "actions": ["Idle", {"Enqueue": {"kind": 1, "count": 1, "lanes": 1}},
-                {"Enqueue": {"count": 1, "program": [{"Children": {"kind": 1, "count": 1, "program": ["Gate"]}}]}},
+                {"Enqueue": {"count": 1, "program": [{"Children": {"kind": 1, "count": 17, "program": ["Gate"]}}]}},
                 {"Join": {"kinds": [0], "slots": 1}}, "Rest", {"Restart": 0}]}"#,
     ),
     (

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// Commands that need no file of ours.
-const OTHERS: &[&str] = &["cargo run", "cargo new", "DATABASE_URL="];
+const OTHERS: &[&str] = &["cargo run", "cargo new", "git worktree add", "DATABASE_URL="];
 
 /// The path of this repository in commands of a reader's own package.
 const CLONE: &str = "../venturi";
@@ -72,7 +72,7 @@ fn every_command_names_a_script_or_a_program_that_is_there() {
             let mut words = command.split_whitespace().skip_while(|word| word.contains('='));
             let known = match words.next() {
                 None => true,
-                Some(script) if script.starts_with("scripts/") || script == ".ci/run" => root().join(script).is_file(),
+                Some(script) if script.contains('/') => root().join(script).is_file(),
                 Some("cargo") if !targets(command).is_empty() => {
                     targets(command).into_iter().all(|name| is_target(&manifest, name))
                 }

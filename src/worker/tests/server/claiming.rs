@@ -175,7 +175,7 @@ impl Server {
     fn take(&mut self, id: i64, worker: &str, claim: &Claim) -> ClaimedJob {
         let (now, at) = (self.now, self.clock());
         let version = self.next_version();
-        let is_counted = claim.round.is_some() || claim.named.is_some() && self.has_limits(self.live[&id].kind);
+        let is_counted = claim.round.is_some() || claim.named.is_some() && self.is_marked(self.live[&id].kind);
         let row = self.live.get_mut(&id).unwrap();
         let kind = claim.kinds.iter().position(|kind| *kind == row.kind).unwrap();
         row.run_count += 1;

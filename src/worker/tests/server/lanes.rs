@@ -52,10 +52,13 @@ impl Server {
         self.lanes.limits.keys().any(|(of, _)| of == kind)
     }
 
+    pub(super) fn is_marked(&self, kind: &str) -> bool {
+        self.has_limits(kind) || self.kind_needs.get(kind) == Some(&1)
+    }
+
     pub(super) fn has_lanes(&self, kinds: &[&str]) -> bool {
         let waits = |row: &Row| row.state == State::Ready && kinds.contains(&row.kind) && self.needs_lanes(row);
-        let is_marked = |kind: &&str| self.has_limits(kind) || self.kind_needs.get(*kind) == Some(&1);
-        kinds.iter().any(is_marked) || self.live.has_had_lanes && self.live.values().any(waits)
+        kinds.iter().any(|kind| self.is_marked(kind)) || self.live.has_had_lanes && self.live.values().any(waits)
     }
 
     /// Returns true if only a claim through lanes may take this row.
