@@ -200,7 +200,7 @@ impl Exchanger {
         let reply = reply.map_err(|fault| self.failed(cx, link, sent, fault))?;
         let rows = sent.settle.as_ref().map_or(&[][..], |settle| &settle.rows);
         self.claimer.settled(cx, link, &self.settler.kinds_of(rows));
-        self.claimer.lanes_freed(cx, link, &reply.awaited_by);
+        self.claimer.lanes_freed(cx, link, &reply.freed_kinds);
         self.settler.warn_of_unread(cx, rows, &reply.unread);
         self.settler.settled(cx, sent_at, rows, reply.settled, &reply.successors);
         if let Some((claim, claimed)) = sent.claim.as_ref().zip(reply.claim) {

@@ -99,7 +99,7 @@ taken AS (
     j.start_by IS NOT NULL AND j.start_by < j.claimed_at AS too_late, CASE WHEN j.failure_count > 0 THEN j.batch_limit END AS batch_limit,
     j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses > 1 AS suspect,
     coalesce(j.payload, (SELECT p.body FROM "venturi".payload p WHERE p.job_id = j.id)) AS payload)
-SELECT d.ids, d.runs, d.unread, d.awaited_by, t.*,
+SELECT d.ids, d.runs, d.unread, d.freed_kinds, t.*,
   -- What a search has seen. The server computes the columns in this order.
   --   lane_kinds text[]   the kinds with limits, and one with ready jobs in lanes. If there are any, it has taken nothing
   --   looked bigint       candidates read. If it has fewer jobs than that and than it wants, other transactions hold the rest
@@ -124,7 +124,7 @@ FROM (
   SELECT array_agg(id) AS ids, array_agg(run_count) AS runs,
     "venturi".leave_lanes(
       array_agg(kind) FILTER (WHERE lane > ''),
-      array_agg(lane) FILTER (WHERE lane > '')) AS awaited_by,
+      array_agg(lane) FILTER (WHERE lane > '')) AS freed_kinds,
     -- An aggregate over the completed jobs `done`: bigint[], as the function conclude_signals has it. It has to be read before their journals
     -- are deleted. Plain jobs have no journal, so one probe for the range of their IDs mostly spares them the call.
     CASE WHEN EXISTS (SELECT 1 FROM "venturi".journal e WHERE e.job_id BETWEEN min(done.id) AND max(done.id) OFFSET 0)

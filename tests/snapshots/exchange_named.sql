@@ -30,7 +30,7 @@ done AS (
     claimed_by, claimed_at, carry, ($15::text[])[noted], ($16::json[])[noted], kind, dedup_key, payload, trace, lane, parent, unique_key, origins
   FROM gone
   RETURNING id, run_count, kind, lane)
-SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, d.unread, d.awaited_by, c.*,
+SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, d.unread, d.freed_kinds, c.*,
   (SELECT EXISTS (
     SELECT 1 FROM "venturi".live s
     WHERE s.state = 2 AND s.claim_expires_at < now()
@@ -43,7 +43,7 @@ FROM (
   SELECT array_agg(id) AS ids, array_agg(run_count) AS runs,
     "venturi".leave_lanes(
       array_agg(kind) FILTER (WHERE lane > ''),
-      array_agg(lane) FILTER (WHERE lane > '')) AS awaited_by,
+      array_agg(lane) FILTER (WHERE lane > '')) AS freed_kinds,
     -- An aggregate over the completed jobs `done`: bigint[], as the function conclude_signals has it. It has to be read before their journals
     -- are deleted. Plain jobs have no journal, so one probe for the range of their IDs mostly spares them the call.
     CASE WHEN EXISTS (SELECT 1 FROM "venturi".journal e WHERE e.job_id BETWEEN min(done.id) AND max(done.id) OFFSET 0)

@@ -2,7 +2,7 @@
 --   $1 worker text
 -- Rows: one: ids, runs of the accepted results; NULL if there are none. Ask settle about the others, with the same results.
 --   One row, because a row for each job would cost more to send and to read than the rest of the answer.
---   It also has unread and awaited_by, as settle.
+--   It also has unread and freed_kinds, as settle.
 -- Locks: FOR UPDATE SKIP LOCKED in the order of the input, and advisory ones on lanes; never waits.
 -- Index: live_pkey, then TIDs; journal_pkey; kind_state_pkey and turn_pkey for jobs in lanes.  Writes finished.
 WITH
@@ -38,7 +38,7 @@ done AS (
 SELECT array_agg(id) AS ids, array_agg(run_count) AS runs,
   "venturi".leave_lanes(
     array_agg(kind) FILTER (WHERE lane > ''),
-    array_agg(lane) FILTER (WHERE lane > '')) AS awaited_by,
+    array_agg(lane) FILTER (WHERE lane > '')) AS freed_kinds,
   -- An aggregate over the completed jobs `done`: bigint[], as the function conclude_signals has it. It has to be read before their journals
   -- are deleted. Plain jobs have no journal, so one probe for the range of their IDs mostly spares them the call.
   CASE WHEN EXISTS (SELECT 1 FROM "venturi".journal e WHERE e.job_id BETWEEN min(done.id) AND max(done.id) OFFSET 0)

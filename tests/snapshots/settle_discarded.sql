@@ -29,7 +29,7 @@ entries AS (
 SELECT array_agg(id) AS ids, array_agg(run_count) AS runs,
   "venturi".leave_lanes(
     array_agg(kind) FILTER (WHERE lane > ''),
-    array_agg(lane) FILTER (WHERE lane > '')) AS awaited_by,
+    array_agg(lane) FILTER (WHERE lane > '')) AS freed_kinds,
   -- An aggregate over the completed jobs `done`: bigint[], as the function conclude_signals has it. It has to be read before their journals
   -- are deleted. Plain jobs have no journal, so one probe for the range of their IDs mostly spares them the call.
   CASE WHEN EXISTS (SELECT 1 FROM "venturi".journal e WHERE e.job_id BETWEEN min(done.id) AND max(done.id) OFFSET 0)

@@ -4,6 +4,7 @@ use std::thread;
 
 use super::*;
 use crate::job::lost_claim::ClaimRecovery;
+use crate::job::successor::Successor;
 
 const READY: &str = "state = 0, claimed_by = NULL, claim_expires_at = NULL, cancel_requested_at = NULL";
 const SCHEDULED: &str = "state = 1, claimed_by = NULL, claim_expires_at = NULL, cancel_requested_at = NULL";
@@ -94,4 +95,18 @@ fn no_statement_fails_or_drops_a_cancel_because_its_job_changes_at_that_moment()
         let ends: bool = db.value(&format!("{ends} WHERE id = {job}"));
         assert_eq!(ends, change.1 == CANCELLING, "{change:?}: {reply:?}");
     }
+}
+
+#[test]
+fn a_job_whose_lease_is_renewed_as_it_hands_over_has_one_successor() {
+    fn hand_over(id: RunId) -> SettleAndClaim {
+        let successor = Some(Box::new(Successor { kind: "next", payload: json("1"), lane: None }));
+        settlement(ME, vec![Settlement { successor, ..bare(id, JournalEvent::Completed) }])
+    }
+    let mut db = Db::new();
+    let live_kinds = "SELECT array_agg(kind ORDER BY id) FROM {schema}.live";
+    let (job, _) = overtaken(&mut db, (CLAIMED, CLAIMED), |id| hand_over(id).into());
+    assert_eq!(db.value::<Vec<String>>(live_kinds), ["a"]);
+    db.ask(hand_over(RunId { job, run: 1 }));
+    assert_eq!(db.value::<Vec<String>>(live_kinds), ["next"]);
 }

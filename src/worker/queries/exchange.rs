@@ -55,7 +55,7 @@ pub(crate) struct Exchanged {
     pub(crate) settled: Vec<(RunId, Settled)>,
     pub(crate) unread: UnreadCounts,
     /// The kinds whose jobs may have waited for these runs to leave their lanes.
-    pub(crate) awaited_by: Vec<String>,
+    pub(crate) freed_kinds: Vec<String>,
     pub(crate) successors: Successors,
     pub(crate) claim: Option<ClaimReply>,
 }
@@ -137,9 +137,9 @@ impl SettleAndClaim {
         };
         let claim = self.claim.as_ref().map(|claim| ClaimReply::read(claim, claimed));
         let unread = settled_rows.first().map(unread).transpose()?.unwrap_or_default();
-        let awaited_by = settled_rows.first().map_or(Ok(None), |row| get(row, "awaited_by"))?.unwrap_or_default();
+        let freed_kinds = settled_rows.first().map_or(Ok(None), |row| get(row, "freed_kinds"))?.unwrap_or_default();
         let is_full = self.settle.as_ref().is_some_and(|settle| !settle.brief);
         let successors = if is_full { successors(settled_rows)? } else { Successors::new() };
-        Ok(Exchanged { settled, unread, awaited_by, successors, claim })
+        Ok(Exchanged { settled, unread, freed_kinds, successors, claim })
     }
 }

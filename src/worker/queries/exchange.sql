@@ -7,7 +7,7 @@ WITH
 {candidates},
 taken AS (
   {mark_claimed})
-SELECT d.ids, d.runs, d.unread, d.awaited_by, t.*,
+SELECT d.ids, d.runs, d.unread, d.freed_kinds, t.*,
   {seen}
 FROM (
   {accepted}

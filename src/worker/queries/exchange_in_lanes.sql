@@ -6,7 +6,7 @@
 --   `done` is read. The statements of the function see what this one has written by then.
 WITH
 {settled}
-SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, d.unread, d.awaited_by, c.*,
+SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, d.unread, d.freed_kinds, c.*,
   {batch_limit},
   {limited_kinds},
   {stale}
@@ -16,7 +16,7 @@ FROM (
     array_agg(lane) FILTER (WHERE lane > '' AND kind = ANY ($3::text[])) AS lanes,
     {schema}.leave_lanes(
       array_agg(kind) FILTER (WHERE lane > '' AND kind <> ALL ($3::text[])),
-      array_agg(lane) FILTER (WHERE lane > '' AND kind <> ALL ($3::text[]))) AS awaited_by,
+      array_agg(lane) FILTER (WHERE lane > '' AND kind <> ALL ($3::text[]))) AS freed_kinds,
     {unread} AS unread
   FROM done WHERE (SELECT set_config('venturi.exchange', 'on', true)) = 'on') d,
   {schema}.claim_by_turns($1::text, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),

@@ -5,7 +5,7 @@
 -- Trap: the claim names `d`, so that it runs after the settlement and no longer counts those jobs.
 WITH
 {settled}
-SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, d.unread, d.awaited_by, c.*,
+SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, d.unread, d.freed_kinds, c.*,
   {stale}
 FROM (
   {accepted}

@@ -15,7 +15,7 @@
 --     None of its children may be in the input.
 -- A job that someone asked to cancel ends as cancelled, unless its run has completed without a successor.
 -- Rows: one per run of the input: job, run, successor (if this statement has stored one), unread (of all completed jobs, as parts/unread.sql),
---   awaited_by (the kinds whose jobs may wait in the lanes of any of these runs), answer
+--   freed_kinds (the kinds whose jobs may wait in the lanes of any of these runs), answer
 --   0 accepted
 --   1 refused: the claim is not this worker's any more, and its result was never stored
 --   2 busy: this worker still has the claim, but another transaction holds the row; try again later
@@ -27,7 +27,7 @@
 -- Writes finished (the row is the last journal entry) or journal (earlier runs).
 -- Trap: OFFSET 0 keeps the planner of PostgreSQL 18 from answering EXISTS by hashing all of a table.
 -- Trap: a renewal may change a row between snapshot and lock. The row then has a newer ctid, which this statement cannot see. It
---   stays locked, unchanged, and busy.
+--   stays locked, unchanged, and busy. hand_over would see it, and store a successor for each attempt.
 -- Rows that were written by hand may have more failures than runs, an entry for the run already, or an id that is in finished as
 -- well. Such a job fails no other, because of least(), greatest() and ON CONFLICT. The older entry stays. If finished has the id
 -- already, the result goes to the journal.
@@ -49,6 +49,7 @@ locked AS MATERIALIZED (
 handed AS MATERIALIZED (
   SELECT l.*, l.next_kind IS NOT NULL AND l.event = {event.completed} AS continues,
     CASE WHEN l.next_kind IS NOT NULL AND l.event = {event.completed}
+        AND l.tid = (SELECT seen.ctid FROM {schema}.live seen WHERE seen.id = l.id)
       THEN {schema}.hand_over(l.id, l.next_kind, l.next_payload, $9::bool, l.next_lane) END AS successor
   FROM locked l),
 held AS MATERIALIZED (SELECT h.* FROM handed h WHERE h.successor IS NOT NULL OR NOT h.continues),
@@ -123,5 +124,5 @@ SELECT a.id AS job, a.run_count AS run, a.answer,
     UNION ALL
     SELECT ended.kind, ended.lane FROM {schema}.finished ended WHERE ended.id = done.id
     LIMIT 1) job
-  WHERE done.answer NOT IN ({settle.refused}, {settle.busy}) AND job.lane > '') AS awaited_by
+  WHERE done.answer NOT IN ({settle.refused}, {settle.busy}) AND job.lane > '') AS freed_kinds
 FROM answered a

@@ -158,7 +158,7 @@ impl Server {
     fn answer(&mut self, statement: &AnyStatement) -> Reply {
         if let Some(SettleAndClaim { settle, claim }) = statement.get() {
             Reply::new::<SettleAndClaim>(Exchanged {
-                awaited_by: Vec::new(),
+                freed_kinds: Vec::new(),
                 unread: Default::default(),
                 successors: Default::default(),
                 settled: accepted(settle.iter().flat_map(|settle| settle.rows.iter().map(|row| row.id))),

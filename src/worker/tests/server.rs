@@ -291,7 +291,7 @@ impl Server {
     pub(crate) fn execute(&mut self, statement: &AnyStatement) -> Reply {
         if let Some(SettleAndClaim { settle, claim }) = statement.get() {
             Reply::new::<SettleAndClaim>(Exchanged {
-                awaited_by: settle.as_ref().map(|settle| self.awaited_by(settle, claim.as_ref())).unwrap_or_default(),
+                freed_kinds: settle.as_ref().map(|settle| self.freed_kinds(settle, claim.as_ref())).unwrap_or_default(),
                 unread: Default::default(),
                 successors: Default::default(),
                 settled: settle.as_ref().map(|settle| self.settle(settle)).unwrap_or_default(),

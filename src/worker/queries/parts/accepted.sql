@@ -4,7 +4,7 @@
 SELECT array_agg(id) AS ids, array_agg(run_count) AS runs,
   {schema}.leave_lanes(
     array_agg(kind) FILTER (WHERE lane > ''),
-    array_agg(lane) FILTER (WHERE lane > '')) AS awaited_by,
+    array_agg(lane) FILTER (WHERE lane > '')) AS freed_kinds,
   {unread} AS unread
 FROM done
 WHERE (SELECT set_config('venturi.exchange', 'on', true)) = 'on'

@@ -46,7 +46,7 @@ impl Server {
     }
 
     /// Like `leave_lanes`. A search in the same statement takes the lanes of its kinds instead.
-    pub(super) fn awaited_by(&self, settle: &Settle, claim: Option<&Claim>) -> Vec<String> {
+    pub(super) fn freed_kinds(&self, settle: &Settle, claim: Option<&Claim>) -> Vec<String> {
         let searched = claim.filter(|claim| settle.brief && claim.round.is_some()).map_or(&[][..], |it| &it.kinds);
         let ended = |id| self.finished.get(id).filter(|_| !settle.brief).map(|(row, _)| row);
         let jobs = settle.rows.iter().map(|it| &it.id.job).filter(|id| !self.locked.contains(id));

@@ -47,7 +47,7 @@ fn a_job_in_a_quiet_lane_starts_by_its_id_and_leaves_nothing_behind() {
         let mut db = under(&limits);
         for lane in ["x", "/shared"] {
             let run = db.run_in(lane);
-            assert!(db.ask(completion(run)).awaited_by.is_empty(), "{limits}");
+            assert!(db.ask(completion(run)).freed_kinds.is_empty(), "{limits}");
             assert_eq!(db.value::<i64>(CHANGES), 0, "{limits}");
         }
     }
@@ -146,7 +146,7 @@ fn each_statement_that_ends_a_run_says_which_kind_waits_for_it() {
             let run = db.run_in(&lane);
             let next = db.add(NewJob { kind: kind.into(), ..in_lane(&lane) });
             assert_eq!(db.claim(of_both()).size(), 0);
-            assert_eq!(db.ask(end(run)).awaited_by, [kind], "{lane}");
+            assert_eq!(db.ask(end(run)).freed_kinds, [kind], "{lane}");
             assert_eq!(ids(&db.claim(of_both())), [next], "{lane}");
         }
     }
@@ -159,7 +159,7 @@ fn a_result_that_was_stored_before_still_says_which_kind_waits() {
     db.add(in_lane("x"));
     db.start();
     db.ask(completion(run));
-    assert_eq!(db.ask(settlement(ME, vec![bare(run, JournalEvent::Completed)])).awaited_by, ["a"]);
+    assert_eq!(db.ask(settlement(ME, vec![bare(run, JournalEvent::Completed)])).freed_kinds, ["a"]);
 }
 
 #[test]
@@ -183,7 +183,7 @@ fn an_end_and_a_search_that_overlap_miss_no_job() {
         other.batch_execute("BEGIN").unwrap();
         ask_inside(&mut other, &db.texts, &first).unwrap();
         let reply = db.ask(second);
-        assert!(reply.claim.map_or(reply.awaited_by == ["a"], |claim| claim.lanes.unwrap().busy));
+        assert!(reply.claim.map_or(reply.freed_kinds == ["a"], |claim| claim.lanes.unwrap().busy));
         assert!(matches!(db.by_id(next), Err(LeftAs::LaneLocked | LeftAs::NeedsLanes)));
         other.batch_execute("COMMIT").unwrap();
         assert_eq!(numbers(&db.start()), [next]);
