@@ -73,6 +73,11 @@ BEGIN
   IF free.reason <> 'rate of lane' THEN
     jobs := 0;
     due  := free.free_at;
+    -- The ends of other kinds only wake a job that has a turn, so it needs one claim to store that.
+    IF due IS NULL AND lane ^@ '/' AND (kind = ANY (blocked_kinds(kind, lane))) IS NOT TRUE THEN
+      SELECT waiting.due, waiting.urgent INTO due, urgent
+      FROM lingering_jobs(kind, priority, lane, size, linger) waiting;
+    END IF;
     RETURN;
   END IF;
   SELECT * INTO rules FROM rules_of_lane(names, lane);
@@ -191,3 +196,34 @@ BEGIN
   due := least(due, urgent);
 END
 $venturi_next_batch$;
+
+-- True if a job has lingered, and now waits for room in a shared lane. The arguments are those of
+-- next_batch.
+CREATE OR REPLACE FUNCTION {schema}.has_lingered_in_shared_lane(
+  kinds text[], size int, linger double precision, ids bigint[]) RETURNS boolean
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_has_lingered_in_shared_lane$
+BEGIN
+  IF ids IS NULL THEN
+    ids := ARRAY(
+      SELECT job.id
+      FROM unnest(kinds) name (kind)
+      CROSS JOIN generate_series(0, 2) level (priority)
+      CROSS JOIN LATERAL (
+        SELECT job.id
+        FROM live job, generate_series(1, (SELECT 1)) in_order
+        WHERE job.state = {state.ready_in_lane}
+          AND job.kind = name.kind AND job.priority = level.priority
+          AND job.lane >= '/' AND job.lane < '0'
+        ORDER BY job.lane, job.created_at, job.id
+        LIMIT size) job);
+  END IF;
+  RETURN EXISTS (
+    SELECT FROM live job
+    WHERE job.id = ANY (ids)
+      AND CASE WHEN job.lane ^@ '/' AND lingered_at(job.visible_at, job.losses, linger) <= now()
+            THEN job.kind = ANY (blocked_kinds(job.kind, job.lane))
+          END);
+END
+$venturi_has_lingered_in_shared_lane$;

@@ -44,7 +44,8 @@ BEGIN
     SELECT n.id, n.run_count, {event.cancel_requested}, 'by ' || by_user FROM noted n)
   SELECT g.id, {cancel.cancelled},
     CASE WHEN g.lane > '' AND (names_of(g.kind))[2] IS NOT NULL THEN '*'
-         WHEN g.lane > '' AND g.state = {state.scheduled} AND g.run_count > 0 THEN g.kind END COLLATE "default", g.parent
+         WHEN g.lane > '' AND (g.state = {state.ready_in_lane} OR g.run_count > 0) THEN g.kind
+    END COLLATE "default", g.parent
   FROM gone g
   UNION ALL
   SELECT r.id, {cancel.requested}, NULL, NULL FROM running r

@@ -16,6 +16,9 @@ const KEEPS_JOB: Duration = Duration::from_millis(100);
 /// How long a worker without a free slot keeps a kind. In a stream of jobs, it is full only for a moment.
 const FULL_KEEPS_KIND: Duration = Duration::from_millis(60);
 
+/// How long only this worker knows of a lane that has got a turn. If that waits for a rate, others need its time, in case this one dies.
+const KEEPS_TURN: Duration = Duration::from_secs(1);
+
 /// The least time between two notifications of kinds, because each lets all their workers search.
 const ANNOUNCE_EVERY: Duration = Duration::from_millis(100);
 
@@ -24,6 +27,8 @@ pub(super) struct Handover {
     jobs: BTreeMap<i64, Kept>,
     /// With the time since when they are kept.
     kinds: BTreeMap<usize, Instant>,
+    /// When those of them are announced in which a lane has got a turn.
+    new_turns: BTreeMap<usize, Timer>,
     /// Until then, it keeps a shared lane in which any kind may wait.
     shared_lane: Timer,
     unsent: BTreeSet<String>,
@@ -53,7 +58,13 @@ impl Handover {
         self.kinds.entry(kind).or_insert(cx.now);
     }
 
+    pub(super) fn keep_new_turn(&mut self, cx: &WorkerContext, kind: usize) {
+        self.keep_kind(cx, kind);
+        self.new_turns.entry(kind).or_default().set_sooner(cx.after(KEEPS_TURN));
+    }
+
     pub(super) fn forget_kind(&mut self, kind: usize) {
+        self.new_turns.remove(&kind);
         self.kinds.remove(&kind);
     }
 
@@ -75,6 +86,7 @@ impl Handover {
 
     pub(super) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         let kinds = self.kinds.values().map(|since| Timer::at(later(*since, FULL_KEEPS_KIND)));
+        let kinds = kinds.chain(self.new_turns.values().copied());
         let kept = self.jobs.values().map(|it| it.until).chain(kinds).chain([self.shared_lane]);
         cx.soonest(kept.chain(self.unsent.first().map(|_| self.announced)))
     }
@@ -92,8 +104,11 @@ impl Handover {
             false
         });
         self.kinds.retain(|kind, since| {
-            let keeps = cx.is_running() && (open.contains(kind) || cx.since(*since) < FULL_KEEPS_KIND);
+            let keeps = cx.is_running()
+                && (open.contains(kind) || cx.since(*since) < FULL_KEEPS_KIND)
+                && self.new_turns.get(kind).is_none_or(|until| until.is_running(cx.now));
             if !keeps {
+                self.new_turns.remove(kind);
                 self.unsent.extend(cx.rules.names_of(*kind).map(str::to_owned));
             }
             keeps

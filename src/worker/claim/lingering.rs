@@ -28,6 +28,8 @@ struct Linger {
     batch: Batch,
     is_due: bool,
     has_rate: bool,
+    /// As in the last answer, until a search has used it.
+    needs_shared_lane: bool,
     /// The jobs that may wait, beyond those that are named. `None` if only a search can tell.
     known: Option<Vec<i64>>,
     /// Until then, news causes no further question.
@@ -48,6 +50,7 @@ impl Lingering {
                     batch,
                     is_due: false,
                     has_rate: false,
+                    needs_shared_lane: false,
                     known: None,
                     asked: Timer::default(),
                     has_asked: false,
@@ -75,6 +78,13 @@ impl Lingering {
             kind.slots = kind.slots.min(linger.batch.jobs);
             linger.is_due
         });
+    }
+
+    /// The next search gives away room in shared lanes. A question would come too late, and find them full again.
+    pub(super) fn compete_for_shared_lanes(&mut self) {
+        for linger in self.kinds.values_mut() {
+            linger.is_due |= std::mem::take(&mut linger.needs_shared_lane);
+        }
     }
 
     /// This kind may have jobs that nobody has named.
@@ -132,6 +142,7 @@ impl Claimer {
         };
         linger.is_due = next.due_in == Some(Duration::ZERO);
         linger.has_rate = next.has_rate;
+        linger.needs_shared_lane = next.needs_shared_lane;
         // News without IDs may have come meanwhile.
         linger.known = linger.known.take().and(next.ready);
         if sent.ids.is_none() {

@@ -103,6 +103,9 @@ impl Claimer {
         let searches_all = sharers
             .iter()
             .any(|&kind| self.may_free_job(cx, kind) || self.readiness.state(kind, cx.now) == State::Backlog);
+        if searches_all {
+            self.lingering.compete_for_shared_lanes();
+        }
         for kind in 0..cx.rules.kinds.len() {
             let may_be_freed = if kinds.contains(&kind) {
                 self.may_free_job(cx, kind)
@@ -123,8 +126,8 @@ impl Claimer {
         for &kind in kinds {
             let is_searched = link == Link::Work && self.is_searching(kind);
             let limit = self.limits.of(kind);
-            // A worker that stops may be the last one with a former name.
-            if limit.counts() && !is_searched && !cx.is_running() {
+            // A worker that stops may be the last one with a former name. Nor does it search a shared lane that was locked.
+            if (limit.counts() || limit.shares_lanes) && !is_searched && !cx.is_running() {
                 self.handover.announce(ALL);
             } else if !cx.is_running() {
                 // Without claims it doesn't learn of new limits, for which the job may have counted.
@@ -163,7 +166,7 @@ impl Claimer {
         limit.may_hold_back() || limit.counts() && !knows_all_jobs || self.may_wait_unseen(kind)
     }
 
-    /// Jobs that linger in a full lane have no turn, because no search has seen them. So the server does not know that they wait.
+    /// Jobs that linger in a full lane may have no turn, because no search has seen them. So the server does not know that they wait.
     fn may_wait_unseen(&self, kind: usize) -> bool {
         self.lingering.holds(kind) && self.limits.of(kind).uses_lanes
     }

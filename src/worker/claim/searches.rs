@@ -132,7 +132,7 @@ impl Claimer {
             match kind {
                 // Under `in_all`, the job may now wait for the end of one that another worker runs.
                 Some(kind) if is_searched && is_stream && !self.limits.of(kind).counts() => {
-                    self.handover.keep_kind(cx, kind)
+                    self.handover.keep_new_turn(cx, kind)
                 }
                 _ => self.handover.announce(name),
             }

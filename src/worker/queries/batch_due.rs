@@ -20,6 +20,8 @@ pub(crate) struct NextBatch {
     /// `None` means that no job may start until something changes.
     pub(crate) due_in: Option<Duration>,
     pub(crate) has_rate: bool,
+    /// A job that has lingered waits for room in a shared lane.
+    pub(crate) needs_shared_lane: bool,
     /// The jobs that wait. `None` if there are too many.
     pub(crate) ready: Option<Vec<i64>>,
     /// No job without a lane that the question could see is older.
@@ -46,6 +48,7 @@ impl Operation for BatchDue {
         Ok(NextBatch {
             due_in: due_in.map(time::seconds),
             has_rate: get(row, "has_rate")?,
+            needs_shared_lane: get(row, "needs_shared_lane")?,
             ready: get(row, "ready")?,
             oldest: get(row, "oldest")?,
             took: time::seconds(get(row, "looked_for")?),

@@ -406,3 +406,41 @@ fn a_backlog_keeps_its_reserved_slots_busy_while_those_of_another_kind_are_free(
         assert!(world.run_while(ms(2_500), |world| !world.all_finished()), "{slots} slots, {lane:?}");
     }
 }
+
+#[test]
+fn in_a_stream_a_lane_that_waits_for_its_rate_outlives_the_worker_that_has_found_it() {
+    for killed in 0..3 {
+        let mut world = World::new(1);
+        for _ in 0..3 {
+            world.add(config(8), vec![limited(Limits::none().rate_per_lane(1, S(3))), kind("b")]);
+        }
+        for tick in 0..800 {
+            world.commit_job("b");
+            if tick == 300 || tick == 330 {
+                let job = world.server.enqueue_new(&NewJob { lane: Some("x".to_owned()), ..new_job("a") }).id;
+                world.announce_with_commit("a", job);
+            } else if tick == 500 {
+                world.kill(killed);
+            }
+            world.run_until(world.time + ms(10));
+        }
+        assert!(world.server.live.values().all(|job| job.kind != "a"), "without worker {killed}");
+    }
+}
+
+#[test]
+fn the_last_end_of_a_worker_in_a_shared_lane_wakes_all_kinds() {
+    let mut world = World::new(1);
+    world.behave(|_, _| Behaviour::takes(S(2)));
+    for name in ["a", "b"] {
+        world.add(config(1), vec![KindRule { limits: Limits::none().per_lane(1), ..kind(name) }]);
+    }
+    world.run_until(S(1));
+    world.enqueue_in("/x", 1);
+    world.run_until(S(2));
+    // The end doesn't see its turn, as if another claim were still storing that.
+    world.server.enqueue_new(&NewJob { lane: Some("/x".to_owned()), ..new_job("b") });
+    world.tell(0, Input::Shutdown);
+    world.run_until(S(4));
+    assert_eq!(world.claimed_by(1), 1);
+}

@@ -1,8 +1,11 @@
 //! A job that lingers is pending, and batches stay together under limits.
 
-use venturi::{Batch, Effect, JobStatus, Limits, Submit, TaskError};
+use std::thread;
 
-use super::site::{HOUR, MINUTE, Row, SECOND, Setup, sites};
+use test_support::wait::eventually;
+use venturi::{Batch, Effect, JobStatus, Lane, Limits, Priority, Submit, TaskError};
+
+use super::site::{HOUR, MINUTE, Row, SECOND, Setup, Single, Site, sites};
 
 fn three_or_an_hour() -> Setup {
     Setup::batches(Batch::up_to(3).linger(HOUR))
@@ -79,5 +82,56 @@ fn old_jobs_of_a_lane_that_cools_down_neither_start_nor_hurry_the_others() {
         site.queue.lift_cooldown("row", Some("banned")).unwrap();
         site.wait_for_completed(9);
         assert_eq!(site.api.take_calls()[1..], [[4, 5, 6], [7, 8, 9], [1, 2, 3]]);
+    }
+}
+
+/// Starts so many single jobs in a lane that has one place for both kinds. Then an urgent row joins them, and begins to linger.
+fn share_lane(site: &Site, singles: u32) {
+    let lane = || Lane::shared("customer", 7);
+    site.queue.enqueue_many((1..=singles).map(|number| Submit::new(Single(number)).lane(lane()))).unwrap();
+    eventually("the first job starts", || site.api.take_calls().pop());
+    site.queue.enqueue(Submit::new(Row::new(0)).lane(lane()).priority(Priority::High)).unwrap();
+}
+
+fn sites_with_serial_lanes() -> impl Iterator<Item = Site> {
+    sites().inspect(|site| {
+        for kind in ["row", "single"] {
+            site.queue.set_limits(kind, None, Limits::none().per_lane(1)).unwrap();
+        }
+    })
+}
+
+fn brief_linger(kinds: &'static [&'static str]) -> Setup {
+    Setup { kinds, ..Setup::batches(Batch::up_to(9).linger(SECOND / 10)) }
+}
+
+#[test]
+fn a_job_that_has_lingered_starts_when_a_worker_of_another_kind_frees_its_shared_lane() {
+    for site in sites_with_serial_lanes() {
+        site.api.answer(|numbers, _| {
+            thread::sleep(2 * SECOND * numbers[0]);
+            Ok(())
+        });
+        let _workers = [&["row"], &["single"]].map(|kinds| site.start(brief_linger(kinds)));
+        // In the first round, the new limits lead to a search anyway.
+        for round in 1..=2 {
+            share_lane(&site, 1);
+            site.wait_for_completed(2 * round);
+            site.api.take_calls();
+        }
+    }
+}
+
+#[test]
+fn an_urgent_job_that_has_lingered_does_not_wait_for_the_backlog_of_another_kind_in_its_shared_lane() {
+    for site in sites_with_serial_lanes() {
+        site.api.answer(|_, _| {
+            thread::sleep(SECOND / 20);
+            Ok(())
+        });
+        let _worker = site.start(brief_linger(&["row", "single"]));
+        share_lane(&site, 500);
+        eventually("the row starts", || site.api.take_calls().contains(&vec![0]).then_some(()));
+        assert!(site.count(JobStatus::Pending) > 0);
     }
 }

@@ -56,6 +56,11 @@ impl Task for Row {
     }
 }
 
+/// Another kind, which never has batches. It calls the API with its number.
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "single")]
+pub(super) struct Single(pub(super) u32);
+
 type Answer = dyn Fn(&[u32], &Context<()>) -> Result<(), TaskError> + Send + Sync;
 
 /// It accepts each call until it is given another answer.
@@ -109,6 +114,18 @@ impl r#async::Handler<Api> for Row {
     }
 }
 
+impl blocking::Handler<Api> for Single {
+    fn handle(&self, context: &mut Context<()>, api: &Api) -> Result<Outcome, TaskError> {
+        api.call(&[self.0], context).map(|()| Outcome::completed())
+    }
+}
+
+impl r#async::Handler<Api> for Single {
+    async fn handle(&self, context: &mut Context<()>, api: &Api) -> Result<Outcome, TaskError> {
+        blocking::Handler::handle(self, context, api)
+    }
+}
+
 impl blocking::BatchHandler<Api> for Row {
     fn handle_batch(jobs: &mut [BatchJob<Self>], api: &Api) -> Result<(), TaskError> {
         block_on(r#async::BatchHandler::handle_batch(jobs, api))
@@ -131,6 +148,7 @@ impl r#async::BatchHandler<Api> for Row {
 /// The settings of a worker.
 #[derive(Clone, Copy)]
 pub(super) struct Setup {
+    pub(super) kinds: &'static [&'static str],
     pub(super) batch: Option<Batch>,
     pub(super) attempts: u32,
     pub(super) backoff: Backoff,
@@ -141,7 +159,14 @@ pub(super) struct Setup {
 impl Setup {
     /// Three attempts, an hour apart.
     pub(super) fn single() -> Self {
-        Self { batch: None, attempts: 3, backoff: Backoff::delays([HOUR]), jitter: 0.0, timeout: None }
+        Self {
+            kinds: &[Row::KIND],
+            batch: None,
+            attempts: 3,
+            backoff: Backoff::delays([HOUR]),
+            jitter: 0.0,
+            timeout: None,
+        }
     }
 
     pub(super) fn batches(batch: Batch) -> Self {
@@ -154,7 +179,9 @@ impl Setup {
             ($front:ident) => {{
                 let worker = $front::Worker::builder(api).database(database).concurrency(4).poll_max(HOUR);
                 let worker = worker.backstop(Some(self.attempts)).backoff(self.backoff).jitter(self.jitter);
+                let worker = if self.kinds.contains(&Single::KIND) { worker.register::<Single>() } else { worker };
                 let worker = match self.batch {
+                    _ if !self.kinds.contains(&Row::KIND) => worker,
                     Some(batch) => worker.register_batch::<Row>(batch),
                     None => worker.register::<Row>(),
                 };

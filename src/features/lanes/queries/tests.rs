@@ -222,10 +222,11 @@ fn limits_of_lanes_leave_jobs_without_a_lane_alone() {
 }
 
 #[test]
-fn a_cancelled_retry_says_which_kind_it_held_up() {
+fn a_cancelled_retry_or_ready_job_says_which_kind_it_held_up() {
     let mut db = Db::new();
     db.limit("a", "", Limits::none().ordered());
-    let all = db.enqueue(vec![in_lane("x"), in_lane("x")]);
+    let all = db.enqueue(vec![in_lane("x"), in_lane("x"), in_lane("x")]);
+    db.run(&format!("UPDATE {{schema}}.live SET state = 1, visible_at = now() + '1 h' WHERE id = {}", all[2]));
     let first = db.start();
     db.ended(first[0], JournalEvent::Retried, 1_000.0);
     let mut cancel = |id| {
@@ -234,7 +235,8 @@ fn a_cancelled_retry_says_which_kind_it_held_up() {
         db.ask(Cancel(touch))[0].1.clone()
     };
     assert_eq!(cancel(all[0]), Touched::Outcome(CancelOutcome::Cancelled, Some("a".into())), "the next job may start");
-    assert_eq!(cancel(all[1]), Touched::Outcome(CancelOutcome::Cancelled, None));
+    assert_eq!(cancel(all[1]), Touched::Outcome(CancelOutcome::Cancelled, Some("a".into())));
+    assert_eq!(cancel(all[2]), Touched::Outcome(CancelOutcome::Cancelled, None));
 }
 
 #[test]

@@ -25,6 +25,7 @@ impl Server {
         NextBatch {
             due_in: rows.iter().map(due).min().map(|at| at.saturating_sub(self.now)),
             has_rate: false,
+            needs_shared_lane: false,
             ready: (!are_too_many).then_some(ids),
             oldest,
             took,
