@@ -116,10 +116,17 @@ impl Options {
                 self.methods.push(quote! { fn priority(&self) -> ::venturi::Priority { #priority } });
             }
             "dedup_key" => {
-                let key: Expr = option.value()?.parse()?;
+                let key = match option.value()?.parse()? {
+                    // The tuple must not move its fields out of the task.
+                    Expr::Tuple(tuple) => {
+                        let parts = tuple.elems.iter();
+                        quote!((#(&(#parts),)*))
+                    }
+                    key => quote!(::core::clone::Clone::clone(&(#key))),
+                };
                 self.methods.push(quote! {
                     fn dedup_key(&self) -> ::core::option::Option<::venturi::DedupKey> {
-                        ::core::option::Option::Some(::venturi::DedupKey::from(::core::clone::Clone::clone(&(#key))))
+                        ::core::option::Option::Some(::venturi::DedupKey::from(#key))
                     }
                 });
             }

@@ -18,6 +18,13 @@ use crate::limits::MAX_KEY;
 /// assert_eq!(DedupKey::from("page:7"), DedupKey::new(format!("page:{}", 7)));
 /// assert_eq!(DedupKey::from(7_u64).as_str(), "7");
 /// ```
+///
+/// A tuple of two to six values is a key, too. Colons join their texts, and a backslash escapes a colon or a backslash within one.
+///
+/// ```
+/// # use venturi::DedupKey;
+/// assert_eq!(DedupKey::from(("serde", 7)).as_str(), "serde:7");
+/// ```
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct DedupKey(String);
 
@@ -84,9 +91,32 @@ macro_rules! keys_from {
 
 keys_from!(&str, i32, i64, u32, u64);
 
+macro_rules! keys_from_tuples {
+    ($($place:tt $part:ident),*) => {
+        impl<$($part: fmt::Display),*> From<($($part),*)> for DedupKey {
+            fn from(tuple: ($($part),*)) -> Self {
+                let parts = [$(tuple.$place.to_string()),*];
+                Self(parts.map(|part| part.replace('\\', r"\\").replace(':', r"\:")).join(":"))
+            }
+        }
+    };
+}
+
+keys_from_tuples!(0 A, 1 B);
+keys_from_tuples!(0 A, 1 B, 2 C);
+keys_from_tuples!(0 A, 1 B, 2 C, 3 D);
+keys_from_tuples!(0 A, 1 B, 2 C, 3 D, 4 E);
+keys_from_tuples!(0 A, 1 B, 2 C, 3 D, 4 E, 5 F);
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn different_tuples_are_different_keys() {
+        let keys = [("a:b", "c"), ("a", "b:c"), (r"a\", "b:c"), (r"a:b\", "c")].map(|it| DedupKey::from(it).0);
+        assert_eq!(keys, [r"a\:b:c", r"a:b\:c", r"a\\:b\:c", r"a\:b\\:c"]);
+    }
 
     #[test]
     fn a_key_must_be_short_printable_and_not_empty() {

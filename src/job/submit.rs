@@ -425,7 +425,8 @@ pub(crate) fn checked_payload<T: Task>(payload: serde_json::Result<Json>, most: 
 
 pub(crate) fn payload_too_large(kind: &str, size: usize, most: usize) -> Error {
     let what = format!(
-        "the payload of {kind} has {size} bytes, but at most {most} are stored; store the data elsewhere and enqueue its id"
+        "the payload of {kind} has {size} bytes, but at most {most} are stored; store the data elsewhere and enqueue its id, \
+         or raise `max_payload` if a queue enqueues it"
     );
     Error::new(ErrorKind::Payload, what)
 }

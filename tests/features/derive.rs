@@ -103,3 +103,15 @@ fn retries_priorities_and_dedup_keys_need_no_manual_impl() {
     assert_eq!((Growing::attempts(), Growing::backoff()), (None, Some(Backoff::new(MINUTE, 60 * MINUTE))));
     assert_eq!((growing.priority(), growing.dedup_key()), (Priority::Low, Some(DedupKey::from("a/1"))));
 }
+
+#[test]
+fn a_tuple_of_fields_is_a_dedup_key() {
+    #[derive(Serialize, Deserialize, Task)]
+    #[task(kind = "render", dedup_key = (self.name, self.version + 1))]
+    struct Render {
+        name: String,
+        version: u8,
+    }
+
+    assert_eq!(Render { name: "serde".into(), version: 6 }.dedup_key(), Some("serde:7".into()));
+}
