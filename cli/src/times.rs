@@ -71,7 +71,7 @@ fn minute(at: SystemTime) -> String {
 
 fn cells(it: &TimedRuns) -> Vec<String> {
     let times = [it.run_times.median(), it.run_times.p95(), it.waits.median(), it.waits.p95()];
-    [it.run_times.count().to_string()].into_iter().chain(times.map(length)).collect()
+    [it.waits.count().to_string()].into_iter().chain(times.map(length)).collect()
 }
 
 /// As [`age`], but also for a short time.
@@ -88,7 +88,7 @@ fn document(it: &KindTimings, slowdown: Option<f64>) -> Value {
     let seconds = |times: &Histogram| json!({ "median": times.median().map(|it| it.as_secs_f64()), "p95": times.p95().map(|it| it.as_secs_f64()) });
     let timing = |it: &TimedRuns| {
         json!({
-            "since": instant(it.since), "runs": it.run_times.count(),
+            "since": instant(it.since), "runs": it.waits.count(),
             "run_seconds": seconds(&it.run_times), "wait_seconds": seconds(&it.waits),
         })
     };

@@ -88,8 +88,8 @@ impl<'a> TimeChart<'a> {
 
     fn words(&self, timing: &TimedRuns) -> String {
         let times = self.measure.of(timing);
-        let [median, p95] = [times.median(), times.p95()].map(|time| length(time.unwrap_or_default()));
-        format!("median {median}, p95 {p95}, {} runs", number(times.count()))
+        let Some((median, p95)) = times.median().zip(times.p95()) else { return "all runs have failed".to_owned() };
+        format!("median {}, p95 {}, {} runs", length(median), length(p95), number(times.count()))
     }
 
     fn tooltip(&self, part: &TimedRuns) -> Markup {

@@ -81,8 +81,11 @@ impl Duty for Reporter {
         let runs = self.ended.entry(kind).or_insert_with(first);
         count(runs);
         if let Some(run) = cx.runs.get(result.settlement.id) {
-            // A handler that has completed its job in its own transaction may still be returning.
-            runs.run_times.record(run.ran.unwrap_or_else(|| cx.since(run.started_at)));
+            // Runs that fail at once would hide a slowdown of the others.
+            if !result.settlement.has_any_failure() {
+                // A handler that has completed its job in its own transaction may still be returning.
+                runs.run_times.record(run.ran.unwrap_or_else(|| cx.since(run.started_at)));
+            }
             runs.waits.record(run.waited);
         }
         if !self.due.is_set() {

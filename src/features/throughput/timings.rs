@@ -24,9 +24,9 @@ pub struct KindTimings {
 pub struct TimedRuns {
     /// The beginning of the span, by the database's clock.
     pub since: SystemTime,
-    /// From a handler's start to its end, whatever the outcome was. Each run of a workflow counts by itself.
+    /// From a handler's start to its end, for the runs that have not failed. Each run of a workflow counts by itself.
     pub run_times: Histogram,
-    /// From a job's due time to its claim.
+    /// From a job's due time to its claim, for all runs.
     pub waits: Histogram,
 }
 

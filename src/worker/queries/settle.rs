@@ -8,7 +8,7 @@ use tokio_postgres::types::Json as AsJson;
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
 use crate::job::successor::Successor;
-use crate::job::wait::Wait;
+use crate::job::wait::{Cause, Wait};
 use crate::sql::prelude::*;
 use crate::sql::text::with_part;
 use crate::text::{self, Json};
@@ -84,6 +84,12 @@ pub(crate) struct RetryTerms {
 impl Settlement {
     pub(crate) fn ends_job(&self) -> bool {
         matches!(self.outcome, JournalEvent::Completed | JournalEvent::Dead | JournalEvent::Cancelled)
+    }
+
+    /// True if the run has failed, or waits for the next attempt of a step.
+    pub(crate) fn has_any_failure(&self) -> bool {
+        matches!(self.outcome, JournalEvent::Retried | JournalEvent::Dead)
+            || self.waits.iter().any(|wait| wait.cause == Cause::Attempt)
     }
 
     /// The error, if the run has failed.

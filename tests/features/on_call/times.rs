@@ -19,8 +19,8 @@ fn each_kind_has_its_run_times_and_waits_for_the_hour_and_the_day() {
         site.drain();
         for kinds in [ask!(site, timings()).unwrap(), ask!(site, daily_timings()).unwrap()] {
             let [it] = kinds.as_slice() else { panic!("{kinds:?}") };
-            assert_eq!((it.kind.as_str(), it.whole.run_times.count(), it.whole.waits.count()), ("import", 6, 6));
-            assert_eq!(it.parts.iter().map(|part| part.run_times.count()).sum::<u64>(), 6);
+            assert_eq!((it.kind.as_str(), it.whole.run_times.count(), it.whole.waits.count()), ("import", 5, 6));
+            assert_eq!(it.parts.iter().map(|part| part.run_times.count()).sum::<u64>(), 5);
             assert!(it.whole.run_times.median().unwrap() >= slow.mul_f64(0.8), "{it:?}");
             assert!((HOUR.mul_f64(0.8)..HOUR.mul_f64(1.3)).contains(&it.whole.waits.p95().unwrap()), "{it:?}");
             assert!(!it.worker_starts.is_empty() && it.worker_starts[0] >= it.whole.since, "{it:?}");
@@ -43,5 +43,21 @@ fn old_runs_count_only_for_the_day_and_those_of_older_workers_have_no_times() {
         );
         assert_eq!(ask!(site, timings()).unwrap(), []);
         assert_eq!(ask!(site, daily_timings()).unwrap()[0].whole.run_times.count(), 1);
+    });
+}
+
+#[test]
+fn failed_runs_have_waits_but_do_not_lower_the_run_time() {
+    on_both(|site| {
+        let slow = Duration::from_millis(300);
+        for _ in 0..3 {
+            site.enqueue("a", import("a", Does::Fails));
+        }
+        site.drain();
+        let failed = ask!(site, timings()).unwrap().remove(0).whole;
+        assert_eq!((failed.run_times.median(), failed.waits.count()), (None, 3));
+        site.enqueue("a", import("a", Does::Takes(slow)));
+        site.drain();
+        assert!(ask!(site, timings()).unwrap()[0].whole.run_times.median().unwrap() >= slow.mul_f64(0.8));
     });
 }

@@ -50,7 +50,7 @@ pub(crate) async fn show(visit: Visit, Query(Asked { period, kind }): Query<Aske
             (cards(Some("Kinds"), columns, html! { @for it in &kinds { (it.row(period)) } }))
         }
         p.small {
-            "Run time and wait are medians, and 95 % of the runs stay below p95. A wait lasts from a job's due time to its claim. "
+            "Run time and wait are medians, and 95 % of the runs stay below p95. Failed runs have no run time. A wait lasts from a job's due time to its claim. "
             "“Slower” compares the run times of the last hour with those of the last day. Dotted lines mark where workers have started."
         }
     };
@@ -98,7 +98,7 @@ impl Kind<'_> {
                     a href=(link(Some(&self.day.kind), period)) { (self.day.kind) }
                     @if let Some(factor) = self.slowdown() { " " span.badge.warning { (format!("{factor:.1}× slower")) } }
                 }
-                td.number data-label="Runs" { (number(timings.map_or(0, |it| it.whole.run_times.count()))) }
+                td.number data-label="Runs" { (number(timings.map_or(0, |it| it.whole.waits.count()))) }
                 (time("Run time", |it| &it.run_times, Histogram::median))
                 (time("Run p95", |it| &it.run_times, Histogram::p95))
                 (time("Wait", |it| &it.waits, Histogram::median))
