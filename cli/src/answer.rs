@@ -12,6 +12,8 @@ use crate::{fit, out};
 
 /// It follows the name of a paused kind.
 pub(crate) const PAUSED: &str = " (paused)";
+/// The column with the patterns of errors.
+pub(crate) const ERROR: &str = "ERROR";
 const SHORTENED: &str = "(shortened; add `| cat` to see all)";
 
 pub(crate) enum Answer {
@@ -142,7 +144,7 @@ impl fmt::Display for Table {
         table.load_preset(presets::NOTHING).enforce_styling();
         table.set_header(shown().map(|(_, name, _)| Cell::new(name).add_attribute(Attribute::Bold)));
         for row in &self.rows {
-            table.add_row(shown().filter_map(|(nth, _, width)| Some(cell(row.get(nth)?, width))));
+            table.add_row(shown().filter_map(|(nth, name, width)| Some(cell(name, row.get(nth)?, width))));
         }
         f.write_str(&table.trim_fmt())?;
         if widths != whole && !self.rows.is_empty() {
@@ -152,11 +154,12 @@ impl fmt::Display for Table {
     }
 }
 
-fn cell(text: &str, width: usize) -> Cell {
+fn cell(column: &str, text: &str, width: usize) -> Cell {
     let shown = plain(text);
     // The mark matters more than the end of the name.
     let cell = Cell::new(match shown.strip_suffix(PAUSED).filter(|_| width > PAUSED.len()) {
         Some(name) => fit::cut(name, width - PAUSED.len()) + PAUSED,
+        None if column == ERROR => fit::cut_error(&shown, width),
         None => fit::cut(&shown, width),
     });
     match colour(text) {

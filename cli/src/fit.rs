@@ -73,9 +73,35 @@ pub(crate) fn cut(text: &str, width: usize) -> String {
     format!("{kept}…")
 }
 
+/// As [`cut`], but the words before the cause go first. The cause begins with an HTTP status, or behind the last colon.
+pub(crate) fn cut_error(text: &str, width: usize) -> String {
+    let words = Vec::from_iter(text.split(' '));
+    let has_status = |word: &&str| word.split(|it: char| !it.is_ascii_digit()).any(|number| number.len() == 3);
+    let last_source = || text.rsplit_once(": ").map_or(0, |(context, _)| context.split(' ').count());
+    let cause = words.iter().position(has_status).unwrap_or_else(last_source);
+    let from = |first: usize| match words.get(first..) {
+        Some(rest) if first > 0 => format!("…{}", rest.join(" ")),
+        _ => text.to_owned(),
+    };
+    (0..cause).map(from).find(|rest| rest.width() <= width).unwrap_or_else(|| cut(&from(cause), width))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_cut_error_keeps_its_cause() {
+        for (error, shown) in [
+            ("upload: refused", "upload: refused"),
+            ("Failed to upload the readme of serde: timed out", "…of serde: timed out"),
+            ("Failed to upload: Connection refused (os error #)", "…Connection refused (os…"),
+            ("HTTP status server error (503 Service Unavailable) for url (#)", "…(503 Service Unavailab…"),
+            ("the server has said no to all of these:", "the server has said no …"),
+        ] {
+            assert_eq!(cut_error(error, 24), shown);
+        }
+    }
 
     fn number(whole: usize, rank: Option<usize>) -> Column {
         Column { whole, useful: whole, least: whole, rank }

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use venturi::blocking::Queue;
 use venturi::{FailureGroup, JobId, Search};
 
-use crate::answer::{Answer, Table, answer};
+use crate::answer::{Answer, ERROR, Table, answer};
 use crate::args::Searched;
 use crate::failure::Failure;
 use crate::json::Json;
@@ -45,9 +45,9 @@ pub(crate) fn failures(queue: &Queue, as_json: bool) -> Result<Answer, Failure> 
         let advice = "\n\nto retry a group: venturi jobs retry --all --kind KIND --error ERROR\nfor one lane of it, add --lane LANE";
         let advice = if all.groups.is_empty() { "" } else { advice };
         let rest = if all.is_complete { "" } else { "\nthere are too many jobs to count all" };
-        let table = Table::new(&["JOBS", "STATE", "KIND", "NEWEST", "ERROR", "LANES"], all.groups.iter().map(row))
+        let table = Table::new(&["JOBS", "STATE", "KIND", "NEWEST", ERROR, "LANES"], all.groups.iter().map(row))
             .optional(&["LANES"])
-            .cuts(&[("KIND", 16), ("ERROR", 24), ("LANES", 16)])
+            .cuts(&[("KIND", 16), (ERROR, 24), ("LANES", 16)])
             .drops(&["NEWEST"]);
         Answer::Table(table, format!("{advice}{rest}"))
     })

@@ -38,12 +38,12 @@ impl Overview {
         let row = |(kind, it): (&String, &KindStats)| {
             let name = if it.paused { format!("{kind}{PAUSED}") } else { kind.clone() };
             let mut row = numbers(name, it);
-            row.push(self.scheduled.get(kind).map(states).unwrap_or_default());
+            row.extend([retrying, states].map(|cell| self.scheduled.get(kind).map(cell).unwrap_or_default()));
             row
         };
-        let head = [&["KIND"], NUMBERS.as_slice(), &["OF THE SCHEDULED"]].concat();
+        let head = [&["KIND"], NUMBERS.as_slice(), &["RETRYING", "OF THE SCHEDULED"]].concat();
         Table::new(&head, self.stats.kinds.iter().map(row))
-            .optional(&["OF THE SCHEDULED"])
+            .optional(&["RETRYING", "OF THE SCHEDULED"])
             .cuts(&[("KIND", 24), ("OF THE SCHEDULED", 24)])
             .drops(&["OF THE SCHEDULED", "PER MINUTE", "OLDEST READY"])
     }
@@ -115,6 +115,15 @@ const NUMBERS: [&str; 6] = ["READY", "SCHEDULED", "CLAIMED", "DEAD", "PER MINUTE
 fn numbers(name: String, it: &KindStats) -> Vec<String> {
     let counts = [it.ready, it.scheduled, it.claimed, it.dead, it.finished_last_minute];
     [name].into_iter().chain(counts.map(|count| count.to_string())).chain([age(it.oldest_ready)]).collect()
+}
+
+/// It has a column of its own, so that an outage does not look like scheduled work on a narrow terminal.
+fn retrying(it: &ScheduledCounts) -> String {
+    match it.retrying {
+        0 => String::new(),
+        jobs if it.is_exact => jobs.to_string(),
+        jobs => format!("{jobs}+"),
+    }
 }
 
 /// Such as `9 retrying, 9 waiting`.

@@ -1,5 +1,7 @@
 //! The pattern of an error: its text without what differs from job to job.
 
+use super::error_cause::ANY_CONTEXT;
+
 /// The characters of an error that count.
 pub(crate) const READ: usize = 1_000;
 
@@ -17,15 +19,20 @@ const BEFORE_FAILURE: [&str; 9] = ["answer", "code", "error", "got", "receiv", "
 
 /// Masks e-mail addresses and words with digits. HTTP statuses stay, because they tell causes apart.
 pub(crate) fn pattern(error: &str) -> String {
-    let error: String = error.chars().take(READ).collect();
-    let masked: Vec<char> = masked(&Vec::from_iter(error.split_whitespace()).join(" ")).chars().collect();
+    let masked: Vec<char> = whole_pattern(error).chars().collect();
     match (masked.first_chunk::<EACH_END>(), masked.last_chunk::<EACH_END>()) {
         (Some(head), Some(tail)) if masked.len() > 2 * EACH_END + 1 => {
             self::masked(&String::from_iter(head.iter().chain([&MASK]).chain(tail)))
         }
-        _ if masked.is_empty() => EMPTY.to_owned(),
         _ => String::from_iter(masked),
     }
+}
+
+/// The same, however long it is.
+pub(super) fn whole_pattern(error: &str) -> String {
+    let error: String = error.chars().take(READ).collect();
+    let words = Vec::from_iter(error.split_whitespace());
+    if words.is_empty() { EMPTY.to_owned() } else { masked(&words.join(" ")) }
 }
 
 /// A mask may hide the word that has announced a status. But a filter has a pattern, whose own pattern must be the same.
@@ -41,13 +48,17 @@ fn masked_once(text: &str) -> String {
     let stays = |nth: usize, part: &str| {
         // Words and gaps take turns. Three words reach over the version in "HTTP/1.1 503".
         let before = parts.iter().copied().take(nth).rev().skip(1).step_by(2).take(3);
-        !has_digit(part) || is_name(part) || is_status(before, part, parts.get(nth + 2).copied())
+        let begins_source = parts.iter().take(nth).next_back().is_some_and(|gap| gap.ends_with(": "));
+        !has_digit(part)
+            || is_name(part)
+            || is_status(before, part, parts.get(nth + 2).copied())
+            || begins_source && is_status(std::iter::empty(), part, None)
     };
     parts.iter().enumerate().map(|(nth, part)| if stays(nth, part) { part } else { "#" }).collect()
 }
 
 /// Where letters of this class begin or end.
-fn split(mut text: &str, is_of_class: impl Fn(char) -> bool) -> impl Iterator<Item = &str> {
+pub(super) fn split(mut text: &str, is_of_class: impl Fn(char) -> bool) -> impl Iterator<Item = &str> {
     std::iter::from_fn(move || {
         let class = is_of_class(text.chars().next()?);
         let part;
@@ -58,7 +69,7 @@ fn split(mut text: &str, is_of_class: impl Fn(char) -> bool) -> impl Iterator<It
 
 /// For SQL's LIKE. It fits each error with the pattern of this text, and some others.
 pub(crate) fn like(text: &str) -> String {
-    let pattern = pattern(text);
+    let pattern = pattern(text.strip_prefix(ANY_CONTEXT).unwrap_or(text));
     let known = if pattern == EMPTY { "" } else { &pattern };
     let parts = known.split([MASK, ' ', '%', '_', '\\']).filter(|part| !part.is_empty());
     parts.fold("%".to_owned(), |like, part| like + part + "%")

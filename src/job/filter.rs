@@ -8,6 +8,7 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::error::{Error, ErrorKind};
+use crate::job::error_cause::cause;
 use crate::job::error_pattern::pattern;
 use crate::job::id::JobId;
 use crate::job::info::{JobInfo, JobStatus};
@@ -108,9 +109,9 @@ impl JobFilter {
         self
     }
 
-    /// Only retrying and dead jobs with this [error](JobInfo::error), or one of its [group](crate::FailureGroup).
+    /// Only retrying and dead jobs with this [error](JobInfo::error), apart from numbers, IDs and e-mail addresses.
     ///
-    /// Give a whole error, or the pattern of a group. For a part of an error, use [`note`](Self::note).
+    /// Give a whole error, or the pattern of a [group](crate::FailureGroup). For a part of an error, use [`note`](Self::note).
     pub fn error(mut self, error: impl Into<String>) -> Self {
         self.error = Some(error.into());
         self
@@ -194,7 +195,9 @@ impl JobFilter {
     /// The server only finds errors that may fit.
     pub(crate) fn fits_error(&self, job: &JobInfo) -> bool {
         let Some(wanted) = &self.error else { return true };
-        job.error().map(pattern).is_some_and(|found| found == *wanted || found == pattern(wanted))
+        let Some(error) = job.error() else { return false };
+        let found = pattern(error);
+        found == *wanted || found == pattern(wanted) || cause(error) == *wanted
     }
 
     /// `true` when no unfinished job fits that has not ended a run.

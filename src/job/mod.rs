@@ -10,6 +10,7 @@ pub(crate) mod decode;
 pub(crate) mod dedup_key;
 pub(crate) mod ended;
 pub(crate) mod enqueued;
+pub(crate) mod error_cause;
 pub(crate) mod error_pattern;
 pub(crate) mod filter;
 pub(crate) mod follow_up;

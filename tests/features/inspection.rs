@@ -177,6 +177,23 @@ fn pending_jobs_are_told_apart_and_only_retrying_ones_are_retried() {
 }
 
 #[test]
+fn one_outage_is_one_group_although_each_error_names_its_item() {
+    on_both(|site| {
+        let error = |name, status| format!("Failed to upload {name}: {status} for url (https://example.org/{name})");
+        let (down, missing) = ("503 Service Unavailable", "404 Not Found");
+        let errors = [error("serde", down), error("tokio", down), error("rand", down), error("serde", missing)];
+        let [serde, tokio, rand, other] = site.run(errors.clone().map(Order::Fails));
+        let groups = site.failures().groups;
+        let patterns = Vec::from_iter(groups.iter().map(|it| (&*it.pattern, it.jobs)));
+        assert_eq!(patterns, [("... 503 Service Unavailable for url (#)", 3), (&*errors[3], 1)]);
+        assert_eq!(site.ids(groups[0].filter()), [serde, tokio, rand]);
+        assert_eq!(site.ids(groups[1].filter()), [other]);
+        assert_eq!(site.ids(JobFilter::new().error(&errors[0])), [serde], "a whole error names its item");
+        assert_eq!(ask!(site, run_now_all(groups[0].filter())).unwrap().ready, 3);
+    });
+}
+
+#[test]
 fn failures_are_grouped_by_their_errors_and_a_filter_reaches_one_group() {
     on_both(|site| {
         let [first, second, step, longer, unavailable, _, dead, silent, _] = site.run([

@@ -109,3 +109,17 @@ fn a_terminal_keeps_what_matters_and_a_pipe_gets_all() {
     let piped = place.venturi(&["jobs", "list"]).out;
     assert!(piped.contains(KIND) && piped.contains("RUNS") && !piped.contains(['…', '|']), "{piped}");
 }
+
+#[test]
+fn at_80_columns_an_outage_shows_its_cause_and_its_retrying_jobs() {
+    let place = crowded("fitting_outage");
+    place.run(&format!(
+        "UPDATE {{schema}}.finished
+         SET note = 'Failed to upload the readme of serde: HTTP status server error (502 Bad Gateway) for url (https://example.org/)'
+         WHERE kind = '{KIND}'"
+    ));
+    for (list, text) in [("failures", "502 Bad Gateway"), ("status", "RETRYING")] {
+        let shown = at_width(&place, 80, &[list]);
+        assert!(shown.contains(text), "{shown}");
+    }
+}

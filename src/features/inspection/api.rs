@@ -19,8 +19,9 @@ use crate::driver::block_on;
 impl crate::r#async::Queue {
     /// The retrying and the dead jobs, grouped by kind and error. The largest group comes first.
     ///
-    /// Errors that differ only in numbers, IDs or e-mail addresses are one group. HTTP statuses are told apart. It reads the
-    /// first 1,000 characters of an error. If their pattern is long, only 120 characters at each end count. If several steps of a job have failed, the first one counts. To retry a group, give its
+    /// Errors with the same innermost cause are one group. Numbers, IDs, addresses, paths and quoted names don't count, but HTTP
+    /// statuses do. It reads the first 1,000 characters of an error, and compares the first 200 of its cause.
+    /// If several steps of a job have failed, the first one counts. To retry a group, give its
     /// [`filter`](crate::FailureGroup::filter) to [`run_now_all`](Self::run_now_all), or to [`requeue_all`](Self::requeue_all) if it is dead.
     ///
     /// It reads the 5,000 latest deaths, the 5,000 newest unfinished jobs with failures, and as many other ones that have run before.
@@ -79,8 +80,9 @@ impl crate::r#async::Queue {
 impl crate::blocking::Queue {
     /// The retrying and the dead jobs, grouped by kind and error. The largest group comes first.
     ///
-    /// Errors that differ only in numbers, IDs or e-mail addresses are one group. HTTP statuses are told apart. It reads the
-    /// first 1,000 characters of an error. If their pattern is long, only 120 characters at each end count. If several steps of a job have failed, the first one counts. To retry a group, give its
+    /// Errors with the same innermost cause are one group. Numbers, IDs, addresses, paths and quoted names don't count, but HTTP
+    /// statuses do. It reads the first 1,000 characters of an error, and compares the first 200 of its cause.
+    /// If several steps of a job have failed, the first one counts. To retry a group, give its
     /// [`filter`](crate::FailureGroup::filter) to [`run_now_all`](Self::run_now_all), or to [`requeue_all`](Self::requeue_all) if it is dead.
     ///
     /// It reads the 5,000 latest deaths, the 5,000 newest unfinished jobs with failures, and as many other ones that have run before.

@@ -2,8 +2,10 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::time::SystemTime;
 
+use crate::job::error_cause::cause;
 use crate::job::filter::JobFilter;
 use crate::job::id::JobId;
 use crate::job::info::JobStatus;
@@ -21,7 +23,7 @@ pub struct Failures {
     pub has_all_retrying: bool,
 }
 
-/// The retrying or the dead jobs of one kind whose errors are alike.
+/// The retrying or the dead jobs of one kind whose errors have the same cause.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FailureGroup {
@@ -29,7 +31,7 @@ pub struct FailureGroup {
     pub kind: String,
     /// `false` means that they are [retrying](PendingState::Retrying).
     pub is_dead: bool,
-    /// The text that their errors have in common. `#` stands for what differs.
+    /// The text that their errors have in common. `#` stands for what differs, and a leading `...` for any text before the cause.
     pub pattern: String,
     /// The number of jobs.
     pub jobs: u64,
@@ -73,12 +75,27 @@ impl FailureGroup {
 }
 
 impl Failures {
-    /// Joins the groups that have the same pattern.
+    /// Joins the groups that have the same cause.
     pub(super) fn new(parts: Vec<FailureGroup>, is_complete: bool, has_all_retrying: bool) -> Self {
         let mut groups: BTreeMap<_, FailureGroup> = BTreeMap::new();
-        for part in parts {
-            let key = (part.is_dead, part.kind.clone(), part.pattern.clone());
-            groups.entry(key).and_modify(|group| group.add(&part)).or_insert(part);
+        for mut part in parts {
+            let own_cause = cause(&part.error);
+            match groups.entry((part.is_dead, part.kind.clone(), own_cause.clone())) {
+                Entry::Occupied(entry) => {
+                    let group = entry.into_mut();
+                    group.add(&part);
+                    if group.pattern != part.pattern {
+                        group.pattern = own_cause;
+                    }
+                }
+                Entry::Vacant(entry) => {
+                    // A long pattern leaves out its middle, so it may fit other causes, too.
+                    if cause(&part.pattern) != own_cause {
+                        part.pattern = own_cause;
+                    }
+                    entry.insert(part);
+                }
+            }
         }
         let mut groups = Vec::from_iter(groups.into_values());
         groups.iter_mut().for_each(FailureGroup::join_lanes);
