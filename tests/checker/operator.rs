@@ -130,7 +130,7 @@ pub(super) fn call_all(stage: &Stage<'_>, verb: Verb, kind: Kind, status: Option
                 let done = ask!(stage.queue, retry_all(filter))?;
                 requeued += done.requeued + done.children;
                 // The children of a locked parent come back uncounted.
-                if done.requeued + done.skipped > 0 {
+                if done.requeued + done.children + done.skipped > 0 {
                     note_requeues(stage, kind, [None], done.children + done.skipped, began)?;
                 }
             }

@@ -171,7 +171,12 @@ impl<Q: Runner> Retry<'_, Q> {
                 RequeueOutcome::Requeued => families.get(&id).copied().unwrap_or(alone),
                 RequeueOutcome::Conflict(other) => RetryOutcome::Conflict(other),
                 RequeueOutcome::NotFinished => RetryOutcome::NotNeeded,
-                RequeueOutcome::NotFound => RetryOutcome::NotFound,
+                RequeueOutcome::NotFound => match families.get(&id) {
+                    Some(&RetryOutcome::Requeued { children: children @ 1.., .. }) => {
+                        RetryOutcome::ChildrenRequeued(children)
+                    }
+                    _ => RetryOutcome::NotFound,
+                },
             };
             answers.push((id, answer.map(outcome)));
         }

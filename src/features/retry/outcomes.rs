@@ -27,7 +27,7 @@ pub enum RetryOutcome {
     Conflict(JobId),
     /// There is no such job.
     NotFound,
-    /// The job still waits for its children. So many of its descendants had failed, and are pending again.
+    /// So many of its descendants had failed, and are pending again. The job still waits for them, or was deleted during the call.
     ChildrenRequeued(u64),
 }
 

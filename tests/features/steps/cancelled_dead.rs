@@ -145,3 +145,19 @@ fn the_cancel_of_a_completed_job_reaches_its_dead_child_which_uses_up_no_limit()
         assert_eq!(place.statuses(), "completed dead pending");
     });
 }
+
+#[test]
+fn a_retry_tells_of_the_children_that_came_back_before_retention_took_their_parent() {
+    test_support::not_on_citus!("it adds a trigger");
+    both(|place| {
+        let parent = place.start(&[Op::Import(vec![Flow(vec![dies()])], false)]);
+        place.work();
+        place.value(
+            "CREATE FUNCTION retain_nothing() RETURNS trigger LANGUAGE plpgsql SET search_path FROM CURRENT
+               AS $$ BEGIN DELETE FROM finished WHERE id = NEW.parent; RETURN NULL; END $$;
+             CREATE TRIGGER retention AFTER INSERT ON live FOR EACH ROW EXECUTE FUNCTION retain_nothing()",
+        );
+        assert_eq!(call!(place.retry(parent)), RetryOutcome::ChildrenRequeued(1));
+        assert_eq!(place.statuses(), "pending");
+    });
+}
