@@ -8,6 +8,7 @@
 //! server. So leases are renewed even while a handler keeps the executor busy.
 
 mod batch_task;
+mod enqueue;
 mod follow;
 mod in_transaction;
 mod queue;
@@ -20,6 +21,7 @@ mod worker;
 
 crate::driver::migrate::migrate_functions!(futures);
 
+pub use self::enqueue::{enqueue_raw_with, enqueue_with};
 pub use self::follow::Follow;
 pub use self::in_transaction::CompleteIn;
 pub use self::queue::{Queue, QueueBuilder};

@@ -5,6 +5,7 @@
 //!
 //! Call them from any thread. They also work inside an async task, but block it.
 
+mod enqueue;
 mod follow;
 mod in_transaction;
 mod queue;
@@ -19,6 +20,7 @@ pub use crate::handler::middleware::batches::BlockingBatchNext as BatchNext;
 pub use crate::handler::middleware::{BlockingMiddleware as Middleware, BlockingNext as Next};
 pub use crate::handler::{BlockingBatchHandler as BatchHandler, BlockingHandler as Handler};
 
+pub use enqueue::{enqueue_raw_with, enqueue_with};
 pub use follow::Follow;
 pub use in_transaction::CompleteIn;
 /// The client for jobs in your own transactions, in the version that [`Queue::enqueue_with`] takes.

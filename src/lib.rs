@@ -333,6 +333,7 @@ pub mod fuzzing;
 /// | `backoff` | [`backoff`](Task::backoff): delays that [double](Backoff::exponential), such as `"10s".."1h"`, a list such as `["10s", "1h"]`, one delay, or a [`Backoff`] | the worker's backoff |
 /// | `on_dead`, `on_dead_or_cancelled` | [`follow_up`](Task::follow_up): a task such as `struct Alert(DeadJob<Self>)` | none |
 /// | `priority` | [`priority`](Task::priority), such as `Priority::High` or `self.priority` | normal |
+/// | `coalesce`, without a value | [`COALESCE`](Task::COALESCE): drop a task if an equal job is pending | each task is a job |
 /// | `dedup_key` | [`dedup_key`](Task::dedup_key), such as `self.page` | none |
 /// | `lane`, `limits` | [`lane`](Task::lane) and [`limits`](Task::limits) | none |
 ///

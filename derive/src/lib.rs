@@ -67,7 +67,7 @@ struct Options {
     formerly: Vec<LitStr>,
     carry: Option<Type>,
     result: Option<Type>,
-    /// The methods that the other options make.
+    /// The methods and constants that the other options make.
     methods: Vec<TokenStream>,
 }
 
@@ -115,6 +115,11 @@ impl Options {
                 let priority: Expr = option.value()?.parse()?;
                 self.methods.push(quote! { fn priority(&self) -> ::venturi::Priority { #priority } });
             }
+            "coalesce" | "dedup_key" if self.given.contains("coalesce") || self.given.contains("dedup_key") => {
+                return Err(option.error("a task has one key: its payload with coalesce, or a dedup_key; remove one"));
+            }
+            "coalesce" if option.input.peek(Token![=]) => return Err(option.error("write coalesce without a value")),
+            "coalesce" => self.methods.push(quote! { const COALESCE: bool = true; }),
             "dedup_key" => {
                 let key = match option.value()?.parse()? {
                     // The tuple must not move its fields out of the task.
@@ -131,8 +136,8 @@ impl Options {
                 });
             }
             _ => {
-                let known = "kind, attempts, attempts_in_a_row, backoff, carry, dedup_key, formerly, lane, lease, \
-                             limits, on_dead, on_dead_or_cancelled, priority, result and timeout";
+                let known = "kind, attempts, attempts_in_a_row, backoff, carry, coalesce, dedup_key, formerly, lane, \
+                             lease, limits, on_dead, on_dead_or_cancelled, priority, result and timeout";
                 return Err(option.error(format!("unknown option; there are {known}")));
             }
         }

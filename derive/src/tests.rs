@@ -19,6 +19,8 @@ fn each_mistake_is_marked_and_explained() {
         ("#[task(kind = \"a\")] #[task(kind = \"b\")] struct A;", "kind = \"b\"", "given twice"),
         ("#[task(knd = \"a\")] struct A;", "knd", "there are kind, attempts, attempts_in_a_row, backoff"),
         ("#[task(kind = \"a\", attempts = 3, attempts_in_a_row = 3)] struct A;", "attempts_in_a_row", "remove one"),
+        (r#"#[task(kind = "a", coalesce, dedup_key = 1)] struct A;"#, "dedup_key", "one key"),
+        (r#"#[task(kind = "a", coalesce = true)] struct A;"#, "coalesce", "without a value"),
         ("#[task(kind = \"a\", attempts = 0)] struct A;", "0", "write 1 for no retries"),
         ("#[task(kind = \"a\", backoff = [])] struct A;", "[]", "list 1 to 16 delays"),
         ("#[task(kind = \"a\", backoff = [\"1s\", \"2\"])] struct A;", "\"2\"", "such as \"30s\""),

@@ -20,7 +20,7 @@ BEGIN
       (ARRAY['UPDATE live', 'DELETE live', 'INSERT finished', 'DELETE journal', 'SELECT kind_state'],
        ARRAY['INSERT live', 'INSERT payload', 'INSERT,UPDATE kind_state', 'SELECT,INSERT,UPDATE schedule',
              'SELECT,INSERT,UPDATE,DELETE once', 'UPDATE journal', 'SELECT relay', 'INSERT outbox',
-             'SELECT,INSERT,UPDATE,DELETE chain_link', 'SELECT,INSERT,UPDATE,DELETE unread_report',
+             'SELECT,INSERT,UPDATE,DELETE chain_link', 'SELECT,INSERT,UPDATE,DELETE unread_report', 'SELECT,INSERT,UPDATE,DELETE wanted_job',
              'SELECT,INSERT,UPDATE,DELETE limits', 'SELECT,INSERT,UPDATE,DELETE lane', 'SELECT,INSERT,UPDATE,DELETE throughput',
              'SELECT,INSERT,UPDATE,DELETE worker', 'SELECT,INSERT,UPDATE,DELETE declaration', 'SELECT,INSERT,UPDATE,DELETE policy',
              'SELECT,INSERT,UPDATE,DELETE run_list', 'SELECT,INSERT,UPDATE,DELETE rate_state',

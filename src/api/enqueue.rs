@@ -252,6 +252,18 @@ impl crate::r#async::Queue {
         tasks.finish_one()
     }
 
+    /// As [`enqueue_with`](Self::enqueue_with), for a job that is given by name and JSON text.
+    ///
+    /// # Errors
+    /// As [`enqueue_with`](Self::enqueue_with).
+    pub async fn enqueue_raw_with(
+        &self,
+        client: &mut impl crate::r#async::Session,
+        job: RawJob,
+    ) -> Result<Enqueued, Error> {
+        self.handle.enqueue_raw_with(crate::r#async::session::borrow(client, &self.handle.texts), job).await
+    }
+
     /// As [`enqueue_with`](Self::enqueue_with), for any number of tasks. All are stored, or none.
     ///
     /// The results are in the order of the tasks. The call takes a savepoint, so the transaction can continue after
@@ -515,6 +527,14 @@ impl crate::blocking::Queue {
         let mut tasks = self.handle.in_transaction([task]);
         block_on(crate::blocking::session::borrow(client, &self.handle.texts).enqueue(&mut tasks));
         tasks.finish_one()
+    }
+
+    /// As [`enqueue_with`](Self::enqueue_with), for a job that is given by name and JSON text.
+    ///
+    /// # Errors
+    /// As [`enqueue_with`](Self::enqueue_with).
+    pub fn enqueue_raw_with(&self, client: &mut impl crate::blocking::Session, job: RawJob) -> Result<Enqueued, Error> {
+        block_on(self.handle.enqueue_raw_with(crate::blocking::session::borrow(client, &self.handle.texts), job))
     }
 
     /// As [`enqueue_with`](Self::enqueue_with), for any number of tasks. All are stored, or none.

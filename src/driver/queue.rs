@@ -26,6 +26,7 @@ use crate::queue::raw_job::RawJob;
 use crate::queue::runner::Runner;
 use crate::queue::settings::QueueSettings;
 use crate::queue::trace_hook::TraceHook;
+use crate::queue::transactions::{Borrowed, Client};
 use crate::queue::watching::Watcher;
 use crate::queue::{QueueEngine, QueueInput, QueueOutput};
 use crate::sql::statement::{AnyStatement, Reply};
@@ -173,8 +174,16 @@ impl QueueHandle {
 
     pub(crate) async fn enqueue_raw(&self, mut job: RawJob) -> Result<Enqueued, Error> {
         job.set_default_trace(self.trace_hook.current().as_deref());
-        let stored = RawJob::stored(self.call(job.request(self.settings.max_payload)?).await?, 1)?;
-        stored.first().copied().ok_or_else(|| Error::defect("enqueueing: there was no job"))
+        RawJob::stored_one(self.call(job.request(self.settings.max_payload)?).await?)
+    }
+
+    pub(crate) async fn enqueue_raw_with(
+        &self,
+        mut session: Borrowed<impl Client>,
+        mut job: RawJob,
+    ) -> Result<Enqueued, Error> {
+        job.set_default_trace(self.trace_hook.current().as_deref());
+        session.enqueue_raw(job.request(self.settings.max_payload)?, self.channel()).await
     }
 
     pub(crate) async fn enqueue_raw_many(&self, mut jobs: Vec<RawJob>) -> Result<Vec<Enqueued>, Error> {

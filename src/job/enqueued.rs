@@ -18,7 +18,8 @@ pub struct Enqueued {
 pub enum Effect {
     /// It became a new job.
     Inserted,
-    /// It was dropped. A pending job with the same dedup key does the work and stays as it was.
+    /// It was dropped. A pending job with the same dedup key does the work and stays as it was, or an
+    /// [equal one](crate::Task::COALESCE) does.
     Kept,
     /// It replaced a pending job with the same dedup key.
     Replaced,

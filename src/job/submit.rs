@@ -60,6 +60,8 @@ pub(crate) struct NewJob {
     pub(crate) priority: Priority,
     pub(crate) payload: Json,
     pub(crate) dedup_key: Option<String>,
+    /// An equal pending job stands for it. The server derives the key, so it has no `dedup_key`.
+    pub(crate) coalesces: bool,
     /// Seconds until the job is due. 0 means that it is ready at once.
     pub(crate) delay: f64,
     /// The due time, if the caller gave one. It replaces `delay`. A past time counts as now.
@@ -101,6 +103,7 @@ impl NewJob {
             priority,
             payload,
             dedup_key: None,
+            coalesces: false,
             delay: 0.0,
             due_at: None,
             trace: None,
@@ -127,6 +130,10 @@ impl NewJob {
 
     /// Returns the job if its options fit together.
     pub(crate) fn checked(self) -> Result<Self, Error> {
+        if self.coalesces && self.dedup_key.is_some() {
+            let what = format!("a {} that coalesces has its payload as its key; leave out the dedup key", self.kind);
+            return Err(Error::new(ErrorKind::Config, what));
+        }
         let problem = match self.debounce_at_most {
             Some(_) if self.dedup_key.is_none() => {
                 "has no dedup key; give it one, which says what belongs together".to_owned()
@@ -141,7 +148,7 @@ impl NewJob {
 
     /// `true` when it must be looked for before it is stored.
     pub(crate) fn has_key(&self) -> bool {
-        self.dedup_key.is_some() || self.once.is_some()
+        self.dedup_key.is_some() || self.once.is_some() || self.coalesces
     }
 
     /// The size of the payload in bytes.
@@ -398,7 +405,8 @@ impl<'a, T: Task> Submit<'a, T> {
         let lane = lane.map(|lane| lane.checked(T::KIND)).transpose()?;
         let [start_within, debounce_at_most] = [start_within, debounce_at_most].map(|it| Some(it?.as_secs_f64()));
         let delay = delay.as_secs_f64();
-        let job = NewJob::new(T::KIND.into(), priority, payload);
+        let mut job = NewJob::new(T::KIND.into(), priority, payload);
+        job.coalesces = T::COALESCE && dedup_key.is_none();
         let job = NewJob { dedup_key, delay, due_at, trace, start_within, once, debounce_at_most, lane, ..job };
         Ok((job.checked()?, held))
     }

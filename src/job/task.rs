@@ -68,6 +68,15 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
     /// ```
     const FORMERLY: &'static [&'static str] = &[];
 
+    /// Drops a task if an equal job is pending. Default: `false`.
+    ///
+    /// Equal jobs have the same payload, lane and delay. The pending job gets the higher priority of both, and runs only after
+    /// your transaction has committed. Enqueueing never waits: if another transaction holds that job, a second one is stored.
+    ///
+    /// It has no effect on a task with a [dedup key](Self::dedup_key), or on children, successors, follow-ups and the jobs of schedules.
+    #[doc(alias = "deduplicate")]
+    const COALESCE: bool = false;
+
     /// Data that a run hands to the next run of the same job, such as progress, a cursor or a count. `()` means none.
     type Carry: Serialize + DeserializeOwned + Default + Send + 'static;
 
@@ -229,8 +238,8 @@ pub enum Merge<T: Task> {
     /// Replaces the payload and priority of the pending job with those of the new task. Its carry is cleared, and the
     /// job is due at the earlier of the two times.
     ///
-    /// Another payload also clears the failures. With the same payload, the job keeps them and waits for its backoff. It always
-    /// waits for a time that [its error has named](crate::TaskError::after).
+    /// Another payload also clears the failures. With the same payload, the job keeps them, waits for its backoff, and has the
+    /// higher priority of both. It always waits for a time that [its error has named](crate::TaskError::after).
     #[default]
     Replace,
     /// Stores a task made of both. The job is due at the earlier of the two times, has the higher of the priorities,

@@ -328,11 +328,11 @@ pub(super) fn merge_too_slow(request: &KeyedRequest) -> Error {
 }
 
 fn timed_out(call: &KeyedCall, trouble: Option<&Fault>) -> Error {
-    if !call.held_up || !call.keyed.job.has_key() {
+    let NewJob { kind, dedup_key, once, .. } = &*call.keyed.job;
+    if !call.held_up || dedup_key.is_none() && once.is_none() {
         let when = if call.has_met { "in the time that `merge` had left" } else { "in time" };
         return unreachable_server(ErrorKind::NotEnqueued, "the job was not enqueued: ", when, trouble);
     }
-    let NewJob { kind, dedup_key, once, .. } = &*call.keyed.job;
     let once = once.as_ref().map(|once| format!("once key {:?}", once.key));
     let keys: Vec<String> = dedup_key.iter().map(|key| format!("dedup key {key:?}")).chain(once).collect();
     let keys = keys.join(" or the ");

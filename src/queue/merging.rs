@@ -31,7 +31,7 @@ const MAX_ROUNDS: u32 = 100;
 /// How many unreadable pending jobs to skip before the task gets a job of its own.
 const MAX_SKIPPED: usize = 16;
 
-/// A task with a dedup key or a once key, or in the same lane as one.
+/// A task that has a key or coalesces, or one in the same lane.
 pub(super) struct KeyedTask<'a, T> {
     /// In its batch.
     pub(super) position: usize,

@@ -6,6 +6,7 @@
 
 mod admin_calls;
 mod blocked;
+pub(crate) mod by_search_path;
 pub(crate) mod call;
 mod cancels;
 pub(crate) mod enqueue_tasks;

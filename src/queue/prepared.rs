@@ -101,6 +101,7 @@ impl Prepared {
             priority,
             payload,
             dedup_key,
+            coalesces,
             delay,
             due_at,
             trace,
@@ -116,6 +117,8 @@ impl Prepared {
                 );
                 return Err(Error::new(ErrorKind::Merge, what));
             }
+            _ if *coalesces => "coalesce",
+            Some(OnDuplicate::Coalesce) => "coalesce",
             None | Some(OnDuplicate::Replace) => "replace",
             Some(OnDuplicate::Keep) => "keep",
             Some(OnDuplicate::Independent) => "independent",
@@ -144,6 +147,9 @@ impl Prepared {
     pub fn sql(&self, database: &Database) -> String {
         let NewJob { start_within, once, trace, lane, delay, debounce_at_most, .. } = &self.job;
         let mut sql = render(CALL, database.schema_name());
+        if self.job.coalesces {
+            sql.push_str(", on_duplicate => 'coalesce'");
+        }
         if let Some(seconds) = start_within {
             sql.push_str(&format!(", start_within => {seconds}"));
         }

@@ -52,6 +52,8 @@ pub enum OnDuplicate {
     Keep,
     /// The new job is stored beside it.
     Independent,
+    /// For a job without a dedup key: it is dropped if an equal job is pending, as with [`Task::COALESCE`](crate::Task::COALESCE).
+    Coalesce,
 }
 
 impl RawJob {
@@ -153,10 +155,11 @@ impl RawJob {
         Ok(self)
     }
 
-    /// Says how to treat a pending job with the same kind and dedup key. Without a key it has no effect.
+    /// Says how to treat a pending job with the same kind and dedup key. Without a key, only `Coalesce` has an effect.
     /// Default: [`OnDuplicate::Replace`].
     pub fn on_duplicate(mut self, what: OnDuplicate) -> Self {
         self.on_duplicate = what;
+        self.job.coalesces = what == OnDuplicate::Coalesce;
         self
     }
 
@@ -177,12 +180,13 @@ impl RawJob {
             return Ok(Request::Enqueue(NewJobs::new(vec![job])));
         }
         let decision = match on_duplicate {
-            OnDuplicate::Replace => Decision::Replace,
-            OnDuplicate::Keep => Decision::Keep,
-            OnDuplicate::Independent => Decision::Independent,
+            OnDuplicate::Replace => Some(Decision::Replace),
+            OnDuplicate::Keep => Some(Decision::Keep),
+            OnDuplicate::Independent => Some(Decision::Independent),
+            OnDuplicate::Coalesce => None,
         };
         // The star means any pending job, or none.
-        let stance = Some(Stance { decision, expected: "*".to_owned() });
+        let stance = decision.map(|decision| Stance { decision, expected: "*".to_owned() });
         let keyed = Arc::new(KeyedJob { job: Arc::new(job), stance, skip: Vec::new() });
         Ok(Request::Keyed(KeyedRequest { keyed, followers: Vec::new(), until: None }))
     }
@@ -222,6 +226,11 @@ impl RawJob {
             Response::Keyed(KeyedResponse::Stored(stored)) => Ok(vec![stored]),
             _ => Err(Error::defect("enqueueing: the reply does not fit")),
         }
+    }
+
+    /// Reads the response to the request of one job.
+    pub(crate) fn stored_one(response: Response) -> Result<Enqueued, Error> {
+        Self::stored(response, 1)?.pop().ok_or_else(|| Error::defect("enqueueing: there was no job"))
     }
 
     /// Adds to the error of a request with `size` jobs what the earlier requests have stored.

@@ -3,9 +3,12 @@
 use tokio_postgres::error::SqlState;
 
 use crate::error::{Error, ErrorKind};
+use crate::job::enqueued::Enqueued;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
-use crate::queue::in_transaction::{EnqueueInTransaction, failed};
+use crate::queue::call::Request;
+use crate::queue::in_transaction::{EnqueueInTransaction, failed, raw_statement, responses};
+use crate::queue::raw_job::RawJob;
 use crate::sql::citus::{FIND_HOME, TELL};
 use crate::sql::client::{ClientError, Rows, Statement};
 use crate::sql::param::param;
@@ -60,6 +63,13 @@ impl<C: Client> Borrowed<C> {
             let results = self.results(&*statement).await;
             tasks.answered(results.and_then(|results| Ok(statement.read(&results)?)));
         }
+    }
+
+    pub(crate) async fn enqueue_raw(&mut self, request: Request, channel: Option<String>) -> Result<Enqueued, Error> {
+        let statement = raw_statement(request, channel)?;
+        let results = self.results(&*statement).await;
+        let mut answers = results.and_then(|it| Ok(responses(statement.read(&it)?, false)?)).map_err(failed)?;
+        RawJob::stored_one(answers.pop().ok_or_else(|| Error::defect("enqueueing: there was no answer"))?)
     }
 
     /// Stores all jobs or none, so the transaction can go on after an error. Returns `false` if there is no transaction.
@@ -129,7 +139,7 @@ impl<C: Client> Borrowed<C> {
     }
 }
 
-async fn rows(client: &mut impl Client, statement: Statement<'_>) -> Result<Vec<Row>, ClientError> {
+pub(super) async fn rows(client: &mut impl Client, statement: Statement<'_>) -> Result<Vec<Row>, ClientError> {
     Ok(statement.read(client.run(&statement).await?)?)
 }
 

@@ -315,6 +315,12 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
         sql: include_str!("../../migrations/0044_claim_lanes_by_id.sql"),
         compatible_from: 5,
     },
+    Migration {
+        version: 45,
+        name: "coalesce_jobs",
+        sql: include_str!("../../migrations/0045_coalesce_jobs.sql"),
+        compatible_from: 5,
+    },
 ];
 
 fn all_functions(schema: &SchemaName) -> String {

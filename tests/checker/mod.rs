@@ -20,6 +20,7 @@ mod workload;
 
 // Playing it
 mod batches;
+mod busy_keys;
 mod conversations;
 mod crew;
 mod erasure;

@@ -71,3 +71,25 @@ fn first_breach(server: &Server, scene: Scene, opens_outbox: bool) -> Outcomes<O
     let verdict = play(server, &Workload { workers: workers.into(), actions, ..Workload::default() })?;
     Ok(verdict.failure.map(|(breach, _)| breach))
 }
+
+#[test]
+#[ignore = "scripts/check-random --planted plays them"]
+fn each_fault_is_noticed_with_a_busy_key() -> Outcomes {
+    let faults = [
+        (Check::Starts, "takes_tasks", "wanted.job_id = job", "false"),
+        (Check::TaskRuns, "coalesce_task", "FOR UPDATE OF job SKIP LOCKED", ""),
+        (Check::MergeKept, "coalesce_task", "task.priority < pending.priority", "false"),
+        (Check::MergeKept, "rewrite_job", "least(task.priority, pending.priority)", "task.priority"),
+    ];
+    let results = side_by_side(faults.into_iter(), |(check, function, right, wrong)| {
+        let server = Server::start()?;
+        server.plant(function, right, wrong)?;
+        for seed in 0..20 {
+            if super::busy_keys::play(&server, seed)?.iter().any(|breach| breach.check == check) {
+                return Ok(());
+            }
+        }
+        Err(format!("no seed has noticed that {function} lacks {right}").into())
+    });
+    results.into_iter().collect()
+}

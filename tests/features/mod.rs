@@ -1,6 +1,8 @@
 //! Each feature as an application uses it, on both front-ends.
 
 mod batches;
+mod busy_keys;
+mod coalescing;
 mod cooldowns;
 mod derive;
 mod doctor;
@@ -19,3 +21,4 @@ mod steps;
 mod testing;
 mod tracing;
 mod watching;
+mod without_a_queue;

@@ -1,10 +1,10 @@
 -- cleanup_once: delete once keys whose time is over, the oldest first. Also delete what no lane needs any more, and the throughput
 --   of more than a day ago. Forget the cooldowns of kinds that are over, so that their claims are cheap again. Check the lanes of kinds without workers.
---   Delete the links of chains whose jobs are gone.
+--   Delete the links of chains whose jobs are gone, and the notes about wanted jobs that have started.
 --   $1 from float8   as cleanup  $2 most int  rows of each table
 -- Rows: one: deleted bigint (the most in any table), reached float8, as cleanup; has_reports bool (take_unread_reports may find some).
 -- Locks: FOR UPDATE SKIP LOCKED, and those of check_unserved_lanes; never waits.
--- Index: once_age, chain_link_check, lane_age, rate_state_age, output_check, turn_idle and throughput_pkey, then TIDs; live_pkey, finished_pkey; kind_state_pkey, all of it.
+-- Index: once_age, chain_link_check, lane_age, rate_state_age, output_check, turn_idle and throughput_pkey, then TIDs; live_pkey, finished_pkey; kind_state_pkey and wanted_job_pkey, all of them.
 -- Signals find a job by its key. So the key stays while its job has not ended, or may be retried. It is checked again after a day, or
 -- less often for a job that has failed long ago, because those may be kept forever. A key that begins with chr(1) is no address.
 WITH expired AS MATERIALIZED (
@@ -50,6 +50,15 @@ empty AS (
 cooled AS (
   UPDATE "venturi".kind_state s SET cools_until = NULL
   WHERE s.kind = ANY (ARRAY(SELECT e.kind FROM "venturi".kind_state e WHERE e.cools_until < now() ORDER BY e.kind FOR UPDATE SKIP LOCKED))),
+served AS (
+  DELETE FROM "venturi".wanted_job note
+  WHERE note.ctid = ANY (ARRAY(
+    SELECT wanted.ctid FROM "venturi".wanted_job wanted
+    WHERE wanted.run_no IS DISTINCT FROM (SELECT job.run_count FROM "venturi".live job WHERE job.id = wanted.job_id)
+    ORDER BY wanted.job_id
+    LIMIT $2::int
+    FOR UPDATE SKIP LOCKED))
+  RETURNING 1),
 -- Deletes the output of jobs that were discarded, or deleted by an older program. Each check of a job comes at twice the age of the last,
 -- so the cost does not grow with the history.
 checked AS MATERIALIZED (
@@ -73,7 +82,7 @@ old AS (
   RETURNING 1)
 SELECT greatest((SELECT $2::int WHERE "venturi".check_unserved_lanes()), count(*),
                 (SELECT count(*) FROM idle), (SELECT count(*) FROM rested), (SELECT count(*) FROM empty), (SELECT count(*) FROM old),
-                (SELECT count(*) FROM checked), "venturi".forget_links($2::int)) AS deleted,
+                (SELECT count(*) FROM checked), (SELECT count(*) FROM served), "venturi".forget_links($2::int)) AS deleted,
   extract(epoch FROM max(g.expires_at))::float8 AS reached,
   (SELECT r.kind FROM "venturi".unread_report r ORDER BY r.kind LIMIT 1) IS NOT NULL AS has_reports
 FROM expired g

@@ -14,6 +14,7 @@ WITH due AS MATERIALIZED (
     SELECT s.id FROM "venturi".live s
     WHERE s.state = 1 AND s.kind = k.kind
       AND s.visible_at >= coalesce(now() - make_interval(secs => $2::float8), '-infinity') AND s.visible_at <= now()
+      AND (s.xmax = 0 OR NOT "venturi".may_be_held(s.id, s.dedup_key) OR "venturi".lock_or_want(s.id))
     ORDER BY s.kind, s.visible_at
     LIMIT $3::int
     FOR NO KEY UPDATE OF s SKIP LOCKED) d),

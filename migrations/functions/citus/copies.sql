@@ -34,7 +34,7 @@ BEGIN
     script := regexp_replace(script, 'next_id[(](''job_id''|entry_ids)[)]', 'peek_id()', 'g');
     script := regexp_replace(script, format(E'\\m(%s)(?=[.(])', names), E'\\1_on_node', 'g');
     FOR piece IN SELECT * FROM {schema}.list_shards() s WHERE s.table_name = ANY (ours) LOOP
-      script := regexp_replace(script, format(E'\\m((?:FROM|JOIN|INTO|UPDATE)\\s+%1$s|%1$s_(?:pkey|begun|shared))\\M', piece.table_name),
+      script := regexp_replace(script, format(E'\\m((?:FROM|JOIN|INTO|UPDATE)\\s+%1$s|%1$s_(?:pkey|begun|shared|dedup))\\M', piece.table_name),
                                E'\\1' || substr(piece.shard_name, length(piece.table_name) + 1), 'g');
     END LOOP;
     EXECUTE script;

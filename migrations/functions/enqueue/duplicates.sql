@@ -12,7 +12,7 @@ BEGIN
       SELECT j.id, u.is_taken, row_number() OVER (PARTITION BY u.is_taken ORDER BY j.id DESC) AS nth
       FROM live j, LATERAL (SELECT until_ended IS TRUE AND j.unique_key IS NOT NULL) u (is_taken)
       WHERE j.kind = (kind COLLATE "C") AND j.dedup_key = (dedup_key COLLATE "C") AND j.state < {state.claimed} AND j.id <> ALL (coalesce(skip, '{}'))
-        AND NOT EXISTS (SELECT 1 FROM journal s WHERE s.job_id = j.id AND s.event > {event.before_steps} OFFSET 0)) c
+        AND takes_tasks(j.id, j.run_count)) c
     WHERE c.is_taken OR debounces AND c.nth > 1);
 END
 $venturi_passed_over$;

@@ -22,7 +22,7 @@ $venturi_check_new_job$;
 --
 --   on_duplicate  what to do if a job of this kind with this dedup_key is pending: 'replace' (payload and priority; the
 --                 earlier due time stays), 'keep', or 'independent' (insert another one beside it). A task's own `merge` is
---                 Rust, so it does not run here.
+--                 Rust, so it does not run here. 'coalesce' takes no dedup_key, and drops the job if an equal one is pending.
 --   start_within  seconds from the due time. If the job has not started by then, it is cancelled.
 --   once_key, once_for  for once_for seconds, a repeated call with the same kind and once_key returns the first job, even if
 --                 that has ended
@@ -47,7 +47,7 @@ AS $venturi_enqueue$
 BEGIN
   PERFORM check_new_job(payload, lane);
   IF on_duplicate IS NULL OR on_duplicate = 'with' THEN
-    RAISE EXCEPTION 'venturi: on_duplicate is %, not keep, replace or independent', coalesce(quote_literal(on_duplicate), 'NULL')
+    RAISE EXCEPTION 'venturi: on_duplicate is %, not keep, replace, independent or coalesce', coalesce(quote_literal(on_duplicate), 'NULL')
       USING ERRCODE = '22023';
   END IF;
   IF num_nonnulls(debounce, debounce_at_most) > 0 OR until_ended THEN
@@ -78,4 +78,4 @@ END
 $venturi_enqueue$;
 
 COMMENT ON FUNCTION {schema}.enqueue(text, json, int, double precision, text, text, timestamptz, boolean, double precision, text, double precision, text, double precision, double precision, boolean) IS
-  'Enqueues a job and returns its number. payload: json; cast jsonb with ::json. priority: 0 high, 1 normal, 2 low. delay: seconds. due_at: instead of a delay; past: now. on_duplicate: replace, keep or independent, when a job of the kind with the same dedup_key is pending. notify: false for a transaction that is to be prepared. start_within: seconds from the due time; if it has not started by then, it is cancelled. once_key: for once_for seconds, a call with the same kind and once_key returns this job. until_ended: it does so until the job has ended. debounce: seconds from the last call with the dedup_key, but at most debounce_at_most from the first. lane: the customer, account or API key that the job belongs to.';
+  'Enqueues a job and returns its number. payload: json; cast jsonb with ::json. priority: 0 high, 1 normal, 2 low. delay: seconds. due_at: instead of a delay; past: now. on_duplicate: replace, keep or independent, when a job of the kind with the same dedup_key is pending; or coalesce, without a key, to drop the job if an equal one is pending. notify: false for a transaction that is to be prepared. start_within: seconds from the due time; if it has not started by then, it is cancelled. once_key: for once_for seconds, a call with the same kind and once_key returns this job. until_ended: it does so until the job has ended. debounce: seconds from the last call with the dedup_key, but at most debounce_at_most from the first. lane: the customer, account or API key that the job belongs to.';

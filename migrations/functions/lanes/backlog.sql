@@ -163,6 +163,7 @@ BEGIN
     SELECT j.id, j.ctid, j.losses FROM live j
     WHERE j.state = {state.ready} AND j.kind = queue.kind AND j.priority = queue.priority AND j.created_at >= queue.first_job
       AND coalesce(j.lane, '') = '' AND j.id <> ALL (claim.skip)
+      AND (j.xmax = 0 OR NOT may_be_held(j.id, j.dedup_key) OR lock_or_want(j.id))
     ORDER BY j.created_at, j.id LIMIT claim.want FOR NO KEY UPDATE SKIP LOCKED) j
   HAVING count(*) = claim.want AND max(j.losses) < 2;
   IF ids IS NOT NULL THEN

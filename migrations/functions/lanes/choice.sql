@@ -42,12 +42,14 @@ BEGIN
           WHERE v.lane > '' AND j.state = {state.ready_in_lane} AND j.kind = v.kind AND j.priority = v.priority AND j.lane = v.lane
             AND j.created_at BETWEEN v.since AND coalesce(v.first_at, 'infinity') AND j.id = coalesce(v.first_id, j.id)
             AND j.id <> ALL (claim.skip) AND (claim.suspect OR j.losses < 2)
+            AND (j.xmax = 0 OR NOT may_be_held(j.id, j.dedup_key) OR lock_or_want(j.id))
           ORDER BY j.created_at, j.id LIMIT v.depth FOR NO KEY UPDATE SKIP LOCKED) in_lane
         UNION ALL
         SELECT * FROM (
           SELECT j.ctid, j.id, j.created_at, j.losses, j.start_by FROM live j
           WHERE v.lane = '' AND j.state = {state.ready} AND j.kind = v.kind AND j.priority = v.priority AND j.created_at >= v.since
             AND coalesce(j.lane, '') = '' AND j.id <> ALL (claim.skip) AND (claim.suspect OR j.losses < 2)
+            AND (j.xmax = 0 OR NOT may_be_held(j.id, j.dedup_key) OR lock_or_want(j.id))
           ORDER BY j.created_at, j.id LIMIT v.depth FOR NO KEY UPDATE SKIP LOCKED) in_none
         LIMIT least(v.depth, v.places, v.starts::bigint + claim.spare)) j) j ON true
     WINDOW rest AS (PARTITION BY v.name, v.priority ORDER BY j.round DESC, v.due DESC, j.id DESC ROWS UNBOUNDED PRECEDING)) o;

@@ -47,6 +47,11 @@ BEGIN
       WHEN {state.ready_in_lane} THEN (stored.lane, stored.created_at) = (job.lane, job.created_at)
     END
   FOR NO KEY UPDATE SKIP LOCKED;
+  IF NOT FOUND THEN
+    PERFORM lock_or_want(stored.id)
+    FROM live stored
+    WHERE stored.id = job.id AND may_be_held(stored.id, stored.dedup_key);
+  END IF;
 END
 $venturi_lock_named$;
 

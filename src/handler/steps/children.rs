@@ -40,7 +40,7 @@ pub(crate) fn new_jobs<'a, T: Task>(
         let (job, _) = task.into().into_job(MAX_PAYLOAD).map_err(TaskError::permanent)?;
         bytes += job.size();
         // Each task is a child of its own.
-        jobs.push(NewJob { dedup_key: None, once: None, debounce_at_most: None, ..job });
+        jobs.push(NewJob { dedup_key: None, coalesces: false, once: None, debounce_at_most: None, ..job });
         if jobs.len() > MAX_CHILDREN || bytes > MAX_CHILDREN_BYTES {
             let what = format!(
                 "the step {name:?} has too many children; the limits are {MAX_CHILDREN} jobs and {MAX_CHILDREN_BYTES} bytes, \

@@ -56,6 +56,11 @@ impl KeyedJob {
     pub(crate) fn weight(&self) -> usize {
         self.job.size() + 400
     }
+
+    /// As `store_keyed` takes it.
+    fn decision(&self) -> Option<&'static str> {
+        self.stance.as_ref().map(|stance| stance.decision.word()).or(self.job.coalesces.then_some("coalesce"))
+    }
 }
 
 /// A decision, and the version of the candidate that it is about.
@@ -134,7 +139,7 @@ impl EnqueueKeyed {
         let stance = row.stance.as_ref();
         let once = row.job.once.as_ref();
         let asked = [
-            param(stance.map(|stance| stance.decision.word())),
+            param(row.decision()),
             param(stance.map(|stance| &*stance.expected)),
             param(stance.and_then(|stance| stance.decision.carry()).map(AsJson)),
             param(&row.skip),
@@ -153,7 +158,7 @@ impl EnqueueKeyed {
         let rows: Vec<&KeyedJob> = self.rows.iter().map(|row| &**row).collect();
         let jobs: Vec<&NewJob> = rows.iter().map(|row| &*row.job).collect();
         let asked = [
-            column(&rows, |row| row.stance.as_ref().map(|stance| stance.decision.word())),
+            column(&rows, |row| row.decision()),
             column(&rows, |row| row.stance.as_ref().map(|stance| &*stance.expected)),
             column(&rows, |row| row.stance.as_ref().and_then(|stance| stance.decision.carry()).map(AsJson)),
             column(&rows, |row| array_text(&row.skip)),

@@ -22,6 +22,16 @@ use crate::time;
 const ENQUEUE_ONE: Text = sql!("enqueue_one").plain_call(&["id", "due_in"]);
 const COPY_PAYLOAD: Text = sql!("copy_payload").on_coordinator();
 
+/// The first schema on the session's `search_path` in which venturi is installed, or else `$1`. The server answers from its caches.
+pub(crate) const FIND_SCHEMA: Text = Text::new("find_schema", || {
+    "-- find_schema: which schema does this session mean, and has Citus distributed it?\n\
+     SELECT name, to_regproc(format('%I.run_on_node', name)) IS NOT NULL AS is_distributed \
+     FROM unnest(current_schemas(false)::text[] || $1::text) name \
+     WHERE to_regproc(format('%I.enqueue_keyed', name)) IS NOT NULL \
+     LIMIT 1"
+        .to_owned()
+});
+
 /// Larger payloads go to a table of their own, as in the SQL function `insert_jobs`.
 const INLINE: usize = 1_024;
 

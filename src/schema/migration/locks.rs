@@ -10,7 +10,7 @@ use crate::sql::text::render;
 pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("jobs", 43),
     ("journal_entries", 10),
-    ("live", 43),
+    ("live", 45),
     ("kind_state", 37),
     ("relay", 39),
     ("finished", 43),

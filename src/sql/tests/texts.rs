@@ -61,8 +61,8 @@ fn each_operation_and_each_text_has_a_sample() {
     let code: String = sources("rs").iter().map(|path| std::fs::read_to_string(path).unwrap()).collect();
     let behind = |marker| code.split(marker).skip(1).map(word).collect::<BTreeSet<_>>();
     let operations: BTreeSet<_> = samples().iter().map(|it| word(&format!("{it:?}"))).collect();
-    // These belong to no operation. They are sent around others, for Citus.
-    let helpers = [crate::sql::citus::FIND_HOME, crate::sql::citus::TELL];
+    // These belong to no operation. They are sent around others.
+    let helpers = [crate::sql::citus::FIND_HOME, crate::sql::citus::TELL, FIND_SCHEMA];
     let sampled = &operations | &texts().chain(helpers).map(|text| text.name.to_owned()).collect();
     let defined: BTreeSet<_> =
         ["\nimpl Operation for ", "sql!(\"", "Text::new(\""].into_iter().flat_map(behind).collect();

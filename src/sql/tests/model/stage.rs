@@ -222,6 +222,7 @@ impl Stage<'_> {
             format!("[{:06}{}]", 100_000 + self.payloads, if it.large { " ".repeat(2_000) } else { String::new() });
         let due_at = SystemTime::UNIX_EPOCH + self.model.now + Duration::from_secs(it.delay);
         NewJob {
+            coalesces: false,
             kind: KINDS[usize::from(it.kind) % KINDS.len()].into(),
             priority: Priority::from_code(it.priority.into()).unwrap_or_default(),
             payload: json(&payload),

@@ -1,0 +1,58 @@
+-- The checks of store_keyed for its arguments.
+
+-- Why this name, key or lane can't be stored. NULL means that it can, or that there is none.
+CREATE OR REPLACE FUNCTION {schema}.problem_of_text(what text, given text, most int) RETURNS text
+LANGUAGE plpgsql STABLE STRICT
+AS $venturi_problem_of_text$
+BEGIN
+  IF octet_length(given) > most THEN
+    RETURN format('the %s has %s bytes, at most %s are stored', what, octet_length(given), most);
+  ELSIF given COLLATE "C" ~ E'[\\u0001-\\u001f\\u007f-\\u009f]' THEN
+    RETURN format('the %s has a control character', what);
+  END IF;
+  RETURN NULL;
+END
+$venturi_problem_of_text$;
+
+-- Fails if an argument makes no sense, and says which and why.
+CREATE OR REPLACE FUNCTION {schema}.check_task(task {schema}.new_task, decision text, expected text)
+RETURNS void
+LANGUAGE plpgsql STABLE
+AS $venturi_check_task$
+DECLARE
+  problem CONSTANT text := CASE
+    WHEN task.kind IS NULL OR task.kind = '' THEN
+      'the kind is empty'
+    WHEN task.payload IS NULL THEN
+      'the payload is NULL; a task without data has the payload ''null'''
+    WHEN task.priority IS NULL OR task.priority NOT BETWEEN 0 AND 2 THEN
+      format('the priority is %s, not 0 (high), 1 (normal) or 2 (low)', coalesce(task.priority::text, '<NULL>'))
+    WHEN task.delay = 'NaN' THEN
+      'the delay is not a number'
+    WHEN task.dedup_key = '' THEN
+      'the dedup key is empty; NULL means none'
+    WHEN task.start_within = 'NaN' THEN
+      'start_within is not a number'
+    WHEN task.once_key = '' THEN
+      'the once key is empty; NULL means none'
+    WHEN task.once_for = 'NaN' OR (task.once_key IS NULL) <> (task.once_for IS NULL) THEN
+      'once_key needs once_for, a number of seconds, and the other way round'
+    WHEN decision NOT IN ('keep', 'replace', 'with', 'independent', 'coalesce') THEN
+      format('the decision about a duplicate is %L, not keep, replace, independent or coalesce', decision)
+    WHEN decision = 'coalesce' AND task.dedup_key IS NOT NULL THEN
+      'a job that coalesces has its payload as its key; leave out dedup_key'
+    WHEN decision IS NULL AND expected IS NOT NULL OR decision = 'with' AND coalesce(expected, '*') = '*' THEN
+      'the decision and what it is about do not fit together'
+    ELSE coalesce(
+      problem_of_text('kind', task.kind, 100),
+      problem_of_text('dedup key', task.dedup_key, 200),
+      problem_of_text('once key', task.once_key, 200),
+      problem_of_text('trace context', task.trace, 512),
+      problem_of_text('lane', task.lane, 200))
+  END;
+BEGIN
+  IF problem IS NOT NULL THEN
+    RAISE EXCEPTION 'venturi: %', problem USING ERRCODE = '22023';
+  END IF;
+END
+$venturi_check_task$;

@@ -1,0 +1,99 @@
+-- A task that coalesces is dropped if an equal job is pending. It locks no key and never waits, so
+-- calls at the same time may each store a job. The lock on the row keeps the job from starting
+-- before the caller's commit.
+
+-- The dedup key of such a task: a hash of its payload, its lane, and its delay or due time.
+CREATE OR REPLACE FUNCTION {schema}.coalescing_key(task {schema}.new_task, at timestamptz) RETURNS text
+LANGUAGE plpgsql STABLE
+AS $venturi_coalescing_key$
+DECLARE
+  timing  CONSTANT text := CASE
+    WHEN task.due_at > at THEN 'at ' || extract(epoch FROM task.due_at)
+    WHEN task.due_at IS NULL AND task.delay > 0 THEN 'in ' || task.delay::numeric
+  END;
+  content text;
+BEGIN
+  BEGIN
+    content := task.payload::jsonb;
+  EXCEPTION WHEN data_exception OR feature_not_supported THEN
+    -- As in is_same_json.
+    content := task.payload;
+  END;
+  content := concat(task.lane, chr(10), timing, chr(10), content);
+  RETURN 'equal:' || left(encode(sha256(convert_to(content, getdatabaseencoding())), 'hex'), 32);
+END
+$venturi_coalescing_key$;
+
+-- From when on to look for an equal job. An old snapshot, such as that of pg_dump, keeps an index
+-- entry for each job that has started, and a key that all requests share gets thousands. While that
+-- many start, an older one is unlikely to be pending, and missing it only costs a second job.
+CREATE OR REPLACE FUNCTION {schema}.look_back_for_equal(task {schema}.new_task, at timestamptz)
+RETURNS timestamptz
+LANGUAGE plpgsql VOLATILE
+AS $venturi_look_back_for_equal$
+DECLARE
+  lately  CONSTANT timestamptz := at - interval '2 s';
+  entries CONSTANT bigint := pg_stat_get_xact_tuples_returned(to_regclass('live_dedup'));
+  pending bigint;
+BEGIN
+  SELECT count(*) INTO pending
+  FROM live job
+  WHERE job.kind = task.kind
+    AND job.dedup_key = task.dedup_key
+    AND job.state < {state.claimed}
+    AND job.created_at >= lately;
+  RETURN CASE
+    WHEN pg_stat_get_xact_tuples_returned(to_regclass('live_dedup')) - entries - pending > 8 THEN lately
+    ELSE '-infinity'
+  END;
+END
+$venturi_look_back_for_equal$;
+
+-- Drops the task for an equal job, which gets the higher priority, or else stores it.
+CREATE OR REPLACE FUNCTION {schema}.coalesce_task(task {schema}.new_task, at timestamptz)
+RETURNS {schema}.stored_task
+LANGUAGE plpgsql VOLATILE
+AS $venturi_coalesce_task$
+DECLARE
+  pending merge_candidate;
+  stored  stored_task;
+  since   timestamptz;
+BEGIN
+  task.dedup_key := coalescing_key(task, at);
+  -- With an older snapshot, the lock would fail the transaction if the job has started since.
+  IF sees_new_commits() THEN
+    since := look_back_for_equal(task, at);
+    SELECT job.id, job.priority, job.visible_at, job.start_by
+    INTO pending.id, pending.priority, pending.visible_at, pending.start_by
+    FROM live job
+    WHERE job.kind = task.kind
+      AND job.dedup_key = task.dedup_key
+      AND job.state < {state.claimed}
+      AND job.created_at >= since
+      AND job.cancel_requested_at IS NULL
+      AND (job.unique_key IS NULL OR task.until_ended IS NOT TRUE)
+      -- With a carry, it would skip a part of the work.
+      AND coalesce(job.carry::text, 'null') = 'null'
+      AND takes_tasks(job.id, job.run_count)
+      -- A repair may have changed the payload.
+      AND is_same_json(task.payload,
+        coalesce(job.payload, (SELECT large.body FROM payload large WHERE large.job_id = job.id)))
+    -- The newest, so that the older ones are free for the workers.
+    ORDER BY job.created_at DESC
+    LIMIT 1
+    FOR UPDATE OF job SKIP LOCKED;
+  END IF;
+  -- A run may have come and stored a step between the snapshot and the lock.
+  IF pending.id IS NULL OR NOT takes_tasks(pending.id, NULL) THEN
+    RETURN insert_task(task, at);
+  END IF;
+
+  PERFORM show_hold(pending.id);
+  stored := keep_job(task, pending, at);
+  IF task.priority < pending.priority THEN
+    UPDATE live job SET priority = task.priority WHERE job.id = pending.id;
+    stored.wakes := true;
+  END IF;
+  RETURN stored;
+END
+$venturi_coalesce_task$;

@@ -1,0 +1,169 @@
+-- What store_keyed writes. `at` is the time of the call.
+
+-- So many seconds later, but 100 years at most. NULL gives NULL.
+CREATE OR REPLACE FUNCTION {schema}.seconds_after(at timestamptz, seconds double precision)
+RETURNS timestamptz
+LANGUAGE sql STABLE
+AS $venturi_seconds_after$
+  SELECT at + make_interval(secs => float8smaller(float8larger(seconds, 0), 3153600000))
+$venturi_seconds_after$;
+
+-- When a task is due, at the end of the year 9999 at the latest. `job` and `keeps` are for debounced_due.
+CREATE OR REPLACE FUNCTION {schema}.due_time(task {schema}.new_task, at timestamptz, job bigint, keeps boolean)
+RETURNS timestamptz
+LANGUAGE plpgsql STABLE
+AS $venturi_due_time$
+BEGIN
+  IF task.debounce_at_most IS NOT NULL THEN
+    RETURN debounced_due(job, keeps, task.delay, task.debounce_at_most, at);
+  ELSIF task.due_at IS NULL THEN
+    RETURN seconds_after(at, coalesce(task.delay, 0));
+  END IF;
+  RETURN least(greatest(task.due_at, at), to_timestamp(253402300799));
+END
+$venturi_due_time$;
+
+-- Stores a task as a job of its own.
+CREATE OR REPLACE FUNCTION {schema}.insert_task(task {schema}.new_task, at timestamptz)
+RETURNS {schema}.stored_task
+LANGUAGE plpgsql VOLATILE
+AS $venturi_insert_task$
+DECLARE
+  due      CONSTANT timestamptz := due_time(task, at, NULL, false);
+  is_large CONSTANT boolean := octet_length(task.payload::text) > 1024;
+  job      bigint;
+BEGIN
+  INSERT INTO live (
+    created_at, visible_at, state, lane, kind, priority, dedup_key, payload, trace, start_by, unique_key)
+  VALUES (
+    at, due,
+    CASE WHEN due > at THEN {state.scheduled}
+         WHEN task.lane IS NOT NULL THEN {state.ready_in_lane}
+         ELSE {state.ready} END,
+    task.lane, task.kind, task.priority, task.dedup_key, CASE WHEN NOT is_large THEN task.payload END,
+    task.trace, seconds_after(due, task.start_within), CASE WHEN task.until_ended THEN task.once_key END)
+  RETURNING id INTO job;
+  IF is_large THEN
+    INSERT INTO payload (job_id, body) VALUES (job, task.payload);
+  END IF;
+  RETURN ('inserted'::text, job, due, true);
+END
+$venturi_insert_task$;
+
+-- Drops a task for the locked job. That gets the later deadline, and debounce postpones it.
+CREATE OR REPLACE FUNCTION {schema}.keep_job(task {schema}.new_task, pending {schema}.merge_candidate, at timestamptz)
+RETURNS {schema}.stored_task
+LANGUAGE plpgsql VOLATILE
+AS $venturi_keep_job$
+DECLARE
+  due      CONSTANT timestamptz := due_time(task, at, pending.id, true);
+  deadline CONSTANT timestamptz := seconds_after(greatest(due, at), task.start_within);
+BEGIN
+  IF pending.start_by < coalesce(deadline, 'infinity') THEN
+    UPDATE live job SET start_by = deadline WHERE job.id = pending.id;
+  END IF;
+  IF task.debounce_at_most IS NULL OR due <= greatest(pending.visible_at, at) THEN
+    RETURN ('kept'::text, pending.id, pending.visible_at, false);
+  END IF;
+  UPDATE live job SET visible_at = due, state = {state.scheduled} WHERE job.id = pending.id;
+  RETURN ('kept'::text, pending.id, due, pending.state <> {state.scheduled});
+END
+$venturi_keep_job$;
+
+-- Gives the locked job the payload of a task. `is_of_both` is the decision 'with', and false 'replace'.
+CREATE OR REPLACE FUNCTION {schema}.rewrite_job(
+  task {schema}.new_task, pending {schema}.merge_candidate, is_of_both boolean, at timestamptz)
+RETURNS {schema}.stored_task
+LANGUAGE plpgsql VOLATILE
+AS $venturi_rewrite_job$
+DECLARE
+  is_large CONSTANT boolean := octet_length(task.payload::text) > 1024;
+  due      timestamptz := due_time(task, at, pending.id, false);
+  deadline timestamptz;
+  failures int := 0;
+BEGIN
+  -- A job that still has its work keeps its failures and its urgency.
+  IF pending.failure_count > 0 OR pending.priority < task.priority THEN
+    IF is_of_both OR is_same_json(task.payload, pending.payload) THEN
+      failures      := pending.failure_count;
+      task.priority := least(task.priority, pending.priority);
+    END IF;
+  END IF;
+  IF pending.is_deferred OR failures > 0 AND last_run_has_failed(pending.id) THEN
+    due := greatest(due, pending.visible_at);
+  END IF;
+  deadline := seconds_after(greatest(due, at), task.start_within);
+  IF is_of_both AND deadline < coalesce(pending.start_by, 'infinity') THEN
+    deadline := pending.start_by;
+  END IF;
+  IF task.debounce_at_most IS NULL THEN
+    due := least(due, pending.visible_at);
+  END IF;
+
+  UPDATE live job
+  SET visible_at = due,
+    state = CASE WHEN due > at THEN {state.scheduled}
+                 WHEN task.lane IS NOT NULL THEN {state.ready_in_lane}
+                 ELSE {state.ready} END,
+    lane = task.lane,
+    payload = CASE WHEN NOT is_large THEN task.payload END,
+    priority = task.priority,
+    carry = CASE WHEN is_of_both THEN coalesce(task.carry, job.carry) END,
+    failure_count = failures,
+    trace = coalesce(task.trace, job.trace),
+    start_by = deadline
+  WHERE job.id = pending.id;
+  IF is_large THEN
+    INSERT INTO payload (job_id, body) VALUES (pending.id, task.payload)
+    ON CONFLICT (job_id) DO UPDATE SET body = excluded.body;
+  ELSIF pending.is_large THEN
+    DELETE FROM payload large WHERE large.job_id = pending.id;
+  END IF;
+
+  RETURN (CASE WHEN is_of_both THEN 'merged' ELSE 'replaced' END, pending.id, due,
+    due < pending.visible_at
+      OR task.priority < pending.priority
+      OR coalesce(task.lane, '') <> coalesce(pending.lane, '')
+      -- Workers claim only after their own promotion, so they must hear of another change of the state.
+      OR (pending.state = {state.scheduled}) <> (due > at));
+END
+$venturi_rewrite_job$;
+
+-- Carries out the decision about the locked job, and notes it in the journal.
+CREATE OR REPLACE FUNCTION {schema}.merge_task(
+  task {schema}.new_task, pending {schema}.merge_candidate, decision text, at timestamptz)
+RETURNS {schema}.stored_task
+LANGUAGE plpgsql VOLATILE
+AS $venturi_merge_task$
+#variable_conflict use_variable
+DECLARE
+  stored CONSTANT stored_task := CASE decision
+    WHEN 'keep' THEN keep_job(task, pending, at)
+    ELSE rewrite_job(task, pending, decision = 'with', at)
+  END;
+BEGIN
+  INSERT INTO journal (job_id, run_no, event, at, note)
+  VALUES (pending.id, pending.run_count, {event.merged}, at, stored.answer);
+  RETURN stored;
+END
+$venturi_merge_task$;
+
+-- Gives a job the once key of its task. An earlier job had the key under one of `used_names`, if any.
+CREATE OR REPLACE FUNCTION {schema}.store_once_key(
+  task {schema}.new_task, job bigint, at timestamptz, used_names text[])
+RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_store_once_key$
+BEGIN
+  IF used_names IS NOT NULL THEN
+    PERFORM take_key(used_names, task.once_key, job, task.lane);
+  END IF;
+  INSERT INTO once (kind, key, job_id, lane, expires_at)
+  VALUES (task.kind, task.once_key, job, task.lane, seconds_after(at, task.once_for))
+  ON CONFLICT (kind, key) DO UPDATE
+  SET job_id = excluded.job_id, lane = excluded.lane, expires_at = excluded.expires_at, is_over = NULL;
+  IF task.until_ended THEN
+    UPDATE live own SET unique_key = task.once_key WHERE own.id = job AND own.unique_key IS NULL;
+  END IF;
+END
+$venturi_store_once_key$;
