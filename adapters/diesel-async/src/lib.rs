@@ -99,15 +99,19 @@
 //! each connection. Send and return enums as text there (`$1::mood`, `mood::text`), because the statements that look up a type
 //! stay prepared even without the cache.
 
+mod sqlstate;
+
 use std::fmt;
 use std::ops::{Deref, DerefMut};
 
-use diesel::result::{Error, SqlState};
+use diesel::pg::Pg;
 use diesel::sql_types::{Nullable, Text};
 use diesel::{QueryableByName, sql_query};
-use diesel_async::{AnsiTransactionManager, AsyncPgConnection, RunQueryDsl, TransactionManager};
+use diesel_async::{AnsiTransactionManager, AsyncConnectionCore, AsyncPgConnection, RunQueryDsl, TransactionManager};
 use venturi::r#async::Session;
 use venturi::session::{ClientError, Rows, Statement};
+
+use crate::sqlstate::with_sqlstate;
 
 /// Lends a connection to venturi, with the transaction that it is in: `DieselAsync(tx)`.
 ///
@@ -116,11 +120,7 @@ pub struct DieselAsync<'a>(pub &'a mut AsyncPgConnection);
 
 impl Session for DieselAsync<'_> {
     async fn run_statement(&mut self, statement: &Statement<'_>) -> Result<Rows, ClientError> {
-        // diesel never keeps an `sql_query` prepared.
-        let query = sql_query(statement.sql()).into_boxed();
-        let query = statement.params().into_iter().fold(query, |query, param| query.bind::<Nullable<Text>, _>(param));
-        let rows = query.load::<Row>(self.0).await.map_err(with_sqlstate)?;
-        Ok(rows.into_iter().map(|row| row.value).collect())
+        run(self.0, statement).await
     }
 
     fn is_in_transaction(&mut self) -> bool {
@@ -128,18 +128,54 @@ impl Session for DieselAsync<'_> {
     }
 }
 
+/// Lends a shared reference, so that enqueues and signals can be joined with other queries on one connection.
+///
+/// ```
+/// use venturi::r#async::enqueue_with;
+/// use venturi_queue_diesel_async::DieselAsyncRef;
+///
+/// async fn enqueue(connection: &diesel_async::AsyncPgConnection, task: impl venturi::Task) -> Result<(), venturi::Error> {
+///     enqueue_with(&mut DieselAsyncRef::new(connection), task).await.map(drop)
+/// }
+/// ```
+///
+/// `enqueue_many_with`, steps and completions refuse it, because the rollback to a savepoint would undo the joined queries, too.
+pub struct DieselAsyncRef<'a>(&'a AsyncPgConnection);
+
+impl<'a> DieselAsyncRef<'a> {
+    /// Lends this connection, with the transaction that it is in.
+    #[must_use]
+    pub fn new(connection: &'a AsyncPgConnection) -> Self {
+        Self(connection)
+    }
+}
+
+impl Session for DieselAsyncRef<'_> {
+    async fn run_statement(&mut self, statement: &Statement<'_>) -> Result<Rows, ClientError> {
+        const NOT_SUPPORTED: &str = "0A000";
+        if statement.sql().starts_with("SAVEPOINT") {
+            let advice = "this call needs the connection for itself; pass `DieselAsync` instead of `DieselAsyncRef`";
+            return Err(ClientError::new(advice, Some(NOT_SUPPORTED)));
+        }
+        run(&mut self.0, statement).await
+    }
+}
+
+async fn run(
+    connection: &mut impl AsyncConnectionCore<Backend = Pg>,
+    statement: &Statement<'_>,
+) -> Result<Rows, ClientError> {
+    // diesel never keeps an `sql_query` prepared.
+    let query = sql_query(statement.sql()).into_boxed();
+    let query = statement.params().into_iter().fold(query, |query, param| query.bind::<Nullable<Text>, _>(param));
+    let rows = query.load::<Row>(connection).await.map_err(with_sqlstate)?;
+    Ok(rows.into_iter().map(|row| row.value).collect())
+}
+
 #[derive(QueryableByName)]
 struct Row {
     #[diesel(sql_type = Text)]
     value: String,
-}
-
-fn with_sqlstate(error: Error) -> ClientError {
-    let sqlstate = match &error {
-        Error::DatabaseError(_, refusal) => refusal.sqlstate(),
-        _ => None,
-    };
-    ClientError::new(error, sqlstate.as_ref().map(SqlState::as_str))
 }
 
 impl Deref for DieselAsync<'_> {
@@ -159,5 +195,11 @@ impl DerefMut for DieselAsync<'_> {
 impl fmt::Debug for DieselAsync<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("DieselAsync").finish_non_exhaustive()
+    }
+}
+
+impl fmt::Debug for DieselAsyncRef<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("DieselAsyncRef").finish_non_exhaustive()
     }
 }

@@ -77,15 +77,18 @@
 //! If PgBouncer keeps no prepared statements, your own queries need `set_prepared_statement_cache_size(CacheSize::Disabled)` on
 //! each connection.
 
+mod sqlstate;
+
 use std::fmt;
 use std::ops::{Deref, DerefMut};
 
 use diesel::connection::{AnsiTransactionManager, TransactionManager};
-use diesel::result::{Error, SqlState};
 use diesel::sql_types::{Nullable, Text};
 use diesel::{PgConnection, QueryableByName, RunQueryDsl, sql_query};
 use venturi::blocking::Session;
 use venturi::session::{ClientError, Rows, Statement};
+
+use crate::sqlstate::with_sqlstate;
 
 /// Lends a connection to venturi, with the transaction that it is in: `Diesel(tx)`.
 ///
@@ -110,14 +113,6 @@ impl Session for Diesel<'_> {
 struct Row {
     #[diesel(sql_type = Text)]
     value: String,
-}
-
-fn with_sqlstate(error: Error) -> ClientError {
-    let sqlstate = match &error {
-        Error::DatabaseError(_, refusal) => refusal.sqlstate(),
-        _ => None,
-    };
-    ClientError::new(error, sqlstate.as_ref().map(SqlState::as_str))
 }
 
 impl Deref for Diesel<'_> {

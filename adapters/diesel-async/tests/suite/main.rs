@@ -4,6 +4,7 @@
 mod client;
 #[path = "../../../suite/futures.rs"]
 mod front;
+mod joined;
 mod mood;
 #[path = "../../../diesel/tests/suite/mood_type.rs"]
 mod mood_type;

@@ -1,0 +1,1 @@
+../../diesel/src/sqlstate.rs
