@@ -219,7 +219,10 @@ fn every_excerpt_in_a_document_is_compiled() {
     let squeezed = |code: &str| {
         code.lines().filter_map(|line| line.split("//").next()).flat_map(str::split_whitespace).collect::<String>()
     };
-    let compiled = squeezed(&(text("tests/repo/excerpts.rs") + &text("web/tests/queues.rs")));
+    let wiki = ["src/jobs.rs", "src/glue.rs", "src/lib.rs", "tests/wiki/main.rs"];
+    let wiki = wiki.map(|file| text(format!("examples/switching/{file}"))).concat();
+    let compiled = squeezed(&(text("tests/repo/excerpts.rs") + &text("web/tests/queues.rs") + &wiki));
+    assert!(text("docs/start/switching.md").contains(&text("examples/switching/move.sql")));
     for document in documents() {
         for excerpt in text(&document).split("```rust,ignore").skip(1).filter_map(|rest| rest.split("```").next()) {
             assert!(

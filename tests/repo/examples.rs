@@ -171,9 +171,10 @@ fn the_statements_of_the_documents_do_what_they_say() -> Outcome {
     let url = cluster()?.create_database("documents")?;
     venturi::blocking::migrate(&venturi::Database::new(&url)?)?;
     let mut client = Client::connect(&url, NoTls)?;
+    client.batch_execute(include_str!("../../examples/switching/schema.sql"))?;
     client.batch_execute(
-        "CREATE TABLE old_job (kind text NOT NULL, payload jsonb NOT NULL, run_at timestamptz NOT NULL);
-         INSERT INTO old_job SELECT 'remind', '{\"to\": \"ada\"}', now() + n * interval '1 day' FROM generate_series(1, 3) AS n;
+        "INSERT INTO old_job (name, data, run_at)
+         SELECT 'remind', '{\"to\": \"ada\"}', now() + n * interval '1 day' FROM generate_series(1, 3) AS n;
          CREATE TABLE account AS SELECT 7 AS id",
     )?;
     let pages = [
