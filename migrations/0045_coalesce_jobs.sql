@@ -1,9 +1,17 @@
--- Safe while workers and queues run. They wait while it reads the unfinished jobs once.
+-- Safe while workers and queues run. They wait while it reads the unfinished jobs twice.
 
 -- With the time, a task that coalesces can step over the ended jobs that an old snapshot keeps.
 DROP INDEX IF EXISTS {schema}.live_dedup;
 CREATE INDEX live_dedup ON {schema}.live (kind, dedup_key, created_at)
   WHERE state < 2 AND dedup_key IS NOT NULL;
+
+ALTER TABLE {schema}.live ADD COLUMN keeps_place boolean;
+COMMENT ON COLUMN {schema}.live.keeps_place IS
+  'It was postponed when it was due. Like a retry, it holds up the later jobs of an ordered lane';
+
+DROP INDEX IF EXISTS {schema}.live_begun;
+CREATE INDEX live_begun ON {schema}.live (kind, state, lane, claimed_at)
+  WHERE lane IS NOT NULL AND state > 0 AND (run_count > 0 OR keeps_place);
 
 CREATE TABLE {schema}.wanted_job (
   job_id bigint NOT NULL,

@@ -271,10 +271,12 @@ pub mod monitor {
 /// Finding, inspecting, retrying, cancelling, deleting and erasing jobs, and pending migrations.
 pub mod admin {
     pub use crate::features::admin::outcomes::{
-        CancelOutcome, CancelledAll, DeleteOutcome, DeletedAll, RequeueOutcome, RequeuedAll, RunNowAll, RunNowOutcome,
+        CancelOutcome, CancelledAll, ChangeOutcome, ChangedAll, DeleteOutcome, DeletedAll, RequeueOutcome, RequeuedAll,
+        RunNowAll, RunNowOutcome,
     };
     pub use crate::features::erasure::erased::{Erased, Leftover};
     pub use crate::features::erasure::options::Erasure;
+    pub use crate::features::fleet::info::EndedLeases;
     pub use crate::features::inspection::failures::{FailureGroup, Failures};
     pub use crate::features::inspection::search::{Search, SearchPage};
     pub use crate::features::inspection::timeline::{ChildCounts, Span, SpanKind, Timeline};

@@ -86,7 +86,7 @@ pub(crate) enum Command {
     Failures,
     /// Shows the run times and the waits of each kind.
     Times(Times),
-    /// Lists, searches, shows, follows, signals, cancels, starts, requeues and deletes jobs.
+    /// Lists, searches, shows, follows, signals, cancels, starts, postpones, requeues and deletes jobs.
     #[command(subcommand)]
     Jobs(Jobs),
     /// Lists and requeues dead jobs.
@@ -123,6 +123,11 @@ pub(crate) enum Command {
         /// Lists the kinds that have jobs and no live worker instead.
         #[arg(long, conflicts_with = "live")]
         missing: bool,
+        /// Ends the leases of this worker instead, so that others recover its jobs now. It must no longer be live.
+        ///
+        /// Make sure that its process is gone, or its handlers may go on beside the next runs.
+        #[arg(long, value_name = "WORKER", conflicts_with_all = ["live", "missing"], allow_hyphen_values = true)]
+        end_leases: Option<String>,
     },
     /// Finds what is wrong with the queue and its server.
     Doctor {
@@ -139,16 +144,18 @@ pub(crate) enum Command {
 }
 
 impl Command {
-    /// `true` if it is about one job, its children, one lane or one schedule. Each is in one schema only.
+    /// `true` if it is about one job, its children, one worker, one lane or one schedule. Each is in one schema only.
     pub(crate) fn is_about_one(&self) -> bool {
         match self {
             Self::Enqueue(_)
+            | Self::Workers { end_leases: Some(_), .. }
             | Self::Jobs(
                 Jobs::Show { .. }
                 | Jobs::Follow(_)
                 | Jobs::Signal { .. }
                 | Jobs::SignalKey { .. }
-                | Jobs::SetAside { .. },
+                | Jobs::SetAside { .. }
+                | Jobs::Postpone { .. },
             ) => true,
             Self::Jobs(
                 Jobs::Cancel(target)
@@ -156,6 +163,7 @@ impl Command {
                 | Jobs::Run(target)
                 | Jobs::Requeue { target, .. }
                 | Jobs::Replay(target)
+                | Jobs::Priority { target, .. }
                 | Jobs::Delete(target),
             ) => target.id.is_some() || target.which.parent.is_some(),
             Self::Jobs(Jobs::Search(searched)) => searched.after.is_some(),
@@ -177,7 +185,7 @@ pub(crate) struct Enqueue {
     #[arg(long, default_value = "null", value_name = "JSON|@FILE|-", allow_hyphen_values = true)]
     pub(crate) payload: String,
     /// Store a job for each line of this file, with the line as its payload. `-` reads standard input.
-    #[arg(long, value_name = "FILE|-", conflicts_with_all = ["payload", "key", "once", "debounce"])]
+    #[arg(long, value_name = "FILE|-", conflicts_with_all = ["payload", "key", "once", "debounce", "coalesce"])]
     pub(crate) lines: Option<PathBuf>,
     #[arg(long, value_enum, default_value = "normal")]
     pub(crate) priority: Urgency,
@@ -197,6 +205,9 @@ pub(crate) struct Enqueue {
     /// How to treat a pending job with this key. The task's own `merge` is not called.
     #[arg(long, value_enum, default_value = "replace", requires = "key")]
     pub(crate) on_duplicate: Duplicate,
+    /// Store nothing if a job with the same payload and lane is pending, as for a task with `coalesce`.
+    #[arg(long, conflicts_with = "key")]
+    pub(crate) coalesce: bool,
     /// Make the job due when no call with its --key has come for this time, such as 2s.
     #[arg(long, value_name = "TIME", value_parser = duration, requires_all = ["key", "at_most"], conflicts_with_all = ["delay", "due_at"])]
     pub(crate) debounce: Option<Duration>,
@@ -326,6 +337,22 @@ pub(crate) enum Jobs {
     /// For one job, this also ends a sleep. --all skips workflows that sleep, or wait for a signal or children. Add
     /// --state retrying to skip delayed jobs, too.
     Run(Target),
+    /// Gives a pending job another priority, or with --all every one that fits. An ordered lane keeps its order.
+    Priority {
+        #[command(flatten)]
+        target: Target,
+        /// The new priority.
+        #[arg(long, value_enum, value_name = "PRIORITY")]
+        to: Urgency,
+    },
+    /// Makes a job that has not begun due later. In an ordered lane, the jobs behind it wait.
+    Postpone {
+        /// The job ID.
+        id: i64,
+        /// Make the job due after this time from now, such as 90s or 2h. A later due time stays.
+        #[arg(long, value_parser = duration)]
+        delay: Duration,
+    },
     /// Runs a finished job again, or with --all every job that fits. Without --status these are the dead ones.
     ///
     /// A completed job starts over and repeats all its effects, so a terminal asks first. For a failed job, prefer `retry`.

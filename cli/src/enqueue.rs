@@ -5,11 +5,11 @@ use std::io::{self, Read};
 
 use serde_json::json;
 use venturi::blocking::Queue;
-use venturi::{Effect, RawJob};
+use venturi::{Effect, OnDuplicate, RawJob};
 
 use crate::answer::{Answer, answer};
 use crate::args::Enqueue;
-use crate::failure::Failure;
+use crate::failure::{Failure, remark};
 use crate::input;
 
 /// The largest payload in bytes. It is the default of a queue, which this command does not change.
@@ -20,13 +20,30 @@ pub(crate) const AROUND: u64 = 1_000;
 
 pub(crate) fn enqueue(queue: &Queue, it: &Enqueue, as_json: bool) -> Result<Answer, Failure> {
     let stored = queue.enqueue_raw(job(it, &payload(&it.payload)?)?)?;
+    warn_of_missing_lane(queue, it);
     let said = match stored.effect {
+        Effect::Kept if it.coalesce => format!("job {} is equal and pending, and was kept", stored.id),
         Effect::Kept => format!("job {} is pending with this key, and was kept", stored.id),
         Effect::Replaced => format!("job {} was pending with this key, and is replaced", stored.id),
         Effect::Repeated => format!("job {} was stored by an earlier call with this once key", stored.id),
         _ => format!("job {}", stored.id),
     };
     answer(as_json, || json!({ "id": stored.id.get(), "effect": stored.effect.as_str() }), || said)
+}
+
+pub(crate) fn warn_of_missing_lane(queue: &Queue, it: &Enqueue) {
+    if let Some(warning) = missing_lane(queue, &it.kind, it.lane.as_deref()) {
+        remark(&format!("warning: {warning}"));
+    }
+}
+
+/// A warning if jobs without a lane escape the limits of their kind. It is only advice, so an error gives none.
+pub(crate) fn missing_lane(queue: &Queue, kind: &str, lane: Option<&str>) -> Option<String> {
+    if lane.is_some() {
+        return None;
+    }
+    let rule = queue.limits_for(kind, None).ok()?.into_iter().find(|it| it.limits.needs_lanes())?;
+    Some(format!("the kind {kind:?} has rules for lanes ({}), which a job without --lane does not follow", rule.limits))
 }
 
 pub(crate) fn job(it: &Enqueue, payload: &str) -> Result<RawJob, Failure> {
@@ -44,6 +61,7 @@ pub(crate) fn job(it: &Enqueue, payload: &str) -> Result<RawJob, Failure> {
     };
     match &it.key {
         Some(key) => Ok(job.dedup_key(key.as_str())?.on_duplicate(it.on_duplicate.into())),
+        None if it.coalesce => Ok(job.on_duplicate(OnDuplicate::Coalesce)),
         None => Ok(job),
     }
 }

@@ -13,7 +13,7 @@ use crate::json::Json;
 use crate::out::confirm;
 use crate::schemas::Schemas;
 use crate::workflows::Signal;
-use crate::{follow, inspection, output, retries, show, timeline, workflows};
+use crate::{follow, inspection, output, pending, retries, show, timeline, workflows};
 
 pub(crate) fn on_dead_jobs(queues: &Schemas<Queue>, command: &Dead, json: bool) -> Result<u8, Failure> {
     match command {
@@ -32,6 +32,7 @@ pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Re
         | Jobs::Run(it)
         | Jobs::Requeue { target: it, .. }
         | Jobs::Replay(it)
+        | Jobs::Priority { target: it, .. }
         | Jobs::Delete(it)
             if it.which.note.as_deref() == Some("") =>
         {
@@ -65,6 +66,11 @@ pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Re
             Some(id) => queues.each(|queue| run(queue, id, &target.consent, json)),
             None => run_all(queues, target, json),
         },
+        Jobs::Priority { target, to } => match target.id {
+            Some(id) => queues.each(|queue| pending::set_priority(queue, id, (*to).into(), json)),
+            None => pending::set_priority_all(queues, target, (*to).into(), json),
+        },
+        Jobs::Postpone { id, delay } => queues.each(|queue| pending::postpone(queue, *id, *delay, json)),
         Jobs::Replay(target) => match target.id {
             Some(id) => queues.each(|queue| workflows::replay(queue, id, json)),
             None => replay_all(queues, target, json),
@@ -253,11 +259,12 @@ fn show_job(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
     }
     let unread = queue.unread_signals(id)?;
     let items = queue.recent_output(id, output::NEWEST_ITEMS)?;
+    let is_abandoned = job.status == JobStatus::Claimed
+        && queue.workers()?.iter().any(|it| !it.is_live && Some(&it.worker) == job.claimed_by.as_ref());
     if !json {
-        let lacks_worker = job.waits_for == Some(WaitsFor::FreeWorker) && queue.unserved_kinds()?.contains(&job.kind);
-        return Ok(
-            (show::job(&job, &past, lacks_worker) + &workflows::unread(&unread) + &output::latest(&items)).into()
-        );
+        let is_unserved = job.waits_for == Some(WaitsFor::FreeWorker) && queue.unserved_kinds()?.contains(&job.kind);
+        let facts = show::job(&job, &past, is_unserved || is_abandoned);
+        return Ok((facts + &workflows::unread(&unread) + &output::latest(&items)).into());
     }
     let mut journal = queue.journal(id, None)?;
     while let Some(next) = journal.next {
@@ -266,7 +273,8 @@ fn show_job(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
         journal.next = page.next;
     }
     let spans = Vec::from_iter(past.spans.iter().map(timeline::span_json));
-    let document = Json::from(json!({ "timeline": spans, "children": timeline::children_json(past.children) }));
+    let children = timeline::children_json(past.children);
+    let document = Json::from(json!({ "timeline": spans, "children": children, "abandoned": is_abandoned }));
     let entries = journal.entries.iter().map(show::entry_json).collect();
     let document = document.with("unread_signals", unread.iter().map(workflows::unread_json).collect());
     let document = document.with("output", items.iter().filter_map(output::update_json).collect());

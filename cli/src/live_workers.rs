@@ -1,13 +1,15 @@
-//! Lists the live workers.
+//! Lists the live workers, and ends the leases of others.
 
 use serde_json::{Value, json};
-use venturi::LiveWorker;
+use venturi::admin::EndedLeases;
 use venturi::blocking::Queue;
+use venturi::monitor::{LiveWorker, WorkerClaims};
 
 use crate::answer::{Answer, Table, answer};
 use crate::failure::Failure;
 use crate::limits::with_limits;
 use crate::plain::plain;
+use crate::retries::line_if_any;
 use crate::show::instant;
 use crate::when::when;
 
@@ -28,6 +30,44 @@ pub(crate) fn missing(queue: &Queue, as_json: bool) -> Result<Answer, Failure> {
     answer(as_json, documents, || {
         Table::new(&["KIND"], kinds.iter().map(|kind| vec![kind.clone()])).cuts(&[("KIND", 40)])
     })
+}
+
+pub(crate) fn end_leases(queue: &Queue, worker: &str, as_json: bool) -> Result<Answer, Failure> {
+    let EndedLeases { ended, skipped, .. } = queue.end_leases(worker)?;
+    if ended + skipped == 0 {
+        return Err(Failure::Failed(format!("no worker {worker:?} has a job; `venturi workers` has the whole names")));
+    }
+    answer(
+        as_json,
+        || json!({ "ended": ended, "skipped": skipped }),
+        || {
+            let locked = line_if_any("jobs that keep their leases, because an open transaction locks them", skipped);
+            format!("leases ended: {ended}; a running worker recovers their jobs{locked}")
+        },
+    )
+}
+
+/// The lines about each worker that has jobs and is no longer live. They have its whole name, which a table may cut.
+pub(crate) fn abandoned(workers: &[WorkerClaims]) -> String {
+    let lines = |it: &WorkerClaims| {
+        let (worker, kinds) = (plain(&it.worker), plain(&it.kinds.join(", ")));
+        let remedy = if it.expired < it.claims {
+            format!("if its process is gone, free them with `venturi workers --end-leases {}`", for_shell(&worker))
+        } else {
+            "their leases have ended, so a running worker recovers them".to_owned()
+        };
+        format!("\nabandoned jobs: {} of {kinds}, whose worker {worker} is no longer live\n  {remedy}", it.claims)
+    };
+    workers.iter().filter(|it| !it.is_live).map(lines).collect()
+}
+
+/// Quotes a name that a shell would not read as one word.
+fn for_shell(name: &str) -> String {
+    if name.chars().all(|letter| letter.is_alphanumeric() || ":._-/@".contains(letter)) {
+        name.to_owned()
+    } else {
+        format!("'{}'", name.replace('\'', "'\\''"))
+    }
 }
 
 fn row(it: &LiveWorker) -> Vec<String> {

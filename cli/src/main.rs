@@ -24,6 +24,7 @@ mod logging;
 mod out;
 mod output;
 mod overview;
+mod pending;
 mod plain;
 mod retries;
 mod run;

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use venturi::blocking::Queue;
-use venturi::{Cooldown, Error, KindStats, ScheduledCounts, Stats};
+use venturi::{Cooldown, Error, KindStats, ScheduledCounts, Stats, WorkerClaims};
 
 use crate::answer::{PAUSED, Table};
-use crate::cooldowns;
 use crate::plain::plain;
 use crate::show::{age, instant};
 use crate::when::until;
+use crate::{cooldowns, live_workers};
 
 /// So many scheduled jobs of each kind are told apart, because `--watch` repeats that work.
 const SCHEDULED: u32 = 5_000;
@@ -21,13 +21,17 @@ pub(crate) struct Overview {
     pub(crate) stats: Stats,
     scheduled: BTreeMap<String, ScheduledCounts>,
     live_workers: usize,
+    /// Empty unless some jobs are abandoned.
+    claims: Vec<WorkerClaims>,
     cooldowns: Vec<Cooldown>,
 }
 
 impl Overview {
     pub(crate) fn read(queue: &Queue) -> Result<Self, Error> {
+        let stats = queue.stats()?;
         Ok(Self {
-            stats: queue.stats()?,
+            claims: if stats.total().abandoned > 0 { queue.workers()? } else { Vec::new() },
+            stats,
             scheduled: queue.scheduled_up_to(SCHEDULED)?,
             live_workers: queue.live_workers()?.iter().filter(|worker| !worker.expired).count(),
             cooldowns: queue.cooldowns()?,
@@ -51,6 +55,7 @@ impl Overview {
     /// The lines below the table.
     pub(crate) fn workers_and_cooldowns(&self) -> String {
         let mut text = format!("\n\nlive workers: {}", self.live_workers);
+        text += &live_workers::abandoned(&self.claims);
         for (kind, it) in self.stats.kinds.iter().filter(|(_, it)| !it.paused && it.waits_for_worker < it.oldest_ready)
         {
             let rest = it.waits_for_worker.map_or("no job waits for a worker".to_owned(), |wait| {
@@ -74,7 +79,7 @@ impl Overview {
             let later = self.scheduled.get(kind).copied().unwrap_or_default();
             json!({
                 "kind": kind, "ready": it.ready, "scheduled": it.scheduled, "claimed": it.claimed, "dead": it.dead,
-                "finished_last_minute": it.finished_last_minute,
+                "abandoned": it.abandoned, "finished_last_minute": it.finished_last_minute,
                 "oldest_ready_seconds": it.oldest_ready.map(|age| age.as_secs_f64()), "paused": it.paused,
                 "waits_for_worker_seconds": it.waits_for_worker.map(|age| age.as_secs_f64()),
                 "scheduled_by_state": {

@@ -59,6 +59,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<u8, Failure> {
         Command::Schedules(command) => queues()?.each(|queue| schedules::run(queue, command, json)),
         Command::Cleanup(ages) => cleanup::cleanup(&queues()?, ages, json),
         Command::Recover => queues()?.each(|queue| recover(queue, json)),
+        Command::Workers { end_leases: Some(worker), .. } => {
+            queues()?.each(|queue| live_workers::end_leases(queue, worker, json))
+        }
         Command::Workers { missing: true, .. } => queues()?.each(|queue| live_workers::missing(queue, json)),
         Command::Workers { live: true, .. } => queues()?.each(|queue| live_workers::run(queue, json)),
         Command::Workers { .. } => queues()?.each(|queue| workers(queue, json)),
@@ -121,7 +124,9 @@ fn recover(queue: &Queue, as_json: bool) -> Result<Answer, Failure> {
 fn workers(queue: &Queue, as_json: bool) -> Result<Answer, Failure> {
     let workers = queue.workers()?;
     let lines = || Value::from_iter(workers.iter().map(show::worker_json));
-    answer(as_json, lines, || show::workers(&workers))
+    let abandoned = live_workers::abandoned(&workers);
+    let below = if abandoned.is_empty() { abandoned } else { format!("\n{abandoned}") };
+    answer(as_json, lines, || Answer::Table(show::workers(&workers), below))
 }
 
 fn doctor(queue: &Queue, as_json: bool, found_errors: &mut bool) -> Result<Answer, Failure> {

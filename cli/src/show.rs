@@ -4,8 +4,8 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::{Value, json, value::RawValue};
 use venturi::{
-    ChildCounts, Finding, JobId, JobInfo, JournalEntry, LaneStats, MigrationStep, PendingMigrations, Severity,
-    Timeline, WaitsFor, WorkerClaims,
+    ChildCounts, Finding, JobId, JobInfo, JobStatus, JournalEntry, LaneStats, MigrationStep, PendingMigrations,
+    Severity, Timeline, WaitsFor, WorkerClaims,
 };
 
 use crate::answer::Table;
@@ -233,6 +233,9 @@ fn waits_for(what: WaitsFor) -> String {
         | WaitsFor::CooldownOfLane(until) => {
             format!("{}, {}", what.as_str(), when::until(until))
         }
+        WaitsFor::AbandonedJob(until) => {
+            format!("{}, whose lease ends {}; see `venturi workers`", what.as_str(), when(until))
+        }
         _ => what.as_str().to_owned(),
     }
 }
@@ -245,7 +248,9 @@ fn indented(text: Option<&str>) -> String {
 
 pub(crate) fn job(job: &JobInfo, past: &Timeline, lacks_worker: bool) -> String {
     let mut wait = waits(job).or_else(|| job.waits_for.map(waits_for)).unwrap_or_else(|| "-".to_owned());
-    if lacks_worker {
+    if lacks_worker && job.status == JobStatus::Claimed {
+        wait = "its lease to end: its worker is no longer live; see `venturi workers`".to_owned();
+    } else if lacks_worker {
         wait += ", but no live worker serves this kind";
     }
     let facts = [
@@ -303,7 +308,7 @@ pub(crate) fn workers(workers: &[WorkerClaims]) -> Table {
 
 pub(crate) fn worker_json(it: &WorkerClaims) -> Value {
     json!({
-        "worker": it.worker, "claims": it.claims, "expired": it.expired,
+        "worker": it.worker, "live": it.is_live, "claims": it.claims, "expired": it.expired,
         "lease_left_seconds": it.lease_left.map(|left| left.as_secs_f64()), "kinds": it.kinds,
         "oldest_run": it.oldest_run.as_ref().map(|run| {
             json!({ "job": run.job.get(), "kind": run.kind, "ran_seconds": run.ran.as_secs_f64() })

@@ -22,6 +22,14 @@ groups:
         annotations:
           summary: A job of {{ $labels.kind }} has been due for over six hours.
 
+      # After an outage of the database, live workers need a moment to report again.
+      - alert: VenturiJobsAbandoned
+        expr: max by (schema, kind) (venturi_abandoned_jobs) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: Jobs of {{ $labels.kind }} are claimed by a worker that is no longer live.
+
       # An empty queue needs no worker, nor do jobs in a cooldown or a stopped lane. So this stays quiet in a fleet that scales to zero.
       # The gauge includes due schedules and signalled workflows, which have no ready job until a worker runs.
       - alert: VenturiNoWorkers

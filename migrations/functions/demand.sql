@@ -52,7 +52,8 @@ AS $venturi_capacity_of_lane$
             ORDER BY f.kind OFFSET 0)
           OR EXISTS (
             SELECT FROM live j
-            WHERE j.kind = ANY (names) AND j.state > {state.ready} AND j.state = (SELECT {state.scheduled}) AND j.lane = of_lane AND j.run_count > 0
+            WHERE j.kind = ANY (names) AND j.state > {state.ready} AND j.state = (SELECT {state.scheduled})
+              AND j.lane = of_lane AND (j.run_count > 0 OR j.keeps_place)
             ORDER BY j.kind OFFSET 0))
       AND (next_after_promotion(names, of_lane, r.stops, horizon)).reason IS NOT NULL THEN 0
     ELSE r.most END

@@ -152,6 +152,8 @@ impl Metrics {
         for (name, wait) in [(OLDEST, jobs.oldest_ready), (WORKER_WAIT, jobs.waits_for_worker)] {
             self.series.set_gauge(name, &[Label::new("kind", kind.to_owned())], wait.unwrap_or_default().as_secs_f64());
         }
+        let abandoned = u32::try_from(jobs.abandoned).unwrap_or(u32::MAX);
+        self.series.set_gauge(ABANDONED, &[Label::new("kind", kind.to_owned())], abandoned);
         self.series.set_gauge(PAUSED, &[Label::new("kind", kind.to_owned())], u8::from(jobs.paused));
     }
 

@@ -139,6 +139,9 @@ pub enum WaitsFor {
     CooldownOfKind(SystemTime),
     /// Its lane [cools down](crate::Context::cool_down_lane) until this time.
     CooldownOfLane(SystemTime),
+    /// Its lane or its kind is full, because a job counts whose worker is no longer live. That job's lease ends at this time, or when you
+    /// call [`end_leases`](crate::blocking::Queue::end_leases).
+    AbandonedJob(SystemTime),
 }
 
 impl WaitsFor {
@@ -169,6 +172,7 @@ impl WaitsFor {
             "cooldown of lane" => Self::CooldownOfLane(until?),
             "earlier job" => Self::EarlierJob,
             "dead job" => Self::DeadJob,
+            "abandoned job" => Self::AbandonedJob(until?),
             "free worker" => Self::FreeWorker,
             _ => return None,
         })
@@ -187,6 +191,7 @@ impl WaitsFor {
             Self::RateOfLane(_) => "rate of lane",
             Self::EarlierJob => "earlier job",
             Self::DeadJob => "dead job",
+            Self::AbandonedJob(_) => "abandoned job",
             Self::FreeWorker => "free worker",
             Self::Signal => "signal",
             Self::Children => "children",

@@ -170,6 +170,13 @@ impl Limits {
         Self { per_lane: self.per_lane, rate_per_lane: self.rate_per_lane, ..Self::none() }
     }
 
+    /// Only for the CLI and the dashboard. True if a job without a lane would escape some of these limits.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn needs_lanes(&self) -> bool {
+        self.per_lane.is_some() || self.rate_per_lane.is_some() || self.ordered
+    }
+
     pub(crate) fn is_none(&self) -> bool {
         *self == Self::default()
     }

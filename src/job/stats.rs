@@ -48,6 +48,9 @@ pub struct KindStats {
     pub scheduled: u64,
     /// Jobs that a worker has claimed.
     pub claimed: u64,
+    /// Those of the claimed jobs whose workers are no longer [live](crate::blocking::Queue::live_workers). They count for limits until
+    /// their leases end.
+    pub abandoned: u64,
     /// Dead jobs.
     pub dead: u64,
     /// Jobs that ended within the last minute: completed, dead or cancelled.
@@ -71,6 +74,7 @@ impl Stats {
             ready: sum.ready + kind.ready,
             scheduled: sum.scheduled + kind.scheduled,
             claimed: sum.claimed + kind.claimed,
+            abandoned: sum.abandoned + kind.abandoned,
             dead: sum.dead + kind.dead,
             finished_last_minute: sum.finished_last_minute + kind.finished_last_minute,
             oldest_ready: sum.oldest_ready.max(kind.oldest_ready),
@@ -102,6 +106,8 @@ pub struct Throughput {
 pub struct WorkerClaims {
     /// The worker's name. Unless you choose one, it is `host:pid:suffix`.
     pub worker: String,
+    /// `false` when it has stopped or its heartbeat is long overdue, so its jobs are abandoned.
+    pub is_live: bool,
     /// The number of jobs that it has claimed.
     pub claims: u64,
     /// The number of these claims whose lease has expired.

@@ -65,6 +65,18 @@ groups! {
         HAS_DESCENDANTS_LEFT = 8,
     }
 
+    /// The answers of `change_pending.sql`.
+    change: i16 {
+        CHANGED = 0,
+        UNCHANGED = 1,
+        RUNNING = 2,
+        HAS_BEGUN = 3,
+        ALREADY_FINISHED = 4,
+        NOT_FOUND = 5,
+        BUSY = 6,
+        OTHER_STATUS = 7,
+    }
+
     /// The answers of `delete.sql`.
     delete: i16 {
         DELETED = 0,

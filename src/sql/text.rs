@@ -17,7 +17,7 @@ use crate::connection::database::SchemaName;
 pub(crate) const KNOWN_NEEDS: i32 = 0;
 
 /// Parts that several texts have. A part may contain those below it.
-const PARTS: [(&str, &str); 15] = [
+const PARTS: [(&str, &str); 16] = [
     ("{erased_kinds}", include_str!("parts/erased_kinds.sql")),
     ("{orphaned_output}", include_str!("parts/orphaned_output.sql")),
     ("{listed}", include_str!("parts/listed.sql")),
@@ -31,6 +31,7 @@ const PARTS: [(&str, &str); 15] = [
     ("{sized}", include_str!("parts/sized.sql")),
     ("{kept_columns}", include_str!("parts/kept_columns.sql")),
     ("{closed_kinds}", include_str!("parts/closed_kinds.sql")),
+    ("{claims}", include_str!("parts/claims.sql")),
     ("{pending_kinds}", include_str!("parts/pending_kinds.sql")),
     ("{ready}", include_str!("parts/ready.sql")),
 ];

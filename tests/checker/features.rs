@@ -30,26 +30,28 @@ features! {
     Erasures 20;
     Subscriptions 20, ChainRetention 40, FirstIds 60, PushOrStart 50;
     Requests 25, OpenOutbox 50;
+    PriorityChanges 25, Postponements 25, EndedLeases 60;
 }
 
 pub(super) type Features = BTreeSet<Feature>;
 
 /// Most faults need several features of one group. So each seed favours some groups.
 ///
-/// The last seven groups have the variations, the changes to workflows, the long-lived jobs, the erasures, the chains and the requests.
-/// They use their own dice.
+/// The last eight groups have the variations, the changes to workflows, the long-lived jobs, the erasures, the chains, the requests and
+/// the interventions. They use their own dice.
 pub(super) fn switch_on(
-    [dice, variations, changes, long_lived, erasures, chains, requests]: [&mut Dice; 7],
+    [dice, variations, changes, long_lived, erasures, chains, requests, interventions]: [&mut Dice; 8],
 ) -> Features {
     let mut on = Features::new();
     for (place, group) in GROUPS.iter().enumerate() {
         let dice = match GROUPS.len() - place {
-            1 => &mut *requests,
-            2 => &mut *chains,
-            3 => &mut *erasures,
-            4 => &mut *long_lived,
-            5 => &mut *changes,
-            6 | 7 => &mut *variations,
+            1 => &mut *interventions,
+            2 => &mut *requests,
+            3 => &mut *chains,
+            4 => &mut *erasures,
+            5 => &mut *long_lived,
+            6 => &mut *changes,
+            7 | 8 => &mut *variations,
             _ => &mut *dice,
         };
         let factor = dice.pick(&[1, 1, 3]);

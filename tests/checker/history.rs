@@ -35,6 +35,8 @@ pub(super) struct History {
     /// The jobs that a later task was merged into.
     pub(super) merged: BTreeSet<i64>,
     pub(super) calls: Vec<Call>,
+    /// Each ID that was postponed, with the time from the call to the earliest due time.
+    pub(super) postponed: Vec<(i64, Range<Time>)>,
     /// By the first job of a chain, oldest first.
     pub(super) bans: BTreeMap<i64, Vec<Ban>>,
     /// The first jobs of the chains whose keys `push_or_start` has taken.
@@ -339,6 +341,10 @@ impl History {
 
     pub(super) fn was_called(&self, verb: Verb, kind: Kind, job: i64) -> bool {
         self.calls_for(verb, kind, job).next().is_some()
+    }
+
+    pub(super) fn may_be_postponed(&self, job: i64) -> bool {
+        self.calls.iter().any(|call| matches!(call.verb, Verb::Postpone(_)) && call.job == Some(job))
     }
 
     /// True if an erasure may have cancelled or deleted this job.

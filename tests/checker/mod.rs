@@ -27,6 +27,7 @@ mod erasure;
 mod fronts;
 mod handler;
 mod inspection;
+mod leases;
 mod operator;
 mod play;
 mod producer;

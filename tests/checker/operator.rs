@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use futures_lite::future::block_on;
 use venturi::{
-    CancelOutcome, Cleanup, ErrorKind, JobFilter, Missed, Overlap, RequeueOptions, RequeueOutcome, RetryOutcome,
-    RunNowOutcome, Schedule, ScheduleChange,
+    CancelOutcome, ChangeOutcome, Cleanup, ErrorKind, JobFilter, Missed, Overlap, Priority, RequeueOptions,
+    RequeueOutcome, RetryOutcome, RunNowOutcome, Schedule, ScheduleChange,
 };
 
 use super::Outcomes;
@@ -19,6 +19,7 @@ use super::task::{Origin, with_kind};
 use super::workload::{Caps, FORMER, KINDS, Kind, ScheduleCall, Status, Verb, ms};
 
 const SCHEDULE: &str = "each second";
+const PRIORITIES: [Priority; 3] = [Priority::High, Priority::Normal, Priority::Low];
 
 /// Filters and pauses go by the name that a job has.
 pub(super) fn names(stage: &Stage<'_>, kind: Kind) -> Vec<&'static str> {
@@ -62,10 +63,26 @@ pub(super) fn call_one(stage: &Stage<'_>, verb: Verb, kind: Kind, job: i64) -> O
             is_over = matches!(answer, RunNowOutcome::AlreadyFinished | RunNowOutcome::NotFound);
         }
         Verb::Delete => _ = ask!(stage.queue, delete(job.into()))?,
+        Verb::SetPriority(nth) => {
+            let answer = ask!(stage.queue, set_priority(job.into(), PRIORITIES[nth]))?;
+            is_over = matches!(answer, ChangeOutcome::AlreadyFinished | ChangeOutcome::NotFound);
+            // A successor inherits it.
+            let lacks_it = ask!(stage.queue, current_job(job.into()))?.is_some_and(|it| it.priority != PRIORITIES[nth]);
+            if lacks_it && matches!(answer, ChangeOutcome::Changed | ChangeOutcome::Unchanged) {
+                stage.history().breaches.push(Check::Answers.of(job, format!("{verb:?} has not changed it")));
+            }
+        }
+        Verb::Postpone(time) => {
+            let answer = ask!(stage.queue, postpone(job.into(), ms(time)))?;
+            is_over = matches!(answer, ChangeOutcome::AlreadyFinished | ChangeOutcome::NotFound);
+            if answer == ChangeOutcome::Changed {
+                stage.history().postponed.push((job, began..began + ms(time)));
+            }
+        }
     }
     let ended = now();
     // The chain may have handed over during the call.
-    let follows_chain = matches!(verb, Verb::Retry | Verb::RunNow);
+    let follows_chain = !matches!(verb, Verb::Requeue | Verb::Delete);
     let reached = if follows_chain { chain(stage, [first, job])?.split_off(&latest) } else { [job].into() };
     if let Some((is_requeued, children)) = retried {
         oracle::lift_ban(&mut stage.history(), verb, first, began);
@@ -136,6 +153,8 @@ pub(super) fn call_all(stage: &Stage<'_>, verb: Verb, kind: Kind, status: Option
             }
             Verb::RunNow => _ = ask!(stage.queue, run_now_all(filter))?,
             Verb::Delete => _ = ask!(stage.queue, delete_all(filter))?,
+            Verb::SetPriority(nth) => _ = ask!(stage.queue, set_priority_all(filter, PRIORITIES[nth]))?,
+            Verb::Postpone(_) => return Err("only one job can be postponed".into()),
         }
     }
     let (ended, has_cancelled) = (now(), verb == Verb::Cancel && status.is_none() && skipped == 0);

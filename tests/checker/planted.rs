@@ -2,11 +2,12 @@
 
 use super::Outcomes;
 use super::campaign::side_by_side;
+use super::generate::interventions::postponement_in_order;
 use super::generate::requests::Scene;
 use super::oracle::{Breach, Check};
 use super::play::play;
 use super::server::Server;
-use super::workload::{Batch, WorkerSpec, Workload};
+use super::workload::{Action, Batch, NEVER, Verb, WorkerSpec, Workload};
 
 /// On a busy machine, a search may come before the claim by ID.
 const TRIES: usize = 4;
@@ -65,9 +66,12 @@ fn notice(&(scene, check, function, right, wrong): &Fault) -> Outcomes {
 }
 
 fn first_breach(server: &Server, scene: Scene, opens_outbox: bool) -> Outcomes<Option<Breach>> {
+    breach_in(server, scene.actions(Batch::default(), 1, opens_outbox))
+}
+
+fn breach_in(server: &Server, actions: Vec<Action>) -> Outcomes<Option<Breach>> {
     let workers = [(vec![0, 1], false), (vec![0, 1], true), (vec![2], false)];
     let workers = workers.map(|(kinds, futures)| WorkerSpec { kinds, futures, slots: 4, ..WorkerSpec::default() });
-    let actions = scene.actions(Batch::default(), 1, opens_outbox);
     let verdict = play(server, &Workload { workers: workers.into(), actions, ..Workload::default() })?;
     Ok(verdict.failure.map(|(breach, _)| breach))
 }
@@ -90,6 +94,25 @@ fn each_fault_is_noticed_with_a_busy_key() -> Outcomes {
             }
         }
         Err(format!("no seed has noticed that {function} lacks {right}").into())
+    });
+    results.into_iter().collect()
+}
+
+#[test]
+#[ignore = "scripts/check-random --planted plays them"]
+fn each_fault_is_noticed_with_a_postponed_job() -> Outcomes {
+    let faults = [
+        (Check::LaneOrder, Verb::RunNow, "next_in_order", " OR j.keeps_place"),
+        (Check::Starts, Verb::Cancel, "job_changed", " OR OLD.keeps_place"),
+        (Check::Starts, Verb::Cancel, "cancel_rows", " OR g.keeps_place"),
+    ];
+    let results = side_by_side(faults.into_iter(), |(check, verb, function, left_out)| {
+        let server = Server::start()?;
+        server.plant(function, left_out, "")?;
+        match breach_in(&server, postponement_in_order(0, 1, NEVER, verb))? {
+            Some(breach) if breach.check == check => Ok(()),
+            found => Err(format!("{function} lacks{left_out}: {found:?}").into()),
+        }
     });
     results.into_iter().collect()
 }

@@ -13,7 +13,7 @@ use super::server::Server;
 use super::stage::Stage;
 use super::worker::Worker;
 use super::workload::{Action, Caps, KINDS, Route, SOON, ScheduleCall, Status, Verb, WorkerSpec, Workload, ms};
-use super::{Outcomes, conversations, erasure, operator, producer, report, signals};
+use super::{Outcomes, conversations, erasure, leases, operator, producer, report, signals};
 
 /// More waits than any family of jobs has in a row.
 const MOST_WAITS: usize = 100;
@@ -131,6 +131,7 @@ impl Play<'_> {
             Action::Cleanup(status) => operator::clean_up(stage, status)?,
             Action::Erase(ref erase) => erasure::erase(stage, crew, erase)?,
             Action::RecoverStale => _ = ask!(stage.queue, recover_stale())?,
+            Action::EndLeases => leases::end_leases(stage)?,
             Action::Inspect => operator::inspect(stage)?,
             Action::Schedule(ref call) => operator::schedule(stage, crew, call)?,
             Action::Deploy(kind, caps) => crew.deploy(stage, kind, caps)?,

@@ -146,6 +146,8 @@ pub(super) enum Action {
     Cleanup(Status),
     Erase(Erase),
     RecoverStale,
+    /// Lets the heartbeats of killed workers be overdue, and tries to end the leases of each worker that has jobs.
+    EndLeases,
     /// Makes each call that only reads.
     Inspect,
     Schedule(ScheduleCall),
@@ -188,6 +190,10 @@ pub(super) enum Verb {
     Retry,
     RunNow,
     Delete,
+    /// From 0 (high) to 2 (low).
+    SetPriority(usize),
+    /// It is only for one job.
+    Postpone(u64),
 }
 
 /// The erasure of a lane. It is always brought to its end.

@@ -232,3 +232,18 @@ fn an_erasure_removes_one_lane() {
         assert_eq!(left, [orders[1].id]);
     });
 }
+
+#[test]
+fn an_operator_changes_a_pending_job_and_ends_no_lease_of_a_live_worker() {
+    both(|site| {
+        let queue = site.queue("operator");
+        let id = call!(queue.enqueue(Mail(1))).unwrap().id;
+        assert_eq!(call!(queue.set_priority_all(JobFilter::new(), Priority::High)).unwrap().changed, 1);
+        assert_eq!(call!(queue.postpone(id, Duration::from_millis(500))).unwrap(), venturi::ChangeOutcome::Changed);
+        let _worker = site.work_with(HOUR);
+        site.await_status(id, JobStatus::Completed);
+        let worker = site.job(id).claimed_by.unwrap();
+        assert_eq!(call!(queue.end_leases(&worker)).unwrap_err().kind(), venturi::ErrorKind::Conflict);
+        assert_eq!(call!(queue.end_leases("nobody")).unwrap().ended, 0);
+    });
+}

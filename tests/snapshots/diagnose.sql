@@ -48,6 +48,14 @@ SELECT now() AS at,
   coalesce((SELECT o.option_value::bool FROM pg_catalog.pg_options_to_table(c.reloptions) o
             WHERE o.option_name = 'autovacuum_enabled'), true) AS autovacuum_live,
   (SELECT count(*) FROM "venturi".live l WHERE l.state = 2 AND l.claim_expires_at < now()) AS expired,
+  ARRAY(
+    SELECT format('%s (jobs: %s)', run.claimed_by, count(*))
+    FROM "venturi".live run
+    WHERE run.state = 2 AND run.claim_expires_at >= now()
+    GROUP BY run.claimed_by
+    HAVING NOT "venturi".is_live_worker(run.claimed_by)
+    ORDER BY run.claimed_by
+    LIMIT 20) AS lost_workers,
   ARRAY(SELECT k.kind FROM (SELECT kind FROM ready UNION SELECT kind FROM in_lanes UNION SELECT kind FROM scheduled) k
     WHERE (
         EXISTS (SELECT FROM "venturi".live r WHERE r.state = 0 AND r.kind = k.kind AND r.visible_at < now() - interval '1 minute' OFFSET 0)

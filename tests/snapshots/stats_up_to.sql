@@ -22,6 +22,16 @@ scheduled (kind) AS (
   UNION ALL
   SELECT (SELECT l.kind FROM "venturi".live l WHERE l.state = 1 AND l.kind > k.kind ORDER BY l.kind, l.visible_at LIMIT 1)
   FROM scheduled k WHERE k.kind IS NOT NULL),
+-- How many jobs of each kind are claimed, and how many of these are abandoned.  Index: live_lease, worker_pkey.
+claims AS MATERIALIZED (
+  SELECT held.kind, sum(held.jobs) AS jobs,
+    sum(held.jobs) FILTER (WHERE NOT "venturi".is_live_worker(held.claimed_by)) AS abandoned
+  FROM (
+    SELECT run.kind, run.claimed_by, count(*) AS jobs
+    FROM "venturi".live run
+    WHERE run.state = 2
+    GROUP BY run.kind, run.claimed_by) held
+  GROUP BY held.kind),
 recent AS MATERIALIZED (
   SELECT f.kind, count(*) FILTER (WHERE f.finished_at > now() - interval '1 minute') AS jobs, count(*) FILTER (WHERE e.status = 3) AS kept
   FROM unnest('{3,4,5}'::smallint[]) e (status)
@@ -37,6 +47,7 @@ SELECT s.kind, least(sum(s.ready), $1::int)::bigint AS ready, least(sum(s.schedu
   sum(s.finished)::bigint AS finished,
   (extract(epoch FROM now()) - min(extract(epoch FROM s.ready_since)))::float8 AS waits, bool_or(s.paused) AS paused,
   (extract(epoch FROM now()) - extract(epoch FROM "venturi".needs_worker_since(s.kind, min(s.ready_since))))::float8 AS waits_for_worker,
+  coalesce((SELECT c.abandoned FROM claims c WHERE c.kind = s.kind), 0)::bigint AS abandoned,
   now() AS at
 FROM (
   SELECT k.kind, c.jobs AS ready, 0 AS scheduled, 0 AS claimed, 0 AS dead, 0 AS finished, c.since AS ready_since, false AS paused
@@ -66,7 +77,7 @@ FROM (
   FROM (SELECT l.kind, l.state, l.visible_at FROM "venturi".live l ORDER BY l.id LIMIT 10000) o
   WHERE o.state < 2 AND o.visible_at <= now() GROUP BY o.kind
   UNION ALL
-  SELECT c.kind, 0, 0, count(*), 0, 0, NULL, false FROM "venturi".live c WHERE c.state = 2 GROUP BY c.kind
+  SELECT c.kind, 0, 0, c.jobs, 0, 0, NULL, false FROM claims c
   UNION ALL
   SELECT d.kind, 0, 0, 0, count(*) FILTER (WHERE d.status = 4), 0, NULL, false
   FROM "venturi".finished d WHERE d.status > 3 GROUP BY d.kind

@@ -14,6 +14,7 @@ use crate::failure::Failure;
 use crate::pages::change::What;
 use crate::pages::job::{id_of, signal_form};
 use crate::pages::{enqueue, limits, repair, schedule, signal_key};
+use crate::pending;
 use crate::seen::Seen;
 use crate::visit::Visit;
 
@@ -56,6 +57,7 @@ pub(crate) async fn change_job(visit: Visit, Form(ChangeJob { id, what, seen }):
             RunNowOutcome::AlreadyFinished => "ended",
             _ => return Err(gone()),
         },
+        What::SetPriority(priority) => pending::set_priority(&visit, id, priority).await?,
         What::Replay if queue.replay(id).await? => "replayed",
         What::Replay => "none",
         What::Retry => match queue.retry(id).await? {
@@ -223,6 +225,22 @@ async fn is_unknown(visit: &Visit, kind: &str) -> bool {
 }
 
 #[derive(Deserialize)]
+pub(crate) struct EndLeases {
+    worker: String,
+}
+
+pub(crate) async fn end_leases(visit: Visit, Form(EndLeases { worker }): Form<EndLeases>) -> Done {
+    let leases = visit.queue().end_leases(&worker).await?;
+    let done = match (leases.ended, leases.skipped) {
+        (_, 1..) => "leases_locked",
+        (0, _) => "none",
+        _ => "leases_ended",
+    };
+    visit.note(&format!("asked to end the leases of the worker {worker:?} ({done})"));
+    Ok(Redirect::to(&format!("workers?done={done}")))
+}
+
+#[derive(Deserialize)]
 pub(crate) struct ResumeLane {
     kind: String,
     lane: String,
@@ -280,14 +298,23 @@ pub(crate) async fn change_schedule(visit: Visit, Form(ChangeSchedule { name, wh
 pub(crate) async fn set_schedule(visit: Visit, Form(form): Form<schedule::Fields>) -> Done {
     form.store(&visit).await.map_err(|failure| failure.with(schedule::form(&visit.access, &form)))?;
     visit.note(&format!("stored the schedule {:?}: {:?} {:?}", form.name, form.times, form.zone));
-    Ok(Redirect::to("schedules?done=stored"))
+    let lacks_lane = enqueue::missed_limits(&visit, &form.kind, &form.lane).await.is_some();
+    Ok(Redirect::to(if lacks_lane { "schedules?done=stored_without_lane" } else { "schedules?done=stored" }))
 }
 
 pub(crate) async fn enqueue(visit: Visit, Form(form): Form<enqueue::Fields>) -> Done {
     let again = |failure: Failure| failure.with(enqueue::form(&form));
     let job = form.job().map_err(again)?;
+    let missed = enqueue::missed_limits(&visit, &form.kind, &form.lane).await;
+    if let Some(warning) = missed.as_ref().and_then(|limits| form.warning(limits)) {
+        return Err(warning);
+    }
     let stored = visit.queue().enqueue_raw(job).await.map_err(|error| again(error.into()))?;
-    let done = if stored.effect == Effect::Inserted { "enqueued" } else { "kept" };
+    let done = match stored.effect {
+        Effect::Inserted if missed.is_some() => "enqueued_without_lane",
+        Effect::Inserted => "enqueued",
+        _ => "kept",
+    };
     visit.note(&format!("enqueued job {} of {:?} ({done})", stored.id, form.kind));
     Ok(Redirect::to(&format!("job?id={}&done={done}", stored.id)))
 }

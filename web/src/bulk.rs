@@ -97,6 +97,10 @@ impl Change {
                 self.stay_dead += done.dead;
                 (done.cancelled, done.requested, done.skipped, done.next)
             }
+            What::SetPriority(priority) => {
+                let done = queue.set_priority_all(filter, priority).await?;
+                (done.changed, 0, done.skipped, done.next)
+            }
             What::Delete => {
                 let done = queue.delete_all(filter).await?;
                 (done.deleted, 0, done.skipped, done.next)
@@ -117,6 +121,7 @@ impl Change {
             What::Replay => ("ready for a replay", ""),
             What::Cancel => ("cancelled", "asked to end"),
             What::Delete => ("deleted", ""),
+            What::SetPriority(_) => ("got the new priority", ""),
         };
         let skipped = match self.what {
             What::Retry => "skipped, because another transaction had them or their cancelled children still run",

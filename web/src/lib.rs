@@ -46,6 +46,7 @@ mod output;
 mod page;
 mod pages;
 mod part;
+mod pending;
 mod places;
 mod progress;
 mod seen;
@@ -137,7 +138,8 @@ fn pages(queue: Queue, frame: &Frame) -> Router {
         .route("/repair", get(pages::repair::show).post(actions::repair))
         .route("/enqueue", get(pages::enqueue::show).post(actions::enqueue))
         .route("/change", get(pages::change::show).post(bulk::change))
-        .route("/workers", get(pages::workers::show))
+        .route("/workers", get(pages::workers::show).post(actions::end_leases))
+        .route("/postpone", post(pending::postpone))
         .route("/limits", get(pages::limits::show).post(actions::change_limits))
         .route("/schedules", get(pages::schedules::show).post(actions::change_schedule))
         .route("/schedule", get(pages::schedule::show).post(actions::set_schedule))

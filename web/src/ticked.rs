@@ -143,6 +143,6 @@ async fn change_one(queue: &Queue, what: What, job: &JobInfo) -> Result<&'static
             _ if job.status == JobStatus::Dead => "stays dead, and its cancel is recorded",
             _ => "has already ended",
         },
-        What::Replay | What::Delete => "stays as it is",
+        What::Replay | What::Delete | What::SetPriority(_) => "stays as it is",
     })
 }

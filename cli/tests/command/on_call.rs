@@ -110,3 +110,73 @@ fn an_erasure_of_a_mistyped_or_a_shared_lane_is_no_success() {
         assert_eq!((ended.code, &document["complete"], &document["found"]), (1, &json!(false), &json!(found)));
     }
 }
+
+#[test]
+fn the_job_of_a_killed_worker_is_named_and_freed() {
+    let place = Place::new("abandoned");
+    place.run(
+        "INSERT INTO {schema}.limits (kind, per_lane) VALUES ('push', 1);
+         SELECT {schema}.enqueue('push', '1', lane => 'git'), {schema}.enqueue('push', '2', lane => 'git');
+         INSERT INTO {schema}.worker (name, version, kinds, expires_at) VALUES ('web 1:7', '', '{push}', 'infinity');
+         UPDATE {schema}.live SET state = 2, run_count = 1, claimed_by = 'web 1:7', claimed_at = now(),
+           claim_expires_at = now() + interval '15 min' WHERE id = 1",
+    );
+    for (worker, says) in [("web 1:7", "is live"), ("web", "no worker \"web\" has a job")] {
+        let refused = place.venturi(&["workers", "--end-leases", worker]);
+        assert!(refused.code == 1 && refused.err.contains(says), "{}", refused.err);
+    }
+    place.run("DELETE FROM {schema}.worker");
+    for (arguments, says) in [
+        (["status"].as_slice(), "venturi workers --end-leases 'web 1:7'"),
+        (&["workers"], "abandoned jobs: 1 of push"),
+        (&["doctor"], "jobs_abandoned"),
+        (&["jobs", "show", "1"], "its worker is no longer live"),
+        (&["jobs", "show", "2"], "waits for    abandoned job"),
+    ] {
+        let said = place.venturi(arguments).out;
+        assert!(said.contains(says), "{said}");
+    }
+    assert_eq!(place.venturi(&["status", "--json"]).json()["kinds"][0]["abandoned"], 1);
+    assert_eq!(
+        place.venturi(&["workers", "--end-leases", "web 1:7", "--json"]).json(),
+        json!({ "ended": 1, "skipped": 0 })
+    );
+    assert_eq!(place.venturi(&["recover", "--json"]).json()["pending"], 1);
+}
+
+#[test]
+fn a_customer_gets_a_higher_priority_and_a_job_is_postponed() {
+    let place = Place::new("pending");
+    place.run("SELECT {schema}.enqueue('mail', '1', lane => lane) FROM unnest('{acme,acme,bolt}'::text[]) lane");
+    let all = ["jobs", "priority", "--all", "--lane", "acme", "--to", "high"];
+    assert_eq!(place.venturi(&all).code, 2);
+    assert_eq!(place.venturi(&[&all[..], &["--yes"]].concat()).out, "2 changed, 0 skipped\n");
+    assert_eq!(place.venturi(&["jobs", "priority", "3", "--to", "low", "--json"]).json()["outcome"], "changed");
+    assert_eq!(place.venturi(&["jobs", "postpone", "2", "--delay", "2h"]).out, "due in 2h\n");
+    let rows: String =
+        place.value("SELECT string_agg(concat(priority, visible_at > now()), ' ' ORDER BY id) FROM {schema}.jobs");
+    assert_eq!(rows, "0f 0t 2f");
+    assert_eq!(place.venturi(&["jobs", "postpone", "9", "--delay", "2h"]).err, "venturi: there is no job 9\n");
+}
+
+#[test]
+fn a_missing_lane_is_warned_of_where_the_kind_has_rules_for_lanes() {
+    let place = Place::new("laneless");
+    place.run("INSERT INTO {schema}.limits (kind, per_lane, in_all) VALUES ('push', 1, NULL), ('mail', NULL, 5)");
+    let lines = std::env::temp_dir().join(format!("venturi-laneless-{}", std::process::id()));
+    std::fs::write(&lines, "1\n2\n").expect("a file");
+    for (arguments, warnings) in [
+        (["enqueue", "push"].as_slice(), 1),
+        (&["enqueue", "push", "--lines", lines.to_str().expect("a name")], 1),
+        (&["schedules", "set", "hourly", "push", "--every", "1h"], 1),
+        (&["enqueue", "push", "--lane", "git"], 0),
+        (&["enqueue", "mail"], 0),
+    ] {
+        let done = place.venturi(arguments);
+        let said = done.out + &done.err;
+        assert_eq!((done.code, said.matches("has rules for lanes (1 per lane)").count()), (0, warnings), "{said}");
+    }
+    std::fs::remove_file(lines).expect("the file");
+    let effect = || place.venturi(&["enqueue", "feed", "--coalesce", "--json"]).json()["effect"].clone();
+    assert_eq!([effect(), effect()], ["inserted", "kept"]);
+}

@@ -38,6 +38,18 @@ tests:
           - exp_labels: { severity: info, kind: import }
             exp_annotations: { summary: "A job of import has been due for over six hours." }
 
+  - name: The job of a killed worker fires, but not a heartbeat that is late once
+    interval: 1m
+    input_series:
+      - { series: 'venturi_abandoned_jobs{kind="mail"}', values: 0 0 1+0x10 }
+      - { series: 'venturi_abandoned_jobs{kind="import"}', values: 0 0 0 0 5 0+0x7 }
+    alert_rule_test:
+      - alertname: VenturiJobsAbandoned
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: mail }
+            exp_annotations: { summary: "Jobs of mail are claimed by a worker that is no longer live." }
+
   - name: Only a schema with work misses its workers
     interval: 1m
     input_series:

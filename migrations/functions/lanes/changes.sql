@@ -46,7 +46,7 @@ BEGIN
     IF (names_of(OLD.kind))[2] IS NOT NULL THEN
       ignored := note_room(OLD.kind, OLD.lane);
     END IF;
-  ELSIF OLD.lane > '' AND OLD.run_count > 0 THEN
+  ELSIF OLD.lane > '' AND (OLD.run_count > 0 OR OLD.keeps_place) THEN
     ignored := note_room(OLD.kind, OLD.lane);
   END IF;
   RETURN NULL;

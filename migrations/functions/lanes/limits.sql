@@ -206,9 +206,11 @@ BEGIN
     WHERE j.state = {state.ready_in_lane} AND j.kind = n.kind AND j.priority = p.priority AND j.lane = lane AND j.created_at >= since
     ORDER BY j.created_at, j.id LIMIT 1) j
   ORDER BY j.created_at, j.id LIMIT 1;
-  -- A retry holds up only later jobs. An earlier one may have been delayed or requeued.
+  -- A retry or a postponed job holds up only later jobs. An earlier one may have been delayed or requeued.
   FOREACH name IN ARRAY names LOOP
-    PERFORM FROM live j WHERE j.kind = name AND j.state > {state.ready} AND j.state = (SELECT {state.scheduled}) AND j.lane = lane AND j.run_count > 0
+    PERFORM FROM live j
+    WHERE j.kind = name AND j.state > {state.ready} AND j.state = (SELECT {state.scheduled})
+      AND j.lane = lane AND (j.run_count > 0 OR j.keeps_place)
       AND ((j.created_at, j.id) < (next.created_at, next.id)) IS NOT FALSE;
     IF FOUND THEN
       reason := 'earlier job';

@@ -13,7 +13,8 @@ BEGIN
     SELECT o.created_at, o.id, true FROM next_in_order(names, lane, false, '-infinity') o
     UNION ALL
     SELECT j.created_at, j.id, j.visible_at <= at FROM live j
-    WHERE j.kind = ANY (names) AND j.state > {state.ready} AND j.state = (SELECT {state.scheduled}) AND j.lane = lane AND j.run_count > 0
+    WHERE j.kind = ANY (names) AND j.state > {state.ready} AND j.state = (SELECT {state.scheduled})
+      AND j.lane = lane AND (j.run_count > 0 OR j.keeps_place)
     UNION ALL
     SELECT d.created_at, d.id, true FROM overdue_in_lane(names, lane, '-infinity', at) d) j
   ORDER BY 1, 2 LIMIT 1;
@@ -55,7 +56,7 @@ $venturi_room_in_lane$;
 -- Why a pending job does not run yet, and until when if that is known. NULL: it is not pending.
 --
 --   due time, paused kind, newer worker, cooldown of kind, full kind, rate of kind, cooldown of lane, full lane, rate of lane, earlier job,
---   dead job, free worker
+--   dead job, abandoned job, free worker
 CREATE OR REPLACE FUNCTION {schema}.waits_for(job_id bigint, OUT reason text, OUT until timestamptz)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -72,6 +73,7 @@ DECLARE
   rule  limits;
   kind  record;
   free  record;
+  lease timestamptz;
 BEGIN
   SELECT * INTO job FROM live l WHERE l.id = job_id;
   IF coalesce(job.state, {state.claimed}) = {state.claimed} THEN
@@ -103,6 +105,15 @@ BEGIN
     free   := room_in_lane(names, job.lane, at);
     reason := coalesce(free.reason, CASE WHEN (free.next_at, free.next_id) < (job.created_at, job.id) THEN 'earlier job' END);
     until  := free.free_at;
+  END IF;
+  IF reason = 'full kind' THEN
+    lease := abandoned_until(counted_runs(names, NULL), rule.in_all);
+  ELSIF reason = 'full lane' THEN
+    lease := abandoned_until(counted_runs(names, job.lane), (SELECT own.most FROM rules_of_lane(names, job.lane) own));
+  END IF;
+  IF lease IS NOT NULL THEN
+    reason := 'abandoned job';
+    until  := lease;
   END IF;
   reason := coalesce(reason, 'free worker');
 END

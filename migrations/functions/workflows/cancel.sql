@@ -44,7 +44,7 @@ BEGIN
     SELECT n.id, n.run_count, {event.cancel_requested}, 'by ' || by_user FROM noted n)
   SELECT g.id, {cancel.cancelled},
     CASE WHEN g.lane > '' AND (names_of(g.kind))[2] IS NOT NULL THEN '*'
-         WHEN g.lane > '' AND (g.state = {state.ready_in_lane} OR g.run_count > 0) THEN g.kind
+         WHEN g.lane > '' AND (g.state = {state.ready_in_lane} OR g.run_count > 0 OR g.keeps_place) THEN g.kind
     END COLLATE "default", g.parent
   FROM gone g
   UNION ALL

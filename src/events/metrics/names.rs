@@ -18,6 +18,7 @@ pub(super) const RUN: &str = "venturi_run_seconds";
 pub(super) const RUNS: &str = "venturi_runs";
 pub(super) const WORKERS: &str = "venturi_workers";
 pub(super) const JOBS: &str = "venturi_jobs";
+pub(super) const ABANDONED: &str = "venturi_abandoned_jobs";
 pub(super) const OLDEST: &str = "venturi_oldest_ready_seconds";
 pub(super) const WORKER_WAIT: &str = "venturi_waits_for_worker_seconds";
 pub(super) const PAUSED: &str = "venturi_kind_paused";
@@ -54,6 +55,7 @@ const GAUGES: &[(&str, Unit, &str)] = &[
     (RUNS, Unit::Count, "Runs that have started and are not settled."),
     (WORKERS, Unit::Count, "Workers that have started and not stopped."),
     (JOBS, Unit::Count, "Jobs in the database that are not completed or cancelled."),
+    (ABANDONED, Unit::Count, "Claimed jobs whose workers are no longer live."),
     (OLDEST, Unit::Seconds, "Time for which the oldest ready job has been due."),
     (
         WORKER_WAIT,

@@ -1,15 +1,20 @@
 //! Administration: the methods of both `Queue`s.
 
+use std::time::Duration;
+
 use crate::error::Error;
 use crate::features::admin::outcomes::{
-    CancelOutcome, CancelledAll, DeleteOutcome, DeletedAll, RequeueOutcome, RequeuedAll, RunNowAll, RunNowOutcome,
+    CancelOutcome, CancelledAll, ChangeOutcome, ChangedAll, DeleteOutcome, DeletedAll, RequeueOutcome, RequeuedAll,
+    RunNowAll, RunNowOutcome,
 };
+use crate::features::admin::queries::change_pending::PendingChange;
 use crate::features::admin::queries::find::ReadJob;
 use crate::features::admin::queries::kinds::ListPausedKinds;
 use crate::job::filter::{Cursor, JobFilter, JobPage, JournalPage};
 use crate::job::id::JobId;
 use crate::job::info::JobInfo;
 use crate::job::stats::{PausedKind, Stats, WorkerClaims};
+use crate::job::task::Priority;
 use crate::queue::queries::stats::{CountJobs, ListWorkers};
 use crate::queue::runner::Runner;
 
@@ -139,6 +144,51 @@ impl crate::r#async::Queue {
     /// As [`cancel_all`](Self::cancel_all).
     pub async fn run_now_all(&self, filter: JobFilter) -> Result<RunNowAll, Error> {
         calls::run_now_all(&self.handle, filter).await
+    }
+
+    /// Gives a pending job another priority, also if it is delayed, retrying or waits in a workflow.
+    ///
+    /// The job keeps its ID, its age and its steps, and its children keep their priorities. An ordered lane keeps its order.
+    /// If the job has continued as a new one, the call is for the [current job](Self::current_job) of its chain.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel).
+    pub async fn set_priority(&self, id: JobId, priority: Priority) -> Result<ChangeOutcome, Error> {
+        calls::change_pending(&self.handle, id, PendingChange::Priority(priority)).await
+    }
+
+    /// Gives all pending jobs that match this priority, as [`set_priority`](Self::set_priority) does. Jobs that are enqueued later
+    /// have their own.
+    ///
+    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does. The oldest jobs come first.
+    ///
+    /// # Errors
+    /// As [`cancel_all`](Self::cancel_all). [`ErrorKind::Config`](crate::ErrorKind::Config) also when the filter excludes pending jobs.
+    ///
+    /// # Example
+    /// ```no_run
+    /// # async fn example(queue: &venturi::r#async::Queue) -> Result<(), venturi::Error> {
+    /// use venturi::Priority;
+    /// use venturi::admin::JobFilter;
+    ///
+    /// queue.set_priority_all(JobFilter::new().lane("acme"), Priority::High).await?; // this customer first
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn set_priority_all(&self, filter: JobFilter, priority: Priority) -> Result<ChangedAll, Error> {
+        calls::set_priority_all(&self.handle, filter, priority).await
+    }
+
+    /// Makes a job that has not begun due after `delay` from now, unless it is due later anyway. [`run_now`](Self::run_now) undoes that.
+    ///
+    /// The job keeps its ID and its age, and its [deadline](crate::Submit::start_within) moves with it. In an ordered lane, a job that
+    /// was due keeps its place, so the later ones wait for it. A job that was still delayed has no place until it is due.
+    /// If the job has continued as a new one, the call is for the [current job](Self::current_job) of its chain.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel).
+    pub async fn postpone(&self, id: JobId, delay: Duration) -> Result<ChangeOutcome, Error> {
+        calls::change_pending(&self.handle, id, PendingChange::Postpone(delay)).await
     }
 
     /// Deletes a job that has ended, with its payload and its journal. This can't be undone.
@@ -435,6 +485,51 @@ impl crate::blocking::Queue {
     /// As [`cancel_all`](Self::cancel_all).
     pub fn run_now_all(&self, filter: JobFilter) -> Result<RunNowAll, Error> {
         block_on(calls::run_now_all(&self.handle, filter))
+    }
+
+    /// Gives a pending job another priority, also if it is delayed, retrying or waits in a workflow.
+    ///
+    /// The job keeps its ID, its age and its steps, and its children keep their priorities. An ordered lane keeps its order.
+    /// If the job has continued as a new one, the call is for the [current job](Self::current_job) of its chain.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel).
+    pub fn set_priority(&self, id: JobId, priority: Priority) -> Result<ChangeOutcome, Error> {
+        block_on(calls::change_pending(&self.handle, id, PendingChange::Priority(priority)))
+    }
+
+    /// Gives all pending jobs that match this priority, as [`set_priority`](Self::set_priority) does. Jobs that are enqueued later
+    /// have their own.
+    ///
+    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does. The oldest jobs come first.
+    ///
+    /// # Errors
+    /// As [`cancel_all`](Self::cancel_all). [`ErrorKind::Config`](crate::ErrorKind::Config) also when the filter excludes pending jobs.
+    ///
+    /// # Example
+    /// ```no_run
+    /// # fn example(queue: &venturi::blocking::Queue) -> Result<(), venturi::Error> {
+    /// use venturi::Priority;
+    /// use venturi::admin::JobFilter;
+    ///
+    /// queue.set_priority_all(JobFilter::new().lane("acme"), Priority::High)?; // this customer first
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub fn set_priority_all(&self, filter: JobFilter, priority: Priority) -> Result<ChangedAll, Error> {
+        block_on(calls::set_priority_all(&self.handle, filter, priority))
+    }
+
+    /// Makes a job that has not begun due after `delay` from now, unless it is due later anyway. [`run_now`](Self::run_now) undoes that.
+    ///
+    /// The job keeps its ID and its age, and its [deadline](crate::Submit::start_within) moves with it. In an ordered lane, a job that
+    /// was due keeps its place, so the later ones wait for it. A job that was still delayed has no place until it is due.
+    /// If the job has continued as a new one, the call is for the [current job](Self::current_job) of its chain.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel).
+    pub fn postpone(&self, id: JobId, delay: Duration) -> Result<ChangeOutcome, Error> {
+        block_on(calls::change_pending(&self.handle, id, PendingChange::Postpone(delay)))
     }
 
     /// Deletes a job that has ended, with its payload and its journal. This can't be undone.

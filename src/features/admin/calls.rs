@@ -2,10 +2,12 @@
 
 pub(crate) mod bulk;
 mod cancel_all;
+mod change_pending;
 mod requeue_all;
 pub(crate) mod scan;
 
 pub(crate) use cancel_all::cancel_all;
+pub(crate) use change_pending::{change_pending, set_priority_all};
 pub(crate) use requeue_all::requeue_all;
 
 use crate::error::{Error, ErrorKind};
@@ -201,8 +203,12 @@ async fn change_one<T, O: Operation<Output = Vec<(i64, Touched<T>)>>>(
     change: fn(Touch) -> O,
 ) -> Result<T, Error> {
     let touch = touch_one(queue, id, statuses).await?;
+    only_outcome(id, queue.run(change(touch)).await?)
+}
+
+fn only_outcome<T>(id: JobId, answers: Vec<(i64, Touched<T>)>) -> Result<T, Error> {
     // Its parent and its children may have further rows.
-    match queue.run(change(touch)).await?.into_iter().next() {
+    match answers.into_iter().next() {
         Some((_, Touched::Outcome(outcome, _))) => Ok(outcome),
         Some((_, Touched::OtherStatus)) => Err(has_changed(id)),
         _ => Err(unexpected_answer()),

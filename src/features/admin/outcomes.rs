@@ -48,6 +48,24 @@ pub enum RunNowOutcome {
     NotFound,
 }
 
+/// The result of [`set_priority`](crate::blocking::Queue::set_priority) and [`postpone`](crate::blocking::Queue::postpone).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum ChangeOutcome {
+    /// The job has the new priority or due time.
+    Changed,
+    /// The job had that priority before, or was not due any sooner.
+    Unchanged,
+    /// The job is running. Nothing was changed.
+    Running,
+    /// The job is pending, but has had a run, so it can't be postponed. Nothing was changed.
+    HasBegun,
+    /// The job had ended before.
+    AlreadyFinished,
+    /// There is no such job.
+    NotFound,
+}
+
 /// The result of [`delete`](crate::blocking::Queue::delete).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
@@ -100,6 +118,19 @@ pub struct RequeuedAll {
 pub struct RunNowAll {
     /// Jobs that waited, and are ready now.
     pub ready: u64,
+    /// Jobs whose rows other sessions held. Call again for them.
+    pub skipped: u64,
+    /// Where to continue, if the filter's [`limit`](crate::JobFilter::limit) has ended the call. Give it to
+    /// [`after`](crate::JobFilter::after). `None` means that all jobs are done.
+    pub next: Option<Cursor>,
+}
+
+/// The result of [`set_priority_all`](crate::blocking::Queue::set_priority_all).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ChangedAll {
+    /// Pending jobs that had another priority before.
+    pub changed: u64,
     /// Jobs whose rows other sessions held. Call again for them.
     pub skipped: u64,
     /// Where to continue, if the filter's [`limit`](crate::JobFilter::limit) has ended the call. Give it to

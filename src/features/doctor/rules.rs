@@ -228,8 +228,15 @@ fn work(facts: &Facts) -> Vec<Finding> {
              or call `venturi cooldowns lift`.",
         )
     });
-    let of_jobs = [expired, slots_taken(facts), unserved, failing(facts), paused, long_run(facts)];
+    let of_jobs = [expired, abandoned(facts), slots_taken(facts), unserved, failing(facts), paused, long_run(facts)];
     of_jobs.into_iter().chain(schedules(facts)).chain([waiting_lanes(facts), hidden_limits(facts)]).flatten().collect()
+}
+
+fn abandoned(facts: &Facts) -> Option<Finding> {
+    let evidence = format!("these workers are no longer live, but have jobs: {}", joined(&facts.lost_workers, ", ")?);
+    let remedy = "The jobs wait until their leases end, and count for their limits meanwhile. If the process is gone, \
+                  run `venturi workers --end-leases WORKER` (`Queue::end_leases`).";
+    Some(found(Severity::Warning, "jobs_abandoned", evidence, remedy))
 }
 
 fn long_run(facts: &Facts) -> Option<Finding> {
@@ -325,6 +332,7 @@ mod tests {
                 "autovacuum_vacuum_threshold=5000".to_owned(),
             ],
             expired: 0,
+            lost_workers: Vec::new(),
             unserved: Vec::new(),
             paused: Vec::new(),
             run: Some((3_599.0, "job 7 (a) on worker b".to_owned())),

@@ -1,7 +1,8 @@
 //! Live workers: the methods of both `Queue`s.
 
 use crate::error::Error;
-use crate::features::fleet::info::LiveWorker;
+use crate::features::fleet::calls;
+use crate::features::fleet::info::{EndedLeases, LiveWorker};
 use crate::features::fleet::queries::{ListLiveWorkers, ListUnservedKinds};
 use crate::queue::runner::Runner;
 
@@ -32,6 +33,30 @@ impl crate::r#async::Queue {
     pub async fn unserved_kinds(&self) -> Result<Vec<String>, Error> {
         self.handle.run(ListUnservedKinds).await
     }
+
+    /// Ends the leases of a worker that is no longer [live](Self::live_workers), so that its jobs don't wait for them.
+    ///
+    /// A running worker then recovers each job as usual: the lost run counts as a failure, and the job runs again after its backoff.
+    /// If the worker has no claims, or there is none of this name, the result counts no job.
+    ///
+    /// Make sure that the process is gone. One that is only frozen or cut off can store no result any more, but its handlers may go on
+    /// beside the next runs. Workers of schema 12 and older don't report themselves, so they never count as live.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) when the worker is live. Otherwise as [`cancel`](Self::cancel).
+    ///
+    /// # Example
+    /// ```no_run
+    /// # async fn example(queue: &venturi::r#async::Queue) -> Result<(), venturi::Error> {
+    /// for claims in queue.workers().await?.iter().filter(|claims| !claims.is_live) {
+    ///     queue.end_leases(&claims.worker).await?;
+    /// }
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn end_leases(&self, worker: &str) -> Result<EndedLeases, Error> {
+        calls::end_leases(&self.handle, worker).await
+    }
 }
 
 /// # Live workers
@@ -57,5 +82,29 @@ impl crate::blocking::Queue {
     /// As [`job`](Self::job).
     pub fn unserved_kinds(&self) -> Result<Vec<String>, Error> {
         block_on(self.handle.run(ListUnservedKinds))
+    }
+
+    /// Ends the leases of a worker that is no longer [live](Self::live_workers), so that its jobs don't wait for them.
+    ///
+    /// A running worker then recovers each job as usual: the lost run counts as a failure, and the job runs again after its backoff.
+    /// If the worker has no claims, or there is none of this name, the result counts no job.
+    ///
+    /// Make sure that the process is gone. One that is only frozen or cut off can store no result any more, but its handlers may go on
+    /// beside the next runs. Workers of schema 12 and older don't report themselves, so they never count as live.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) when the worker is live. Otherwise as [`cancel`](Self::cancel).
+    ///
+    /// # Example
+    /// ```no_run
+    /// # fn example(queue: &venturi::blocking::Queue) -> Result<(), venturi::Error> {
+    /// for claims in queue.workers()?.iter().filter(|claims| !claims.is_live) {
+    ///     queue.end_leases(&claims.worker)?;
+    /// }
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub fn end_leases(&self, worker: &str) -> Result<EndedLeases, Error> {
+        block_on(calls::end_leases(&self.handle, worker))
     }
 }

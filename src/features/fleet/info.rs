@@ -1,4 +1,4 @@
-//! The entries of the list of live workers.
+//! What the calls about live workers return.
 
 use std::iter::once;
 use std::time::SystemTime;
@@ -25,6 +25,16 @@ pub struct LiveWorker {
     pub last_seen: SystemTime,
     /// It has stopped, or its heartbeat is long overdue. Its limits count until another worker removes it.
     pub expired: bool,
+}
+
+/// The result of [`end_leases`](crate::blocking::Queue::end_leases).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct EndedLeases {
+    /// The worker's jobs whose leases are over now. Other workers recover them.
+    pub ended: u64,
+    /// Jobs whose rows a transaction holds, such as one that a handler of that worker has left open. Call again when it has ended.
+    pub skipped: u64,
 }
 
 /// A kind as the code of a worker has it.

@@ -2,6 +2,8 @@
 
 #[cfg(any(feature = "async", feature = "blocking"))]
 mod api;
+#[cfg(any(feature = "async", feature = "blocking"))]
+mod calls;
 pub(super) mod duty;
 pub(crate) mod info;
 pub(crate) mod queries;

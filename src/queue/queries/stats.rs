@@ -82,6 +82,7 @@ fn kind_stats(row: &Row) -> Result<KindStats, ReadError> {
         ready: count(row, "ready")?,
         scheduled: count(row, "scheduled")?,
         claimed: count(row, "claimed")?,
+        abandoned: count(row, "abandoned")?,
         dead: count(row, "dead")?,
         finished_last_minute: count(row, "finished")?,
         // A bounded count reads only a sample, which may miss the job that the search through the lanes has found.
@@ -104,6 +105,7 @@ impl Operation for ListWorkers {
             let lease_left: f64 = get(row, "lease_left")?;
             Ok(WorkerClaims {
                 worker: get(row, "worker")?,
+                is_live: get(row, "is_live")?,
                 claims: count(row, "claims")?,
                 expired: count(row, "expired")?,
                 lease_left: (lease_left >= 0.0).then(|| time::seconds(lease_left)),

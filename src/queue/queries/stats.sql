@@ -1,5 +1,5 @@
 -- stats: how many jobs of each kind are there, at one instant?
--- Rows: one per kind that has any of these: kind text, ready, scheduled, claimed, dead bigint,
+-- Rows: one per kind that has any of these: kind text, ready, scheduled, claimed, abandoned, dead bigint,
 --   finished bigint       ended within the last minute, with any outcome
 --   waits float8          seconds for which the longest waiting ready job has been claimable (NULL: none is ready)
 --   waits_for_worker float8   the same among the jobs that nothing else holds back
@@ -10,10 +10,13 @@
 --   kind_state_pkey.
 -- So the cost grows with live, dead, cancelled and recent jobs, not with the history.
 -- Due jobs count as ready, promoted or not.
+WITH
+{claims}
 SELECT s.kind, sum(s.ready)::bigint AS ready, sum(s.scheduled)::bigint AS scheduled, sum(s.claimed)::bigint AS claimed,
   sum(s.dead)::bigint AS dead, sum(s.finished)::bigint AS finished,
   (extract(epoch FROM now()) - min(extract(epoch FROM s.ready_since)))::float8 AS waits, bool_or(s.paused) AS paused,
   (extract(epoch FROM now()) - extract(epoch FROM {schema}.needs_worker_since(s.kind, min(s.ready_since))))::float8 AS waits_for_worker,
+  coalesce((SELECT c.abandoned FROM claims c WHERE c.kind = s.kind), 0)::bigint AS abandoned,
   now() AS at
 FROM (
   SELECT r.kind, count(*) AS ready, 0 AS scheduled, 0 AS claimed, 0 AS dead, 0 AS finished,
@@ -26,7 +29,7 @@ FROM (
     min(l.visible_at) FILTER (WHERE l.visible_at <= now()), false
   FROM {schema}.live l WHERE l.state = {state.scheduled} GROUP BY l.kind
   UNION ALL
-  SELECT c.kind, 0, 0, count(*), 0, 0, NULL, false FROM {schema}.live c WHERE c.state = {state.claimed} GROUP BY c.kind
+  SELECT c.kind, 0, 0, c.jobs, 0, 0, NULL, false FROM claims c
   UNION ALL
   SELECT d.kind, 0, 0, 0, count(*) FILTER (WHERE d.status = {status.dead}), 0, NULL, false
   FROM {schema}.finished d WHERE d.status > {status.completed} GROUP BY d.kind

@@ -7,6 +7,7 @@
 --   them; a part of finished_age; throughput_pkey; kind_state_pkey.
 WITH RECURSIVE
 {pending_kinds},
+{claims},
 recent AS MATERIALIZED (
   SELECT f.kind, count(*) FILTER (WHERE f.finished_at > now() - interval '1 minute') AS jobs, count(*) FILTER (WHERE e.status = {status.completed}) AS kept
   FROM unnest('{{status.completed},{status.dead},{status.cancelled}}'::smallint[]) e (status)
@@ -22,6 +23,7 @@ SELECT s.kind, least(sum(s.ready), $1::int)::bigint AS ready, least(sum(s.schedu
   sum(s.finished)::bigint AS finished,
   (extract(epoch FROM now()) - min(extract(epoch FROM s.ready_since)))::float8 AS waits, bool_or(s.paused) AS paused,
   (extract(epoch FROM now()) - extract(epoch FROM {schema}.needs_worker_since(s.kind, min(s.ready_since))))::float8 AS waits_for_worker,
+  coalesce((SELECT c.abandoned FROM claims c WHERE c.kind = s.kind), 0)::bigint AS abandoned,
   now() AS at
 FROM (
   SELECT k.kind, c.jobs AS ready, 0 AS scheduled, 0 AS claimed, 0 AS dead, 0 AS finished, c.since AS ready_since, false AS paused
@@ -51,7 +53,7 @@ FROM (
   FROM (SELECT l.kind, l.state, l.visible_at FROM {schema}.live l ORDER BY l.id LIMIT 10000) o
   WHERE o.state < {state.claimed} AND o.visible_at <= now() GROUP BY o.kind
   UNION ALL
-  SELECT c.kind, 0, 0, count(*), 0, 0, NULL, false FROM {schema}.live c WHERE c.state = {state.claimed} GROUP BY c.kind
+  SELECT c.kind, 0, 0, c.jobs, 0, 0, NULL, false FROM claims c
   UNION ALL
   SELECT d.kind, 0, 0, 0, count(*) FILTER (WHERE d.status = {status.dead}), 0, NULL, false
   FROM {schema}.finished d WHERE d.status > {status.completed} GROUP BY d.kind

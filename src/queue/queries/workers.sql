@@ -1,6 +1,6 @@
 -- workers: which workers hold claims?
--- Rows: worker text, claims, expired bigint, lease_left float8 (seconds of the claim that runs out first; negative: it has),
---   kinds text[], at most 20 of them.  By worker.  Locks: none.  Index: live_lease.
+-- Rows: worker text, is_live bool, claims, expired bigint, lease_left float8 (seconds of the claim that runs out first; negative: it has),
+--   kinds text[], at most 20 of them.  By worker.  Locks: none.  Index: live_lease, worker_pkey.
 --   oldest_job bigint, oldest_kind text, oldest_ran float8   the oldest claim and its age in seconds. NULL: a worker of version 5
 --     made it, which stores no time
 SELECT l.claimed_by AS worker, count(*) AS claims, count(*) FILTER (WHERE l.claim_expires_at < now()) AS expired,
@@ -8,6 +8,7 @@ SELECT l.claimed_by AS worker, count(*) AS claims, count(*) FILTER (WHERE l.clai
   (array_agg(DISTINCT l.kind))[1:20] AS kinds,
   (array_agg(l.id ORDER BY l.claimed_at, l.id))[1] AS oldest_job,
   (array_agg(l.kind ORDER BY l.claimed_at, l.id))[1] AS oldest_kind,
-  (extract(epoch FROM now()) - extract(epoch FROM min(l.claimed_at)))::float8 AS oldest_ran
+  (extract(epoch FROM now()) - extract(epoch FROM min(l.claimed_at)))::float8 AS oldest_ran,
+  {schema}.is_live_worker(l.claimed_by) AS is_live
 FROM {schema}.live l WHERE l.state = {state.claimed}
 GROUP BY l.claimed_by ORDER BY l.claimed_by

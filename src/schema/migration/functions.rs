@@ -22,6 +22,7 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/fleet/workers.sql"),
     include_str!("../../../migrations/functions/fleet/older_workers.sql"),
     include_str!("../../../migrations/functions/fleet/policies.sql"),
+    include_str!("../../../migrations/functions/fleet/abandoned.sql"),
     include_str!("../../../migrations/functions/lanes/rates.sql"),
     include_str!("../../../migrations/functions/lanes/cooldowns.sql"),
     include_str!("../../../migrations/functions/lanes/limits.sql"),

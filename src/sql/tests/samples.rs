@@ -26,6 +26,7 @@ use crate::text::Json;
 
 pub(crate) use crate::features::admin::queries::bulk::*;
 pub(crate) use crate::features::admin::queries::cancel::*;
+pub(crate) use crate::features::admin::queries::change_pending::*;
 pub(crate) use crate::features::admin::queries::delete::*;
 pub(crate) use crate::features::admin::queries::find::*;
 pub(crate) use crate::features::admin::queries::journal::*;
@@ -208,6 +209,18 @@ fn inquiries() -> Vec<AnyStatement> {
             .into(),
         Delete(Touch { ids: vec![1], statuses: vec![JobStatus::Dead], runs: Vec::new(), patient: true, by: None })
             .into(),
+        ChangePending {
+            touch: Touch {
+                ids: vec![1],
+                statuses: vec![JobStatus::Pending],
+                runs: Vec::new(),
+                patient: true,
+                by: None,
+            },
+            change: PendingChange::Priority(Priority::High),
+        }
+        .into(),
+        EndLeases(OTHER.into()).into(),
         PauseKind("a".into()).into(),
         declaration(ME, &["a", "former"], Limits::none().in_all(1)).into(),
         heartbeat(ME).into(),

@@ -24,7 +24,8 @@ SELECT EXISTS (
        WHERE j.state = {state.scheduled} AND j.kind = k.kind AND j.visible_at <= now() AND j.id <> ALL ($2::bigint[])
        ORDER BY j.lane, j.created_at, j.id)) j
     CROSS JOIN LATERAL {schema}.waits_for(j.id) w
-    WHERE w.reason NOT IN ('cooldown of lane', 'full lane', 'rate of lane', 'earlier job', 'dead job') LIMIT 1))
+    WHERE w.reason NOT IN ('cooldown of lane', 'full lane', 'rate of lane', 'earlier job', 'dead job', 'abandoned job')
+    LIMIT 1))
 OR EXISTS (
   -- A job whose wait may be over.
   SELECT FROM {schema}.wake w

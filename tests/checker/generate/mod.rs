@@ -3,6 +3,7 @@
 mod chains;
 mod changes;
 mod erasures;
+pub(super) mod interventions;
 mod long_lived;
 mod outages;
 mod renames;
@@ -31,6 +32,7 @@ pub(super) fn generate(seed: u64) -> (Workload, Features) {
     let mut erasures = Dice::new(seed.rotate_left(48) ^ 3);
     let mut chains = Dice::new(seed.rotate_left(24) ^ 4);
     let mut requests = Dice::new(seed.rotate_left(40) ^ 5);
+    let mut interventions = Dice::new(seed.rotate_left(56) ^ 6);
     let on = switch_on([
         &mut dice,
         &mut variations,
@@ -39,6 +41,7 @@ pub(super) fn generate(seed: u64) -> (Workload, Features) {
         &mut erasures,
         &mut chains,
         &mut requests,
+        &mut interventions,
     ]);
     let kinds = dice.pick(&[1, 1, 2, KINDS.len()]);
     let mut generator = Generator { dice, on, used: Features::new(), kinds };
@@ -55,6 +58,8 @@ pub(super) fn generate(seed: u64) -> (Workload, Features) {
     generator.add_chains(&mut workload);
     generator.dice = requests;
     generator.add_requests(&mut workload);
+    generator.dice = interventions;
+    generator.add_interventions(&mut workload);
     (workload, generator.used)
 }
 

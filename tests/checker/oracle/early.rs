@@ -28,6 +28,10 @@ fn starts_in_time(history: &History, run: &Run) -> Option<Breach> {
         return Some(Check::DueTime.of(run.job, format!("run {} began before the time in its row", run.number)));
     }
     let task = history.enqueue_of(run)?;
+    let is_hurried = history.was_called(Verb::RunNow, run.kind, run.job) || history.merged.contains(&run.job);
+    if !is_hurried && history.postponed.iter().any(|(job, time)| *job == run.job && time.contains(&run.claim.at)) {
+        return Some(Check::DueTime.of(run.job, "it began although it was postponed"));
+    }
     let delay = task.batch.delay(task.nth);
     if run.began < task.began + delay
         && !history.calls_for(Verb::RunNow, run.kind, run.job).any(|it| it.began < run.began)
@@ -35,7 +39,8 @@ fn starts_in_time(history: &History, run: &Run) -> Option<Breach> {
         return Some(Check::DueTime.of(run.job, format!("it began within its delay of {delay:?}")));
     }
     let is_late = run.number == 1 && run.claim.at > task.ended + delay + ms(task.batch.start_within?);
-    is_late.then(|| Check::Deadline.of(run.job, "it began after its latest start"))
+    (is_late && !history.may_be_postponed(run.job))
+        .then(|| Check::Deadline.of(run.job, "it began after its latest start"))
 }
 
 /// `lane` has the runs in the order in which their jobs were enqueued.

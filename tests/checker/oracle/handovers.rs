@@ -26,7 +26,7 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
         if was_cancelled_in_time(history, before) {
             found.push(Check::NoRun.of(job, format!("it was cancelled, and has continued as job {successor}")));
         }
-        found.extend(history.runs_of(successor).next().and_then(|first| takes_its_place(before, first)));
+        found.extend(history.runs_of(successor).next().and_then(|first| takes_its_place(history, before, first)));
     }
 }
 
@@ -38,8 +38,10 @@ fn was_cancelled_in_time(history: &History, run: &Run) -> bool {
         })
 }
 
-fn takes_its_place(before: &Run, first: &Run) -> Option<Breach> {
-    let place = |run: &Run| (run.kind, run.claim.lane.clone(), run.priority, run.trace.clone());
+fn takes_its_place(history: &History, before: &Run, first: &Run) -> Option<Breach> {
+    let keeps_priority = (0..3).all(|nth| !history.was_called(Verb::SetPriority(nth), first.kind, first.job));
+    let place =
+        |run: &Run| (run.kind, run.claim.lane.clone(), keeps_priority.then_some(run.priority), run.trace.clone());
     let is_new =
         first.number > 1 || first.failures == 0 && first.claim.stored_steps.iter().all(|it| !it.contains("line "));
     let what = || format!("it follows {:?} with {:?} and {:?}", place(before), place(first), first.claim);

@@ -37,7 +37,8 @@ fn is_debounced(history: &History, job: i64, tasks: &[&Enqueue]) -> Option<Breac
     let tasks: Vec<_> = tasks.iter().filter(|task| task.began < run.claim.at).collect();
     let bounds =
         tasks.iter().map(|task| Some(run.created + task.batch.debounce(task.nth)?)).collect::<Option<Vec<_>>>()?;
-    if history.was_called(Verb::RunNow, run.kind, job) || history.signals.iter().any(|it| it.job == job) {
+    let is_moved = history.was_called(Verb::RunNow, run.kind, job) || history.may_be_postponed(job);
+    if is_moved || history.signals.iter().any(|it| it.job == job) {
         return None;
     }
     // Any of the calls that had not returned may be the last one. A call after the bound leaves a due job as it is.

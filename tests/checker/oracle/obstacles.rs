@@ -121,7 +121,7 @@ impl<'a> Obstacles<'a> {
             let is_ahead = other.runs > 0 || is_known;
             if is_older && is_ahead && self.is_same_kind(job, other) == Holds::Yes {
                 return Holds::Yes;
-            } else if is_older && (is_ahead || is_due) {
+            } else if is_older && (is_ahead || is_due || self.history.may_be_postponed(other.id)) {
                 holds = Holds::Perhaps;
             }
         }

@@ -43,8 +43,10 @@ fn says_why(history: &History, snapshot: &Snapshot, obstacles: &Obstacles<'_>, s
     // The server knows no limits of code that has never run, and a name without workers may have other ones.
     history.policies[job.kind].current().covers(job.name).then_some(())?;
     let reasons = obstacles.of(job);
+    let has_lost_claims = snapshot.with(Status::Claimed).any(|it| it.worker.is_some_and(|it| history.workers[it].gone));
     let is_right = reasons.iter().any(|reasons| match said {
         "free worker" => reasons.iter().all(|(_, holds)| *holds < Holds::Yes),
+        "abandoned job" => has_lost_claims && reasons.iter().any(|(reason, _)| reason.starts_with("full ")),
         _ => reasons.iter().any(|(reason, _)| *reason == said),
     });
     (!is_right)

@@ -12,10 +12,12 @@ macro_rules! ask {
     };
 }
 
+mod abandoned;
 mod alarms;
 mod close_account;
 mod erasure;
 mod failures;
+mod pending;
 mod progress;
 mod site;
 mod times;

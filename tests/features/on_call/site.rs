@@ -139,11 +139,12 @@ pub(super) fn on_both(test: impl Fn(&Site)) {
 
 impl Site {
     /// Without a token, the worker drains the queue.
-    fn worker(&self, slots: usize, stop: Option<CancellationToken>) -> JoinHandle<()> {
+    fn worker(&self, slots: usize, lease: Option<Duration>, stop: Option<CancellationToken>) -> JoinHandle<()> {
         let (database, may_end, is_async) = (self.schema.database(), Arc::clone(&self.may_end), self.other.is_some());
         thread::spawn(move || {
             let report = if is_async {
                 let worker = r#async::Worker::builder(may_end).database(database).concurrency(slots);
+                let worker = lease.into_iter().fold(worker, r#async::WorkerBuilder::lease);
                 let worker = worker.register_blocking::<Import>().register_blocking::<Apology>().build().unwrap();
                 match stop {
                     Some(stop) => block_on(worker.run(stop)).map(drop),
@@ -151,6 +152,7 @@ impl Site {
                 }
             } else {
                 let worker = blocking::Worker::builder(may_end).database(database).concurrency(slots);
+                let worker = lease.into_iter().fold(worker, blocking::WorkerBuilder::lease);
                 let worker = worker.register::<Import>().register::<Apology>().build().unwrap();
                 match stop {
                     Some(stop) => worker.run(stop).map(drop),
@@ -162,12 +164,16 @@ impl Site {
     }
 
     pub(super) fn drain(&self) {
-        self.worker(4, None).join().unwrap();
+        self.worker(4, None, None).join().unwrap();
     }
 
     pub(super) fn start(&self, slots: usize) -> Running {
+        self.start_with_lease(slots, None)
+    }
+
+    pub(super) fn start_with_lease(&self, slots: usize, lease: Option<Duration>) -> Running {
         let stop = CancellationToken::new();
-        Running(stop.clone(), Some(self.worker(slots, Some(stop))))
+        Running(stop.clone(), Some(self.worker(slots, lease, Some(stop))))
     }
 
     pub(super) fn enqueue(&self, lane: &str, import: Import) -> JobId {

@@ -5,7 +5,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use axum::extract::Query;
 use maud::{Markup, html};
 use serde::Deserialize;
-use venturi::{JobFilter, JobId, JobStatus, PendingState};
+use venturi::{JobFilter, JobId, JobStatus, PendingState, Priority};
 
 use crate::failure::Failure;
 use crate::frame::Shown;
@@ -19,7 +19,7 @@ use crate::which::Which;
 const COMPLETED: &str = "completed";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[serde(try_from = "String")]
 pub(crate) enum What {
     Retry,
     Requeue,
@@ -27,10 +27,29 @@ pub(crate) enum What {
     Replay,
     Cancel,
     Delete,
+    SetPriority(Priority),
+}
+
+impl TryFrom<String> for What {
+    type Error = String;
+
+    fn try_from(name: String) -> Result<Self, String> {
+        Self::ALL.into_iter().find(|what| what.name() == name).ok_or_else(|| format!("there is no action {name:?}"))
+    }
 }
 
 impl What {
-    pub(crate) const ALL: [Self; 6] = [Self::Retry, Self::Requeue, Self::Run, Self::Replay, Self::Cancel, Self::Delete];
+    pub(crate) const ALL: [Self; 9] = [
+        Self::Retry,
+        Self::Requeue,
+        Self::Run,
+        Self::Replay,
+        Self::SetPriority(Priority::High),
+        Self::SetPriority(Priority::Normal),
+        Self::SetPriority(Priority::Low),
+        Self::Cancel,
+        Self::Delete,
+    ];
 
     pub(crate) fn name(self) -> &'static str {
         match self {
@@ -40,6 +59,9 @@ impl What {
             Self::Replay => "replay",
             Self::Cancel => "cancel",
             Self::Delete => "delete",
+            Self::SetPriority(Priority::High) => "prioritize",
+            Self::SetPriority(Priority::Low) => "deprioritize",
+            Self::SetPriority(_) => "normalize",
         }
     }
 
@@ -52,6 +74,9 @@ impl What {
             Self::Replay => "Replay",
             Self::Cancel => "Cancel",
             Self::Delete => "Delete",
+            Self::SetPriority(Priority::High) => "High priority",
+            Self::SetPriority(Priority::Low) => "Low priority",
+            Self::SetPriority(_) => "Normal priority",
         }
     }
 
@@ -64,6 +89,7 @@ impl What {
             Self::Replay => "Replay ticked",
             Self::Cancel => "Cancel ticked",
             Self::Delete => "Delete ticked",
+            Self::SetPriority(_) => self.short(),
         }
     }
 
@@ -76,6 +102,7 @@ impl What {
             Self::Replay => ("Replay the waiting workflows among these jobs?", "Replay them"),
             Self::Cancel => ("Cancel these jobs, and ask running ones to end?", "Cancel them"),
             Self::Delete => ("Delete these jobs?", "Delete them for good"),
+            Self::SetPriority(_) => ("Change the priority of these pending jobs?", self.short()),
         }
     }
 
@@ -99,6 +126,7 @@ impl What {
             Self::Cancel => Some(
                 "Their children and successors are cancelled, too. Dead jobs stay dead, and can then only be retried one by one.",
             ),
+            Self::SetPriority(_) => Some("Ordered lanes keep their order."),
             Self::Retry | Self::Requeue => None,
         }
     }
@@ -111,7 +139,7 @@ impl What {
             // A forgotten status must not delete the whole history.
             Self::Delete if chosen.is_empty() => &[],
             Self::Requeue | Self::Delete => &[JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled],
-            Self::Run | Self::Replay => &[JobStatus::Pending],
+            Self::Run | Self::Replay | Self::SetPriority(_) => &[JobStatus::Pending],
             Self::Cancel => &[JobStatus::Pending, JobStatus::Claimed, JobStatus::Dead],
         };
         possible.iter().filter(|status| chosen.is_empty() || status.as_str() == chosen).copied().collect()
@@ -126,7 +154,7 @@ impl What {
         }
     }
 
-    /// A job that has run or ended after `asked_at` is left out. But a cancel has to stop jobs that keep running.
+    /// A job that has run or ended after `asked_at` is left out. But a cancel and a priority are also for jobs that keep running.
     pub(crate) fn filter(self, which: &Which, asked_at: Option<u64>) -> Result<JobFilter, Failure> {
         let statuses = self.statuses(which.status());
         if statuses.is_empty() {
@@ -134,7 +162,7 @@ impl What {
         }
         let mut filter = Which { status: String::new(), ..self.narrow(which) }.filter()?;
         let asked_at = asked_at.and_then(|micros| UNIX_EPOCH.checked_add(Duration::from_micros(micros)));
-        if let Some(asked_at) = asked_at.filter(|_| self != Self::Cancel) {
+        if let Some(asked_at) = asked_at.filter(|_| !matches!(self, Self::Cancel | Self::SetPriority(_))) {
             filter = filter.unchanged_since(asked_at);
         }
         Ok(statuses.into_iter().fold(filter, JobFilter::status))

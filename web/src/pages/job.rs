@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use serde_json::value::RawValue;
 use venturi::{ChildCounts, JobId, JobInfo, JobStatus, PendingState, UnreadSignal, WaitsFor};
 
-use super::{button, notice, question, repair};
+use super::{button, notice, question, repair, workers};
 use crate::access::Access;
 use crate::failure::Failure;
 use crate::frame::Shown;
@@ -13,6 +13,7 @@ use crate::list::{badges, is_cancelled_dead};
 use crate::once::token;
 use crate::output::{Layout, NEWEST_ITEMS, output};
 use crate::page::Page;
+use crate::pending;
 use crate::progress::bar;
 use crate::seen::Seen;
 use crate::text::{pretty, when, when_known};
@@ -46,14 +47,18 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
     let unread = visit.queue().unread_signals(id).await?;
     let items =
         if visit.access.shows_payloads() { visit.queue().recent_output(id, NEWEST_ITEMS).await? } else { Vec::new() };
+    let claims = if job.status == JobStatus::Claimed { visit.queue().workers().await? } else { Vec::new() };
+    let lost = claims.iter().find(|it| !it.is_live && Some(&it.worker) == job.claimed_by.as_ref());
     let body = html! {
         (notice(asked.done.as_deref()))
+        @if let Some(lost) = lost { (workers::abandoned(&visit.access, lost)) }
         @if let Some(later) = later.filter(|later| *later != id) {
             p { "This job has handed over. The current job of its chain is " a href={ "job?id=" (later) } { "job " (later) } "." }
         }
         (facts(&job, past.children))
         (actions(&visit.access, &job, past.children))
         (signals(&visit.access, &job))
+        (pending::forms(&visit.access, &job))
         (repair::from_step(&visit.access, &job, &past.spans))
         (unread_signals(&visit.access, &job, &unread))
         (output(id, &items, asked.output))
@@ -165,6 +170,9 @@ fn waits_for(what: WaitsFor, job: &JobInfo) -> Markup {
         WaitsFor::CooldownOfLane(until) => {
             html! { "its lane, whose cooldown ends " (when(until)) ". See " a href="limits" { "Limits" } }
         }
+        WaitsFor::AbandonedJob(until) => html! {
+            "an abandoned job, whose worker is no longer live. Its lease ends " (when(until)) ". See " a href="workers" { "Workers" }
+        },
         WaitsFor::EarlierJob => html! { "an earlier job of its lane, which runs in order" },
         WaitsFor::DeadJob => html! { "a decision: a dead job has stopped its lane. See " a href="limits" { "Limits" } },
         WaitsFor::FreeWorker => {

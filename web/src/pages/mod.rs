@@ -77,14 +77,26 @@ fn priority(name: &str) -> Priority {
 }
 
 /// Reads a field such as `10m`. One that was left empty has no duration.
-fn duration(text: &str) -> Result<Option<Duration>, Failure> {
+pub(crate) fn duration(text: &str) -> Result<Option<Duration>, Failure> {
     let wrong = |error| Failure::of_input(format!("{text:?} can't be read: {error}."));
     if text.trim().is_empty() { Ok(None) } else { venturi::parse_duration(text).map(Some).map_err(wrong) }
 }
 
-/// The results that leave undone what the user has asked for.
-const REFUSALS: &[&str] =
-    &["not_needed", "takes_none", "not_unread", "child_is_ending", "completed", "ended", "kept", "not_ended"];
+/// The results that leave undone what the user has asked for, or have a catch.
+const REFUSALS: &[&str] = &[
+    "has_begun",
+    "leases_locked",
+    "stored_without_lane",
+    "enqueued_without_lane",
+    "not_needed",
+    "takes_none",
+    "not_unread",
+    "child_is_ending",
+    "completed",
+    "ended",
+    "kept",
+    "not_ended",
+];
 
 /// A sentence about the last change, whose name is in the address.
 pub(crate) fn notice(done: Option<&str>) -> Markup {
@@ -117,6 +129,17 @@ pub(crate) fn notice(done: Option<&str>) -> Markup {
         "already_ready" => "The job was ready before. See below what it waits for.",
         "running" => "The job is running already.",
         "ended" => "The job has already ended.",
+        "priority_set" => "The job has its new priority.",
+        "postponed" => "The job is postponed.",
+        "has_begun" => "The job has begun meanwhile, so nothing was changed.",
+        "leases_ended" => "The leases have ended. A running worker recovers the jobs in a moment.",
+        "leases_locked" => {
+            "Some jobs keep their leases, because an open transaction locks them. End that session, and try again."
+        }
+        "enqueued_without_lane" => "The job is stored without a lane, so its kind's rules for lanes don't hold for it.",
+        "stored_without_lane" => {
+            "The schedule is stored. But it has no lane, so its kind's rules for lanes don't hold for its jobs."
+        }
         "enqueued" => "The job is stored.",
         "kept" => {
             "Nothing was stored, because this pending job has the same dedup key. To replace it, cancel it first."

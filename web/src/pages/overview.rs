@@ -119,6 +119,7 @@ impl Overview {
                     a href=(Which::of(kind, None).link("jobs")) { (kind) }
                     @if it.paused { " " span.badge.paused { "paused" } }
                     @if self.unserved.iter().any(|it| it == kind) { " " a.badge.dead href="workers" { "no worker" } }
+                    @if it.abandoned > 0 { " " a.badge.dead href="workers" { (number(it.abandoned)) " abandoned" } }
                     @if self.cooldowns.iter().any(|it| it.kind == kind) { " " a.badge.paused href="limits" { "cooldown" } }
                 }
                 (self.counts.cells(Some(kind), "jobs"))

@@ -24,7 +24,7 @@ pub(crate) struct Fields {
     /// Not empty if there must be no such schedule yet.
     new: String,
     pub(crate) name: String,
-    kind: String,
+    pub(crate) kind: String,
     pub(crate) times: String,
     pub(crate) zone: String,
     missed: String,
@@ -32,7 +32,7 @@ pub(crate) struct Fields {
     payload: String,
     priority: String,
     start_within: String,
-    lane: String,
+    pub(crate) lane: String,
     key: String,
     /// The other fields before the user changed them, as a query string with a hash of the payload. Without it, all fields are stored.
     /// The form has no autocomplete, because values that a browser restores would count as edits.

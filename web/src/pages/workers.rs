@@ -1,8 +1,11 @@
 //! The workers and their jobs.
 
+use axum::extract::Query;
 use maud::{Markup, html};
 use venturi::{LiveWorker, WorkerClaims};
 
+use super::{After, button, notice, question};
+use crate::access::Access;
 use crate::frame::Shown;
 use crate::list::badge;
 use crate::page::Page;
@@ -12,11 +15,13 @@ use crate::text::{age, none, number, when};
 use crate::visit::Visit;
 use crate::which::Which;
 
-pub(crate) async fn show(visit: Visit) -> Shown {
+pub(crate) async fn show(visit: Visit, Query(after): Query<After>) -> Shown {
     let workers = visit.queue().workers().await?;
     let live = visit.queue().live_workers().await?;
     let unserved = visit.queue().unserved_kinds().await?;
     let body = html! {
+        (notice(after.done.as_deref()))
+        @for lost in workers.iter().filter(|it| !it.is_live) { (abandoned(&visit.access, lost)) }
         @if !unserved.is_empty() {
             p.failure {
                 "These kinds have jobs, and no live worker runs them: "
@@ -57,6 +62,21 @@ pub(crate) async fn show(visit: Visit) -> Shown {
     Ok(Page { name: "workers", title: "Workers".to_owned(), refreshes: true, body })
 }
 
+/// Says that the jobs of this worker are abandoned, and offers to free them.
+pub(crate) fn abandoned(access: &Access, lost: &WorkerClaims) -> Markup {
+    let explanation = "Other workers then recover all its jobs, and each counts a failure. Make sure that its process is gone, \
+                       or its handlers may go on beside the next runs.";
+    let end = button(access, "workers", &[("worker", &lost.worker)], "End them now");
+    html! {
+        p.failure {
+            "The worker " (lost.worker) " is no longer live. Its jobs (" (number(lost.claims)) ") are abandoned: "
+            @if lost.expired < lost.claims { "they count for their limits until their leases end." }
+            @else { "their leases have ended, so a running worker recovers them." }
+        }
+        @if lost.expired < lost.claims { div.actions { (question(access, "End its leases", explanation, end)) } }
+    }
+}
+
 fn live_workers(workers: &[LiveWorker], claims: &[WorkerClaims]) -> Markup {
     let jobs = |worker: &LiveWorker| claims.iter().find(|it| it.worker == worker.name).map_or(0, |it| it.claims);
     html! {
@@ -80,7 +100,7 @@ fn live_workers(workers: &[LiveWorker], claims: &[WorkerClaims]) -> Markup {
                     }
                 }
             }))
-            p.small { "Workers report about once a minute. A killed one shows as expired after about three minutes." }
+            p.small { "Workers report about once a minute. A killed one shows as expired within a minute and a half." }
         }
     }
 }

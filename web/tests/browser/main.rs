@@ -26,10 +26,16 @@ type Fields = &'static [(&'static str, &'static str)];
 /// fields, clicks on a button or a link, and then sees a text.
 const STEPS: &[(&str, Fields, &str, &str)] = &[
     ("enqueue", &[("kind", "mail"), ("payload", "{\"to\": 1}"), ("delay", "1h")], "Enqueue", "The job is stored."),
+    ("", &[], "High priority", "The job has its new priority."),
+    ("", &[("delay", "2h")], "Postpone", "The job is postponed."),
     ("", &[], "Run now", "The job is ready now."),
     ("", &[], "Cancel", "The job is cancelled."),
     ("", &[], "Retry", "The job is pending again."),
     ("job?id=1", &[], "Ask it to end", "The handler of the job has been asked to end."),
+    ("", &[], "End its leases…", "Make sure that its process is gone"),
+    ("", &[], "End them now", "The leases have ended."),
+    ("jobs?kind=mail", &[], "Low priority…", "Change the priority of these pending jobs?"),
+    ("", &[], "Low priority", "1 got the new priority"),
     ("job?id=2", &[("value", "7")], "Send signal", "The signal is sent."),
     ("jobs", &[("parent", "2")], "Filter", "Change all jobs whose parent is job 2"),
     ("", &[], "Send a signal by once key…", "Name of the signal"),

@@ -123,3 +123,40 @@ async fn ticked_jobs_are_retried_in_order_and_only_if_they_still_have_their_keys
     let ticked = place.post("ada", "ticked", &[("id", "12"), ("id", "11"), ("what", "retry")]).await.text;
     has_in_order(&ticked, &["Job 11</a> stays as it is", "Job 12</a> is pending again"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_page_names_an_abandoned_job_and_only_an_operator_frees_it() {
+    let place = Place::new("abandoned").await;
+    place.execute(
+        "INSERT INTO {schema}.limits (kind, per_lane) VALUES ('push', 1);
+         SELECT {schema}.enqueue('push', '1', lane => 'git'), {schema}.enqueue('push', '2', lane => 'git');
+         UPDATE {schema}.live SET state = 2, run_count = 1, claimed_by = '<w>', claimed_at = now(),
+           claim_expires_at = now() + interval '15 min' WHERE id = 1",
+    );
+    for (page, says) in [
+        ("overview", "1 abandoned"),
+        ("workers", "The worker &lt;w&gt; is no longer live"),
+        ("job?id=1", "End its leases"),
+        ("job?id=2", "an abandoned job"),
+    ] {
+        has_in_order(&place.get("ada", page).await.text, &[says]);
+    }
+    assert_eq!(place.post("viewer", "workers", &[("worker", "<w>")]).await.status, StatusCode::FORBIDDEN);
+    assert_eq!(place.post("ada", "workers", &[("worker", "<w>")]).await.status, StatusCode::SEE_OTHER);
+    assert_eq!(place.queue.recover_stale().await.expect("it is recovered").repended, 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_form_asks_once_for_a_missing_lane_and_a_script_is_not_held_up() {
+    let place = Place::new("laneless").await;
+    place.execute("INSERT INTO {schema}.limits (kind, ordered) VALUES ('push', true)");
+    let form = |lane, warned_of| [("kind", "push"), ("payload", "1"), ("lane", lane), ("warned_of", warned_of)];
+    assert_eq!(hidden(&place.get("ada", "enqueue").await.text, "warned_of"), "");
+    let warning = place.post("ada", "enqueue", &form("", "")).await.text;
+    has_in_order(&warning, &["Nothing is stored yet", "has rules for lanes"]);
+    assert_eq!((hidden(&warning, "warned_of").as_str(), jobs(&place).await), ("push", 0));
+    for fields in [form("", "push").as_slice(), &form("git", ""), &form("", "")[..3]] {
+        assert_eq!(place.post("ada", "enqueue", fields).await.status, StatusCode::SEE_OTHER);
+    }
+    assert_eq!(jobs(&place).await, 3);
+}

@@ -2,6 +2,7 @@
 
 pub(crate) mod bulk;
 pub(crate) mod cancel;
+pub(crate) mod change_pending;
 pub(crate) mod delete;
 pub(crate) mod find;
 pub(crate) mod journal;

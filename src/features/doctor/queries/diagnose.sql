@@ -33,6 +33,14 @@ SELECT now() AS at,
   coalesce((SELECT o.option_value::bool FROM pg_catalog.pg_options_to_table(c.reloptions) o
             WHERE o.option_name = 'autovacuum_enabled'), true) AS autovacuum_live,
   (SELECT count(*) FROM {schema}.live l WHERE l.state = {state.claimed} AND l.claim_expires_at < now()) AS expired,
+  ARRAY(
+    SELECT format('%s (jobs: %s)', run.claimed_by, count(*))
+    FROM {schema}.live run
+    WHERE run.state = {state.claimed} AND run.claim_expires_at >= now()
+    GROUP BY run.claimed_by
+    HAVING NOT {schema}.is_live_worker(run.claimed_by)
+    ORDER BY run.claimed_by
+    LIMIT 20) AS lost_workers,
   ARRAY(SELECT k.kind FROM (SELECT kind FROM ready UNION SELECT kind FROM in_lanes UNION SELECT kind FROM scheduled) k
     WHERE (
         EXISTS (SELECT FROM {schema}.live r WHERE r.state = {state.ready} AND r.kind = k.kind AND r.visible_at < now() - interval '1 minute' OFFSET 0)

@@ -28,6 +28,8 @@ pub(crate) struct Facts {
     /// The storage parameters of `live`, as `name=value`.
     pub(crate) options: Vec<String>,
     pub(crate) expired: u64,
+    /// Workers that are no longer live, and still have leases.
+    pub(crate) lost_workers: Vec<String>,
     pub(crate) unserved: Vec<String>,
     /// Kinds that are paused or have a limit of 0, and have jobs that are due.
     pub(crate) paused: Vec<String>,

@@ -43,6 +43,7 @@ fn facts(row: &Row) -> Result<Facts, ReadError> {
         autovacuum_live: get(row, "autovacuum_live")?,
         options: get(row, "options")?,
         expired: count(row, "expired")?,
+        lost_workers: get(row, "lost_workers")?,
         unserved: get(row, "unserved")?,
         paused: get(row, "paused")?,
         run: aged("run_seconds", "run_who")?,

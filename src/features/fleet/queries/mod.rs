@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use super::info::{DeclaredKind, LiveWorker};
+use super::info::{DeclaredKind, EndedLeases, LiveWorker};
 use crate::features::lanes::queries::{limit_columns, read_limits};
 use crate::job::policy::Policy;
+use crate::sql::notification;
 use crate::sql::param::Value;
 use crate::sql::prelude::*;
 use crate::time;
@@ -171,6 +172,38 @@ impl Operation for ListUnservedKinds {
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         each(rows, |row| get(row, "kind"))
+    }
+}
+
+/// Ends the leases of the worker of this name.
+#[derive(Clone, Debug)]
+pub(crate) struct EndLeases(pub(crate) String);
+
+impl Operation for EndLeases {
+    /// `None` means that the worker is live.
+    type Output = Option<EndedLeases>;
+    const TEXT: Text = sql!("end_leases");
+    const DOING: &'static str = "ending leases";
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&*self.0)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        let row = only(rows)?;
+        if get(row, "is_live")? {
+            return Ok(None);
+        }
+        let skipped = count(row, "skipped")?;
+        Ok(Some(EndedLeases { ended: count(row, "claims")?.saturating_sub(skipped), skipped }))
+    }
+
+    /// News of all kinds makes workers poll, and a poll finds the expired leases.
+    fn announce(&self, done: &Self::Output, news: &mut News) {
+        if done.is_some_and(|done| done.ended > 0) {
+            news.add_job(notification::ALL, 0.0);
+        }
     }
 }
 

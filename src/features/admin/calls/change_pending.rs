@@ -1,0 +1,59 @@
+//! Changing the priority of pending jobs, and postponing them.
+
+use super::bulk::{Bulk, Order, touch_all};
+use super::scan::Scan;
+use super::{meant_job, only_outcome, touch_one};
+use crate::error::{Error, ErrorKind};
+use crate::features::admin::outcomes::{ChangeOutcome, ChangedAll};
+use crate::features::admin::queries::change_pending::{ChangePending, PendingChange};
+use crate::features::admin::queries::touch::Touch;
+use crate::job::filter::JobFilter;
+use crate::job::id::JobId;
+use crate::job::info::JobStatus;
+use crate::job::task::Priority;
+use crate::queue::runner::Runner;
+
+const PENDING: [JobStatus; 1] = [JobStatus::Pending];
+
+pub(crate) async fn change_pending(
+    queue: &impl Runner,
+    mut id: JobId,
+    change: PendingChange,
+) -> Result<ChangeOutcome, Error> {
+    // The job may hand over between two statements.
+    loop {
+        let touch = touch_one(queue, id, &PENDING).await?;
+        let outcome = only_outcome(id, queue.run(ChangePending { touch, change }).await?.answers)?;
+        let has_ended = matches!(outcome, ChangeOutcome::AlreadyFinished | ChangeOutcome::NotFound);
+        let current = if has_ended { meant_job(queue, id).await? } else { id };
+        if current == id {
+            return Ok(outcome);
+        }
+        id = current;
+    }
+}
+
+pub(crate) async fn set_priority_all(
+    queue: &impl Runner,
+    filter: JobFilter,
+    priority: Priority,
+) -> Result<ChangedAll, Error> {
+    if filter.statuses_among(&PENDING).is_empty() {
+        let what = "changing priorities: only pending jobs can get another one; remove the status from the filter";
+        return Err(Error::new(ErrorKind::Config, what));
+    }
+    let change = PendingChange::Priority(priority);
+    let change_batch = |found| async move {
+        // A job that has run since it was found is still meant.
+        let touch = Touch { runs: Vec::new(), ..touch_all(queue, &found, &PENDING) };
+        Ok(queue.run(ChangePending { touch, change }).await?.answers)
+    };
+    let mut changed = 0;
+    let tally = |outcome| {
+        changed += u64::from(outcome == ChangeOutcome::Changed);
+        outcome == ChangeOutcome::Changed
+    };
+    let bulk = Bulk::begin(queue, Scan::new(filter, &PENDING)?, Order::OldestFirst).await?;
+    let (skipped, next) = bulk.change_batches(change_batch, tally).await?;
+    Ok(ChangedAll { changed, skipped, next })
+}

@@ -1,0 +1,57 @@
+-- stats: how many jobs of each kind are there, at one instant?
+-- Rows: one per kind that has any of these: kind text, ready, scheduled, claimed, abandoned, dead bigint,
+--   finished bigint       ended within the last minute, with any outcome
+--   waits float8          seconds for which the longest waiting ready job has been claimable (NULL: none is ready)
+--   waits_for_worker float8   the same among the jobs that nothing else holds back
+--   paused bool
+--   at timestamptz        the instant
+--   One more row has the kind '', which no job has. So there is an instant even when there is no job.
+-- Locks: none.  Index: live_ready, live_lanes, live_scheduled, live_lease and finished_failed, all of them; finished_age for the last minute;
+--   kind_state_pkey.
+-- So the cost grows with live, dead, cancelled and recent jobs, not with the history.
+-- Due jobs count as ready, promoted or not.
+WITH
+-- How many jobs of each kind are claimed, and how many of these are abandoned.  Index: live_lease, worker_pkey.
+claims AS MATERIALIZED (
+  SELECT held.kind, sum(held.jobs) AS jobs,
+    sum(held.jobs) FILTER (WHERE NOT "venturi".is_live_worker(held.claimed_by)) AS abandoned
+  FROM (
+    SELECT run.kind, run.claimed_by, count(*) AS jobs
+    FROM "venturi".live run
+    WHERE run.state = 2
+    GROUP BY run.kind, run.claimed_by) held
+  GROUP BY held.kind)
+SELECT s.kind, sum(s.ready)::bigint AS ready, sum(s.scheduled)::bigint AS scheduled, sum(s.claimed)::bigint AS claimed,
+  sum(s.dead)::bigint AS dead, sum(s.finished)::bigint AS finished,
+  (extract(epoch FROM now()) - min(extract(epoch FROM s.ready_since)))::float8 AS waits, bool_or(s.paused) AS paused,
+  (extract(epoch FROM now()) - extract(epoch FROM "venturi".needs_worker_since(s.kind, min(s.ready_since))))::float8 AS waits_for_worker,
+  coalesce((SELECT c.abandoned FROM claims c WHERE c.kind = s.kind), 0)::bigint AS abandoned,
+  now() AS at
+FROM (
+  SELECT r.kind, count(*) AS ready, 0 AS scheduled, 0 AS claimed, 0 AS dead, 0 AS finished,
+    min(r.visible_at) AS ready_since, false AS paused
+  FROM "venturi".live r WHERE r.state = 0 GROUP BY r.kind
+  UNION ALL
+  SELECT w.kind, count(*), 0, 0, 0, 0, min(w.visible_at), false FROM "venturi".live w WHERE w.state = -1 GROUP BY w.kind
+  UNION ALL
+  SELECT l.kind, count(*) FILTER (WHERE l.visible_at <= now()), count(*) FILTER (WHERE l.visible_at > now()), 0, 0, 0,
+    min(l.visible_at) FILTER (WHERE l.visible_at <= now()), false
+  FROM "venturi".live l WHERE l.state = 1 GROUP BY l.kind
+  UNION ALL
+  SELECT c.kind, 0, 0, c.jobs, 0, 0, NULL, false FROM claims c
+  UNION ALL
+  SELECT d.kind, 0, 0, 0, count(*) FILTER (WHERE d.status = 4), 0, NULL, false
+  FROM "venturi".finished d WHERE d.status > 3 GROUP BY d.kind
+  UNION ALL
+  SELECT f.kind, 0, 0, 0, 0, count(*), NULL, false
+  FROM unnest('{3,4,5}'::smallint[]) e (status)
+  CROSS JOIN LATERAL (
+    SELECT f.kind FROM "venturi".finished f WHERE f.status = e.status AND f.finished_at > now() - interval '1 minute' OFFSET 0) f
+  GROUP BY f.kind
+  UNION ALL
+  SELECT p.kind, 0, 0, 0, 0, 0, NULL, true FROM "venturi".kind_state p
+  WHERE p.kind > '' AND p.paused_at IS NOT NULL
+  UNION ALL
+  SELECT '', 0, 0, 0, 0, 0, NULL, false) s
+GROUP BY s.kind
+ORDER BY s.kind
