@@ -86,7 +86,7 @@ pub(crate) enum Command {
     Failures,
     /// Shows the run times and the waits of each kind.
     Times(Times),
-    /// Lists, searches, shows, follows, signals, cancels, starts, postpones, requeues and deletes jobs.
+    /// Finds, shows, follows, signals, retries and changes jobs.
     #[command(subcommand)]
     Jobs(Jobs),
     /// Lists and requeues dead jobs.

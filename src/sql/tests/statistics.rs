@@ -32,7 +32,8 @@ const TABLES: [&str; 16] = [
 ];
 
 /// These read a whole index by design. The first limits of a kind and its cooldown mark its running jobs. A drain asks each lane at its end.
-const SURVEYS: [&str; 20] = [
+const SURVEYS: [&str; 21] = [
+    "end_leases",
     "erase_schedules",
     "forget_lane",
     "hold_lane",

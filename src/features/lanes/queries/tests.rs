@@ -352,6 +352,7 @@ fn a_job_that_an_older_worker_made_ready_finds_its_lane_again() {
 #[test]
 fn a_pending_job_says_what_it_waits_for() {
     let mut db = Db::new();
+    db.ask(declaration(ME, &["other"], Limits::none()));
     let all = db.enqueue(vec![job("a"), in_lane("x"), in_lane("x"), NewJob { delay: 100.0, ..job("a") }]);
     assert_eq!(db.waits_for(all[3]), Some(WaitsFor::DueTime));
     assert_eq!(db.waits_for(all[0]), Some(WaitsFor::FreeWorker));

@@ -74,6 +74,7 @@ fn limits_that_are_set_again_under_another_name_free_a_blocked_lane() {
 #[test]
 fn a_job_that_runs_under_a_former_name_counts_even_if_it_began_before_that_was_declared() {
     let mut db = Db::new();
+    db.ask(declaration(ME, &["other"], Limits::none()));
     db.limit("a", "", Limits::none().per_lane(1));
     for kind in ["b", "a"] {
         db.enqueue(vec![NewJob { lane: Some("x".into()), ..job(kind) }]);
