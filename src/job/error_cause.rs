@@ -50,7 +50,15 @@ fn has_status(part: &str) -> bool {
 
 fn says_enough(part: &str) -> bool {
     let words = part.split_whitespace().filter(|word| word.contains(char::is_alphabetic));
-    words.count() > 1 || SHORT_CAUSES.iter().any(|cause| part.eq_ignore_ascii_case(cause))
+    words.count() > 1 || SHORT_CAUSES.iter().any(|cause| part.eq_ignore_ascii_case(cause)) || is_variant(part)
+}
+
+/// True for the name of an enum's variant that has several words, such as `PoolTimedOut`.
+fn is_variant(word: &str) -> bool {
+    let joins_words = |(last, next): (char, char)| last.is_lowercase() && next.is_uppercase();
+    word.starts_with(char::is_uppercase)
+        && word.chars().all(char::is_alphabetic)
+        && word.chars().zip(word.chars().skip(1)).any(joins_words)
 }
 
 /// Masks URLs and the paths of files, but not the place of a panic.
@@ -108,6 +116,8 @@ mod tests {
         "503",
         "404",
         "timeout",
+        "NotFound",
+        "PoolTimedOut",
         "status 503: something went wrong",
         "status 404: something went wrong",
         "the bank has answered: card_declined",
