@@ -35,13 +35,14 @@ pub(crate) fn set_priority_all(
     queues.each(|queue| {
         let ChangedAll { changed, skipped, .. } = queue.set_priority_all(filter(&target.which), priority)?;
         let document = || json!({ "changed": changed, "skipped": skipped });
-        answer(json, document, || format!("{changed} changed, {skipped} skipped"))
+        let advice = if skipped > 0 { ", because they were locked; run it again for those" } else { "" };
+        answer(json, document, || format!("{changed} changed, {skipped} skipped{advice}"))
     })
 }
 
 pub(crate) fn postpone(queue: &Queue, id: i64, delay: Duration, json: bool) -> Result<Answer, Failure> {
     match queue.postpone(JobId::from(id), delay)? {
-        ChangeOutcome::Changed => became(id, "changed", &format!("due in {}", humantime::format_duration(delay)), json),
+        ChangeOutcome::Changed => became(id, "changed", "postponed", json),
         ChangeOutcome::Unchanged => became(id, "unchanged", "that would be no later, so nothing was changed", json),
         other => Err(refusal(id, other)),
     }

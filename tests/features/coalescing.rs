@@ -109,6 +109,17 @@ fn equal_jobs_have_the_same_payload_lane_and_delay() {
 }
 
 #[test]
+fn a_postponed_job_takes_no_task_that_is_due_sooner() {
+    let (_schema, queue) = start();
+    for task in [|| refresh("a"), || refresh("a").delay(HOUR)] {
+        let postponed = queue.enqueue(task()).unwrap().id;
+        queue.postpone(postponed, 2 * HOUR).unwrap();
+        let [second, third] = [task(), task()].map(|task| queue.enqueue(task).unwrap());
+        assert_eq!((second.effect, third.effect, third.id), (Effect::Inserted, Effect::Kept, second.id));
+    }
+}
+
+#[test]
 fn the_job_gets_the_higher_priority_and_the_later_deadline() {
     let (schema, queue) = start();
     let job = queue.enqueue(refresh("a").lane("l").start_within(HOUR)).unwrap().id;

@@ -152,7 +152,7 @@ fn a_customer_gets_a_higher_priority_and_a_job_is_postponed() {
     assert_eq!(place.venturi(&all).code, 2);
     assert_eq!(place.venturi(&[&all[..], &["--yes"]].concat()).out, "2 changed, 0 skipped\n");
     assert_eq!(place.venturi(&["jobs", "priority", "3", "--to", "low", "--json"]).json()["outcome"], "changed");
-    assert_eq!(place.venturi(&["jobs", "postpone", "2", "--delay", "2h"]).out, "due in 2h\n");
+    assert_eq!(place.venturi(&["jobs", "postpone", "2", "--delay", "2h"]).out, "postponed\n");
     let rows: String =
         place.value("SELECT string_agg(concat(priority, visible_at > now()), ' ' ORDER BY id) FROM {schema}.jobs");
     assert_eq!(rows, "0f 0t 2f");

@@ -71,6 +71,8 @@ BEGIN
       AND job.state < {state.claimed}
       AND job.created_at >= since
       AND job.cancel_requested_at IS NULL
+      -- An operator may have postponed it.
+      AND (job.run_count > 0 OR job.visible_at <= due_time(task, clock_timestamp(), NULL, false))
       AND (job.unique_key IS NULL OR task.until_ended IS NOT TRUE)
       -- With a carry, it would skip a part of the work.
       AND coalesce(job.carry::text, 'null') = 'null'

@@ -179,7 +179,8 @@ impl crate::r#async::Queue {
         calls::set_priority_all(&self.handle, filter, priority).await
     }
 
-    /// Makes a job that has not begun due after `delay` from now, unless it is due later anyway. [`run_now`](Self::run_now) undoes that.
+    /// Makes a job that has not begun due after `delay` from now, unless it is due later anyway. [`run_now`](Self::run_now) still starts it, and
+    /// a task with its dedup key may bring it forward.
     ///
     /// The job keeps its ID and its age, and its [deadline](crate::Submit::start_within) moves with it. In an ordered lane, a job that
     /// was due keeps its place, so the later ones wait for it. A job that was still delayed has no place until it is due.
@@ -520,7 +521,8 @@ impl crate::blocking::Queue {
         block_on(calls::set_priority_all(&self.handle, filter, priority))
     }
 
-    /// Makes a job that has not begun due after `delay` from now, unless it is due later anyway. [`run_now`](Self::run_now) undoes that.
+    /// Makes a job that has not begun due after `delay` from now, unless it is due later anyway. [`run_now`](Self::run_now) still starts it, and
+    /// a task with its dedup key may bring it forward.
     ///
     /// The job keeps its ID and its age, and its [deadline](crate::Submit::start_within) moves with it. In an ordered lane, a job that
     /// was due keeps its place, so the later ones wait for it. A job that was still delayed has no place until it is due.
