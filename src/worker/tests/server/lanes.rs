@@ -244,7 +244,9 @@ impl Server {
                 let first = &mut firsts[usize::from(row.priority.code().unsigned_abs())];
                 *first = row.created.min(*first);
             }
-            bounds.extend(firsts.map(|first| first.as_secs_f64().to_string()));
+            // A float may lie a little above its time. The server rounds it to microseconds, but the model does not.
+            bounds
+                .extend(firsts.map(|first| first.saturating_sub(Duration::from_nanos(500)).as_secs_f64().to_string()));
         }
         format!("(,,,\"{{{}}}\",,,,)", bounds.join(","))
     }
