@@ -145,7 +145,7 @@ pub(crate) fn samples() -> Vec<AnyStatement> {
         Listen.into(),
     ]
     .into_iter()
-    .chain(inquiries())
+    .chain(inquiries().into_iter().chain(interventions()))
     .chain(erasures())
     .chain(inspections())
     .chain(workflows())
@@ -209,18 +209,6 @@ fn inquiries() -> Vec<AnyStatement> {
             .into(),
         Delete(Touch { ids: vec![1], statuses: vec![JobStatus::Dead], runs: Vec::new(), patient: true, by: None })
             .into(),
-        ChangePending {
-            touch: Touch {
-                ids: vec![1],
-                statuses: vec![JobStatus::Pending],
-                runs: Vec::new(),
-                patient: true,
-                by: None,
-            },
-            change: PendingChange::Priority(Priority::High),
-        }
-        .into(),
-        EndLeases(OTHER.into()).into(),
         PauseKind("a".into()).into(),
         declaration(ME, &["a", "former"], Limits::none().in_all(1)).into(),
         heartbeat(ME).into(),
@@ -262,6 +250,14 @@ fn inquiries() -> Vec<AnyStatement> {
         cool_down(0).into(),
         LiftCooldown::new("a", Some("x")).unwrap().into(),
         ListCooldowns.into(),
+    ]
+}
+
+fn interventions() -> Vec<AnyStatement> {
+    let touch = Touch { ids: vec![1], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None };
+    vec![
+        ChangePending { touch, change: PendingChange::Priority(Priority::High) }.into(),
+        EndLeases(OTHER.into()).into(),
     ]
 }
 
