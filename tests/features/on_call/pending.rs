@@ -10,7 +10,7 @@ use venturi::blocking::{Handler, Steps, Worker};
 use venturi::lanes::Limits;
 use venturi::{Context, ErrorKind, JobId, JobStatus, Outcome, Priority, Submit, Task, TaskError};
 
-use super::site::{Does, HOUR, Reports, Site, import, on_both, parent};
+use super::site::{Does, HOUR, Import, Reports, Site, import, on_both, parent};
 
 fn passes(site: &Site, lane: &str) -> JobId {
     site.enqueue(lane, import("text", Does::Passes))
@@ -82,7 +82,10 @@ fn one_customer_comes_first() {
         let rest = ask!(site, set_priority_all(acme().after(part.next.unwrap()), Priority::High)).unwrap();
         assert_eq!((rest.changed, rest.skipped, rest.next), (1, 0, None));
         assert_eq!(ask!(site, set_priority_all(acme(), Priority::High)).unwrap().changed, 0);
-        assert_eq!(run_in_turn(site, [other, first, second]), [first, second, other]);
+        // By default, lower priorities keep a share of the starts.
+        let strict = Worker::builder(site.may_end.clone()).database(site.schema.database()).priority_ratio(None);
+        strict.concurrency(1).register::<Import>().build().unwrap().drain().unwrap();
+        assert!([first, second, other].map(|job| site.job(job).unwrap().finished_at.unwrap()).is_sorted());
 
         let refusal = ask!(site, set_priority_all(acme().status(JobStatus::Dead), Priority::High)).unwrap_err();
         assert!(refusal.kind() == ErrorKind::Config && refusal.to_string().contains("only pending"), "{refusal}");
