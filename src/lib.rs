@@ -190,6 +190,8 @@ pub use job::backoff::Backoff;
 pub use job::id::JobId;
 pub use job::submit::Submit;
 pub use job::task::{Priority, Task};
+#[doc(hidden)]
+pub use text::rearranges;
 
 /// Keys, merges and results of new jobs, and other ways to enqueue them.
 pub mod enqueue {
@@ -220,8 +222,8 @@ pub mod work {
 
 /// Jobs with steps, sleeps, signals and children. The trait `Steps` of each front-end has their methods.
 pub mod workflow {
+    pub use crate::features::retry::workflow::{RequeueOptions, RequeuedWorkflow};
     pub use crate::features::workflow::recipient::Recipient;
-    pub use crate::features::workflow::requeue::{RequeueOptions, RequeuedWorkflow};
     pub use crate::handler::queries::signals::SignalOutcome;
     pub use crate::handler::steps::attempts::{Attempts, StepFailed};
     pub use crate::handler::steps::first_of::FirstOf;
@@ -271,8 +273,7 @@ pub mod monitor {
 /// Finding, inspecting, retrying, cancelling, deleting and erasing jobs, and pending migrations.
 pub mod admin {
     pub use crate::features::admin::outcomes::{
-        CancelOutcome, CancelledAll, ChangeOutcome, ChangedAll, DeleteOutcome, DeletedAll, RequeueOutcome, RequeuedAll,
-        RunNowAll, RunNowOutcome,
+        CancelOutcome, CancelledAll, ChangeOutcome, ChangedAll, DeleteOutcome, DeletedAll,
     };
     pub use crate::features::erasure::erased::{Erased, Leftover};
     pub use crate::features::erasure::options::Erasure;
@@ -281,7 +282,9 @@ pub mod admin {
     pub use crate::features::inspection::search::{Search, SearchPage};
     pub use crate::features::inspection::timeline::{ChildCounts, Span, SpanKind, Timeline};
     pub use crate::features::retention::calls::Cleaned;
-    pub use crate::features::retry::outcomes::{RetriedAll, RetryOutcome};
+    pub use crate::features::retry::outcomes::{
+        RequeueOutcome, RequeuedAll, RetriedAll, RetryOutcome, RunNowAll, RunNowOutcome,
+    };
     pub use crate::job::filter::{Cleanup, Cursor, JobFilter, JobPage, JournalPage};
     pub use crate::job::info::{JobInfo, JobStatus, WaitsFor};
     pub use crate::job::journal::{JournalEntry, JournalEvent};

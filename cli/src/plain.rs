@@ -22,8 +22,7 @@ pub(crate) fn plain_lines(text: &str) -> String {
 
 /// Control characters, separators of lines and paragraphs, and marks that change the direction of text.
 fn is_unsafe(letter: char) -> bool {
-    letter.is_control()
-        || matches!(letter, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+    letter.is_control() || venturi::rearranges(letter)
 }
 
 #[cfg(test)]

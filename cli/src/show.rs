@@ -19,6 +19,9 @@ pub(crate) fn pending(pending: &PendingMigrations) -> String {
     if pending.adopts {
         return would_adopt(pending);
     }
+    if pending.version == 0 {
+        return format!("there are no tables yet; they would be made with version {}", pending.newest_known);
+    }
     let functions = functions(pending, "would be corrected");
     if pending.steps.is_empty() {
         let nothing = if functions.is_empty() { ", and nothing would be applied" } else { "" };
@@ -31,13 +34,16 @@ pub(crate) fn migrated(before: &PendingMigrations, version: i32) -> String {
     if before.adopts {
         return adopted(before, version);
     }
+    if before.version == 0 {
+        return format!("the tables are made; the schema has version {version}");
+    }
     let functions = functions(before, "are corrected");
     if before.steps.is_empty() {
         let nothing = if functions.is_empty() { ": nothing to do" } else { "" };
         return format!("{}{nothing}{functions}", whole(before));
     }
-    let made = if before.version == 0 { "the tables are made" } else { "the schema is brought up to date" };
-    format!("{made}; applied:{}\nthe schema has version {version}{functions}", steps(&before.steps))
+    let applied = steps(&before.steps);
+    format!("the schema is brought up to date; applied:{applied}\nthe schema has version {version}{functions}")
 }
 
 fn would_adopt(pending: &PendingMigrations) -> String {
@@ -78,7 +84,7 @@ fn whole(it: &PendingMigrations) -> String {
 }
 
 fn at_version(version: i32) -> String {
-    if version == 0 { "there are no tables yet".to_owned() } else { format!("the schema has version {version}") }
+    format!("the schema has version {version}")
 }
 
 fn steps(steps: &[MigrationStep]) -> String {

@@ -9,7 +9,7 @@ use venturi::{Histogram, KindTimings, TimedRuns};
 use crate::answer::{Answer, Table, answer};
 use crate::args::Times;
 use crate::failure::Failure;
-use crate::show::{age, instant};
+use crate::show::instant;
 
 const MINUTE: Duration = Duration::from_secs(60);
 
@@ -71,17 +71,8 @@ fn minute(at: SystemTime) -> String {
 
 fn cells(it: &TimedRuns) -> Vec<String> {
     let times = [it.run_times.median(), it.run_times.p95(), it.waits.median(), it.waits.p95()];
-    [it.waits.count().to_string()].into_iter().chain(times.map(length)).collect()
-}
-
-/// As [`age`], but also for a short time.
-fn length(time: Option<Duration>) -> String {
-    match time.map(|time| (time.as_millis(), time.as_secs_f64())) {
-        Some((0, _)) => "<1ms".to_owned(),
-        Some((milliseconds @ 1..1_000, _)) => format!("{milliseconds}ms"),
-        Some((1_000..10_000, seconds)) => format!("{seconds:.1}s"),
-        _ => age(time),
-    }
+    let cell = |time: Option<Duration>| time.map_or_else(|| "-".to_owned(), venturi_web::length);
+    [it.waits.count().to_string()].into_iter().chain(times.map(cell)).collect()
 }
 
 fn document(it: &KindTimings, slowdown: Option<f64>) -> Value {

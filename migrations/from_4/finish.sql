@@ -13,7 +13,7 @@ BEGIN
   FOR command IN
     WITH rule (has, gets) AS (VALUES
       -- SQL callers and producers
-      (ARRAY['INSERT live', 'INSERT journal'], ARRAY['SELECT,INSERT,UPDATE once', 'SELECT journal']),
+      (ARRAY['INSERT live', 'INSERT journal'], ARRAY['SELECT,INSERT,UPDATE once', 'SELECT,INSERT,UPDATE kept_signal_id', 'SELECT journal']),
       -- Producers
       (ARRAY['INSERT live', 'INSERT journal', 'DELETE finished'], ARRAY['DELETE journal']),
       -- Workers
@@ -21,6 +21,7 @@ BEGIN
        ARRAY['INSERT live', 'INSERT payload', 'INSERT,UPDATE kind_state', 'SELECT,INSERT,UPDATE schedule',
              'SELECT,INSERT,UPDATE,DELETE once', 'UPDATE journal', 'SELECT relay', 'INSERT outbox',
              'SELECT,INSERT,UPDATE,DELETE chain_link', 'SELECT,INSERT,UPDATE,DELETE unread_report', 'SELECT,INSERT,UPDATE,DELETE wanted_job',
+             'SELECT,INSERT,UPDATE,DELETE kept_signal_id', 'SELECT,INSERT,UPDATE,DELETE requeue_marker', 'SELECT,INSERT,UPDATE,DELETE form_token',
              'SELECT,INSERT,UPDATE,DELETE limits', 'SELECT,INSERT,UPDATE,DELETE lane', 'SELECT,INSERT,UPDATE,DELETE throughput',
              'SELECT,INSERT,UPDATE,DELETE worker', 'SELECT,INSERT,UPDATE,DELETE declaration', 'SELECT,INSERT,UPDATE,DELETE policy',
              'SELECT,INSERT,UPDATE,DELETE run_list', 'SELECT,INSERT,UPDATE,DELETE rate_state',
@@ -36,6 +37,7 @@ BEGIN
        ARRAY['INSERT,UPDATE,DELETE schedule', 'INSERT,UPDATE,DELETE limits', 'INSERT,UPDATE,DELETE lane',
              'INSERT,UPDATE,DELETE run_list', 'INSERT,UPDATE,DELETE rate_state',
              'SELECT,DELETE once', 'SELECT,DELETE turn', 'SELECT,DELETE lane_change',
+             'SELECT,DELETE kept_signal_id', 'SELECT,DELETE requeue_marker', 'SELECT,DELETE form_token',
              'INSERT,UPDATE,DELETE worker', 'INSERT,UPDATE,DELETE declaration', 'INSERT,UPDATE,DELETE policy', 'INSERT,UPDATE,DELETE shared_rule'])
     ), held AS (
       SELECT a.grantee, array_agg(a.privilege_type || ' ' || c.relname) COLLATE "default" AS privileges

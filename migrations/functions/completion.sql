@@ -69,18 +69,3 @@ BEGIN
   RETURN FOUND;
 END
 $venturi_has_completed$;
-
--- Deletes the rows of jobs, and returns them. The caller has locked them under the fence of their claims.
--- Handlers of schema 42 and older complete jobs with it.
--- Index: live_pkey.
-CREATE OR REPLACE FUNCTION {schema}.delete_locked(ids bigint[]) RETURNS SETOF {schema}.live
-LANGUAGE plpgsql VOLATILE STRICT ROWS 1
-SET search_path = pg_catalog, {schema}, pg_temp
-SET plan_cache_mode = force_generic_plan
-SET enable_seqscan = off
-SET enable_bitmapscan = off
-AS $venturi_delete_locked$
-BEGIN
-  RETURN QUERY DELETE FROM live j WHERE j.id = ANY (ids) RETURNING j.*;
-END
-$venturi_delete_locked$;

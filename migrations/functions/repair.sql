@@ -110,7 +110,7 @@ BEGIN
 END
 $venturi_renumber_job$;
 
--- Renumbers all such jobs. The table `once` has no index on its jobs, so it is read once for all of them.
+-- Renumbers all such jobs, and moves their once keys.
 CREATE OR REPLACE FUNCTION {schema}.renumber_jobs() RETURNS TABLE (old_id bigint, new_id bigint)
 LANGUAGE plpgsql VOLATILE
 AS $venturi_renumber_jobs$

@@ -39,7 +39,7 @@ BEGIN
   IF NEW.next_at IS DISTINCT FROM 'infinity' THEN
     NEW.resume_at := NULL;
   ELSIF NEW.resume_at IS NULL AND NEW.problem IS NOT NULL AND NEW.last_at IS NOT DISTINCT FROM OLD.last_at THEN
-    -- A worker of version 11 or older stops the schedule without a job. A newer one may understand the expression.
+    -- A worker of schema 10 stops the schedule without a job. A newer one may understand the expression.
     NEW.resume_at := coalesce(OLD.next_at, '-infinity');
   END IF;
   RETURN NEW;

@@ -5,12 +5,13 @@ use std::time::{Duration, SystemTime};
 
 use crate::connection::fault::OutcomeKnown;
 use crate::error::ErrorKind;
-use crate::features::admin::outcomes::{CancelOutcome, RunNowOutcome};
+use crate::features::admin::outcomes::CancelOutcome;
 use crate::features::admin::queries::cancel::Cancel;
 use crate::features::admin::queries::find::ReadJob;
 use crate::features::admin::queries::kinds::{ListPausedKinds, ResumeKind};
-use crate::features::admin::queries::run_now::RunNow;
 use crate::features::admin::queries::touch::{Touch, Touched};
+use crate::features::retry::outcomes::RunNowOutcome;
+use crate::features::retry::queries::run_now::RunNow;
 use crate::handler::queries::signals::{SendSignal, SignalOutcome};
 use crate::handler::queries::wake::Woken;
 use crate::job::id::RunId;
@@ -769,7 +770,7 @@ fn workers_are_notified_before_an_admin_call_is_answered() {
     queue.reply(Reply::new::<Notify>(true));
     let touch =
         Touch { ids: vec![7, 8], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: false, by: None };
-    inquire(&mut queue, 4, RunNow(touch).into());
+    inquire(&mut queue, 4, RunNow::new(touch).into());
     queue.reply(Reply::new::<RunNow>(vec![
         (7, Touched::Outcome(RunNowOutcome::Ready, Some("b".into()))),
         (8, Touched::Outcome(RunNowOutcome::Running, None)),

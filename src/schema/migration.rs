@@ -8,8 +8,10 @@
 pub(crate) mod adoption;
 pub(crate) mod attempts;
 pub(crate) mod commands;
+mod description;
 pub(crate) mod functions;
 pub(crate) mod locks;
+mod steps;
 
 use log::Level;
 
@@ -23,16 +25,8 @@ use crate::sql::rows::Row;
 use crate::sql::text::render;
 
 use attempts::LOCK_TIMEOUT;
-
-/// One step of the schema. Forward only, and never edited once released.
-#[derive(Debug)]
-pub(crate) struct Migration {
-    pub(crate) version: i32,
-    pub(crate) name: &'static str,
-    pub(crate) sql: &'static str,
-    /// The oldest code that works with the schema after this step, named by the last migration that code knows.
-    pub(crate) compatible_from: i32,
-}
+pub(crate) use steps::MIGRATIONS;
+use steps::{FROM_4, Migration};
 
 /// The work that `migrate` would do: see [`pending_migrations`](crate::blocking::pending_migrations).
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,7 +36,8 @@ pub struct PendingMigrations {
     pub version: i32,
     /// The newest version that this code knows. A schema may have a newer one if this code works with it.
     pub newest_known: i32,
-    /// The steps that `migrate` would apply, in this order.
+    /// The steps that `migrate` would apply, in this order. Without tables, it lists all steps, and `migrate` creates their result
+    /// at once.
     pub steps: Vec<MigrationStep>,
     /// Functions that look for the tables in another schema, as after `ALTER SCHEMA … RENAME`, or in other shards of Citus, as
     /// after a restore. `migrate` would correct them.
@@ -65,273 +60,20 @@ pub struct MigrationStep {
 /// The oldest version that was released, and so can be migrated.
 const OLDEST: i32 = 4;
 
-/// The first step for a schema of version 4. It leads to the tables that the first of [`MIGRATIONS`] creates.
-const FROM_4: Migration = Migration {
-    version: 5,
-    name: "add_losses_and_needs",
-    sql: include_str!("../../migrations/from_4/0005_add_losses_and_needs.sql"),
-    compatible_from: 4,
-};
-
-/// The steps from an empty schema, in order, without gaps.
-pub(crate) const MIGRATIONS: &[Migration] = &[
-    Migration {
-        version: 5,
-        name: "create_queue",
-        sql: include_str!("../../migrations/0005_create_queue.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 6,
-        name: "add_claim_times_and_deadlines",
-        sql: include_str!("../../migrations/0006_add_claim_times_and_deadlines.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 7,
-        name: "add_schedules",
-        sql: include_str!("../../migrations/0007_add_schedules.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 8,
-        name: "add_lanes",
-        sql: include_str!("../../migrations/0008_add_lanes.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 9,
-        name: "add_throughput",
-        sql: include_str!("../../migrations/0009_add_throughput.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 10,
-        name: "add_steps",
-        sql: include_str!("../../migrations/0010_add_steps.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 11,
-        name: "repair_lanes_and_plans",
-        sql: include_str!("../../migrations/0011_repair_lanes_and_plans.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 12,
-        name: "repair_schedules",
-        sql: include_str!("../../migrations/0012_repair_schedules.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 13,
-        name: "add_workers",
-        sql: include_str!("../../migrations/0013_add_workers.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 14,
-        name: "add_turns",
-        sql: include_str!("../../migrations/0014_add_turns.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 15,
-        name: "add_waits",
-        sql: include_str!("../../migrations/0015_add_waits.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 16,
-        name: "add_policies",
-        sql: include_str!("../../migrations/0016_add_policies.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 17,
-        name: "add_cooldowns_and_unique_jobs",
-        sql: include_str!("../../migrations/0017_add_cooldowns_and_unique_jobs.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 18,
-        name: "add_run_times",
-        sql: include_str!("../../migrations/0018_add_run_times.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 19,
-        name: "shorten_searches_in_lanes",
-        sql: include_str!("../../migrations/0019_shorten_searches_in_lanes.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 20,
-        name: "share_floods",
-        sql: include_str!("../../migrations/0020_share_floods.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 21,
-        name: "check_floods_without_slots",
-        sql: include_str!("../../migrations/0021_check_floods_without_slots.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 22,
-        name: "explain_due_retries",
-        sql: include_str!("../../migrations/0022_explain_due_retries.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 23,
-        name: "repair_order_and_rates",
-        sql: include_str!("../../migrations/0023_repair_order_and_rates.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 24,
-        name: "repair_bounds_of_turns",
-        sql: include_str!("../../migrations/0024_repair_bounds_of_turns.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 25,
-        name: "list_next_jobs_in_turns",
-        sql: include_str!("../../migrations/0025_list_next_jobs_in_turns.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 26,
-        name: "add_favours_and_windows",
-        sql: include_str!("../../migrations/0026_add_favours_and_windows.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 27,
-        name: "remember_withdrawn_names",
-        sql: include_str!("../../migrations/0027_remember_withdrawn_names.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 28,
-        name: "remember_shared_rules",
-        sql: include_str!("../../migrations/0028_remember_shared_rules.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 29,
-        name: "rename_in_steps",
-        sql: include_str!("../../migrations/0029_rename_in_steps.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 30,
-        name: "repair_rollbacks_and_shares",
-        sql: include_str!("../../migrations/0030_repair_rollbacks_and_shares.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 31,
-        name: "keep_rejected_times",
-        sql: include_str!("../../migrations/0031_keep_rejected_times.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 32,
-        name: "survive_restores",
-        sql: include_str!("../../migrations/0032_survive_restores.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 33,
-        name: "keep_signals",
-        sql: include_str!("../../migrations/0033_keep_signals.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 34,
-        name: "spare_innocent_jobs",
-        sql: include_str!("../../migrations/0034_spare_innocent_jobs.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 35,
-        name: "move_rules",
-        sql: include_str!("../../migrations/0035_move_rules.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 36,
-        name: "add_relay",
-        sql: include_str!("../../migrations/0036_add_relay.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 37,
-        name: "add_output",
-        sql: include_str!("../../migrations/0037_add_output.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 38,
-        name: "keep_late_signals",
-        sql: include_str!("../../migrations/0038_keep_late_signals.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 39,
-        name: "claim_by_id",
-        sql: include_str!("../../migrations/0039_claim_by_id.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 40,
-        name: "continue_workflows",
-        sql: include_str!("../../migrations/0040_continue_workflows.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 41,
-        name: "erase_lanes",
-        sql: include_str!("../../migrations/0041_erase_lanes.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 42,
-        name: "add_id_ranges",
-        sql: include_str!("../../migrations/0042_add_id_ranges.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 43,
-        name: "add_chains",
-        sql: include_str!("../../migrations/0043_add_chains.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 44,
-        name: "claim_lanes_by_id",
-        sql: include_str!("../../migrations/0044_claim_lanes_by_id.sql"),
-        compatible_from: 5,
-    },
-    Migration {
-        version: 45,
-        name: "coalesce_jobs",
-        sql: include_str!("../../migrations/0045_coalesce_jobs.sql"),
-        compatible_from: 5,
-    },
-];
-
 fn all_functions(schema: &SchemaName) -> String {
-    with_signatures(&functions::script(), schema)
+    with_signatures(&[functions::definitions(), functions::adjustments()].join("\n"), schema)
 }
 
 /// Renders a script that has to tell our functions and tables from those of others.
 fn with_signatures(sql: &str, schema: &SchemaName) -> String {
-    let functions: Vec<String> = inventory::signatures().map(|it| literal(&it)).collect();
+    let for_citus = functions::FOR_CITUS.map(literal).join(", ");
+    let functions: Vec<String> = inventory::signatures().map(|it| literal(&it)).chain([for_citus.clone()]).collect();
     let relations: Vec<String> = inventory::names().0.iter().map(|it| literal(it)).collect();
-    render(&sql.replace("{functions}", &functions.join(", ")).replace("{relations}", &relations.join(", ")), schema)
+    let sql = sql
+        .replace("{functions}", &functions.join(", "))
+        .replace("{citus_functions}", &for_citus)
+        .replace("{relations}", &relations.join(", "));
+    render(&sql, schema)
 }
 
 /// The version this code was written for.
@@ -425,7 +167,7 @@ pub(crate) fn pieces(rows: Vec<tokio_postgres::Row>) -> Result<Vec<Piece>, Error
 pub(crate) fn plan(schema: &SchemaName, applied: &[(i32, i32)], pieces: &[Piece]) -> Result<Vec<String>, Error> {
     let version = version_to_migrate(applied, pieces)?;
     if applied.is_empty() && version > 0 {
-        return Ok([vec![adoption::record_up_to(version, schema)], steps_after(version, schema)].concat());
+        return Ok([vec![record_up_to(version, schema)], steps_after(version, schema)].concat());
     }
     let functions = astray(version, pieces);
     if !functions.is_empty() {
@@ -445,6 +187,9 @@ pub(crate) fn plan(schema: &SchemaName, applied: &[(i32, i32)], pieces: &[Piece]
 
 /// The steps that a schema of this version lacks. Their locks come before them, and the functions behind them.
 fn steps_after(version: i32, schema: &SchemaName) -> Vec<String> {
+    if version == 0 {
+        return vec![with_signatures(&description::script(), schema) + "\n" + &record_up_to(latest(), schema)];
+    }
     let mut batches: Vec<String> = after(version).map(|step| batch(step, schema)).collect();
     if !batches.is_empty() {
         batches.push(all_functions(schema));
@@ -452,7 +197,7 @@ fn steps_after(version: i32, schema: &SchemaName) -> Vec<String> {
     if version == OLDEST {
         batches.push(with_signatures(include_str!("../../migrations/from_4/finish.sql"), schema));
     }
-    if version == 0 || batches.is_empty() {
+    if batches.is_empty() {
         return batches;
     }
     locks::take(schema, version).into_iter().chain(keeping_setup(batches, schema)).collect()
@@ -534,7 +279,7 @@ pub(crate) fn pending(applied: Result<Vec<(i32, i32)>, Error>, pieces: &[Piece])
     };
     let version = version_to_migrate(&applied, pieces)?;
     let adopts = applied.is_empty() && version > 0;
-    let steps: Vec<_> = after(version).map(|step| MigrationStep { version: step.version, name: step.name }).collect();
+    let steps: Vec<_> = after(version).map(|step| MigrationStep { version: step.version, name: step.name() }).collect();
     if steps.is_empty() && !adopts {
         check_whole(&applied, pieces)?;
     }
@@ -610,18 +355,20 @@ fn expect_version(schema: &SchemaName, version: i32) -> String {
     format!("DO LANGUAGE plpgsql {body};\n")
 }
 
-fn batch(migration: &Migration, schema: &SchemaName) -> String {
-    render(migration.sql, schema) + &record(migration, schema)
+/// One step, and the command that notes it as applied.
+pub(crate) fn batch(migration: &Migration, schema: &SchemaName) -> String {
+    render(migration.sql, schema) + &record([migration], schema)
 }
 
-/// The command that notes a step as applied.
-fn record(migration: &Migration, schema: &SchemaName) -> String {
-    let Migration { version, name, compatible_from, .. } = migration;
-    let name = literal(name);
-    let insert = format!(
-        "INSERT INTO {{schema}}.migration (version, name, compatible_from) VALUES ({version}, {name}, {compatible_from});\n"
-    );
-    render(&insert, schema)
+fn record_up_to(version: i32, schema: &SchemaName) -> String {
+    record(MIGRATIONS.iter().filter(|step| step.version <= version), schema)
+}
+
+/// The command that notes steps as applied.
+fn record<'a>(steps: impl IntoIterator<Item = &'a Migration>, schema: &SchemaName) -> String {
+    let row = |step: &Migration| format!("\n  ({}, {}, {})", step.version, literal(step.name()), step.compatible_from);
+    let rows = Vec::from_iter(steps.into_iter().map(row)).join(",");
+    render(&format!("INSERT INTO {{schema}}.migration (version, name, compatible_from) VALUES{rows};\n"), schema)
 }
 
 /// Checks that this code may work with a schema of that version, as `check.sql` reports it.
@@ -698,8 +445,8 @@ mod tests {
         let mut files: Vec<String> =
             std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
         files.sort();
-        let steps = MIGRATIONS.iter().map(|it| format!("{:04}_{}.sql", it.version, it.name));
-        let others = ["from_4", "functions"].map(str::to_owned);
+        let steps = MIGRATIONS.iter().map(|it| format!("{:04}_{}.sql", it.version, it.name()));
+        let others = ["README.md", "from_4", "functions", "older_releases", "schema"].map(str::to_owned);
         let listed: Vec<String> = steps.chain(others).collect();
         assert_eq!(files, listed);
         for (migration, version) in MIGRATIONS.iter().zip(first()..) {
@@ -762,8 +509,9 @@ mod tests {
         let schema = Database::new("host=localhost").unwrap().schema_name().clone();
         let plan = |applied: &[(i32, i32)], pieces: &[Piece]| plan(&schema, applied, pieces).unwrap();
         let functions = all_functions(&schema);
-        let all = plan(&[], &[]);
-        assert_eq!((all.len(), all.last()), (MIGRATIONS.len() + 1, Some(&functions)));
+        let upgrade = plan(&[(latest() - 1, first())], &whole());
+        let last_step = batch(MIGRATIONS.last().unwrap(), &schema);
+        assert!(upgrade.windows(2).any(|pair| pair == [last_step.clone(), functions.clone()]));
         let now = [(latest(), first())];
         assert_eq!(plan(&now, &whole()), [""; 0]);
         let mut renamed = whole();

@@ -11,8 +11,8 @@ use crate::job::journal::JournalEvent;
 use crate::schema::inventory::tests::listed;
 use crate::sql::tests::*;
 
-/// What an empty schema needs: each step, and the functions.
-const ALL: usize = migration::MIGRATIONS.len() + 1;
+/// The batches that an empty schema needs.
+const ALL: usize = 1;
 
 #[test]
 fn migrating_twice_is_migrating_once() {
@@ -39,7 +39,7 @@ fn the_functions_can_be_applied_again_beside_others_of_the_same_names() {
 fn functions_of_version_5_are_replaced_and_their_calls_still_work() {
     test_support::not_on_citus!("it sends several commands at once");
     let mut db = Db::without_schema();
-    let first = migration::plan(&db.schema, &[], &[]).unwrap().remove(0);
+    let first = migration::batch(&migration::MIGRATIONS[0], &db.schema);
     db.run(&migration::bootstrap(&db.schema));
     db.client.batch_execute(&first).unwrap();
     db.run(
@@ -65,7 +65,8 @@ fn the_tables_that_steps_change_are_the_ones_that_are_locked_first() {
     let is_locked =
         "EXISTS (SELECT FROM pg_locks WHERE relation = c.oid AND pid = pg_backend_pid() AND mode <> 'AccessShareLock')";
     let names = |db: &mut Db, sql: &str| Vec::<String>::from_iter(db.rows(sql).iter().map(|row| row.get(0)));
-    for (step, batch) in migration::MIGRATIONS.iter().zip(migration::plan(&db.schema, &[], &[]).unwrap()) {
+    for step in migration::MIGRATIONS {
+        let batch = migration::batch(step, &db.schema);
         let before = names(&mut db, tables);
         db.client.batch_execute(&format!("BEGIN; {batch}")).unwrap();
         let locked = names(&mut db, &format!("{tables} AND {is_locked}"));
@@ -178,9 +179,9 @@ fn a_transaction_that_uses_a_table_of_the_migration_is_named_with_its_age() {
     };
     assert_eq!(holders(&mut db, 10), [""; 0]);
     let mut report = session();
-    report.batch_execute(&db.render("SET application_name = report; BEGIN; SELECT FROM {schema}.journal")).unwrap();
+    report.batch_execute(&db.render("SET application_name = report; BEGIN; SELECT FROM {schema}.turn")).unwrap();
     let pid: i32 = report.query_one("SELECT pg_backend_pid()", &[]).unwrap().get(0);
-    assert_eq!(holders(&mut db, 29), [""; 0], "the later steps leave `journal` alone");
+    assert_eq!(holders(&mut db, 31), [""; 0], "the later steps leave `turn` alone");
     let found = holders(&mut db, 10);
     assert!(
         found.len() == 1 && found[0].starts_with(&format!("process {pid} (report), in a transaction for 0 s")),

@@ -45,6 +45,11 @@ pub(crate) trait Operation: Debug + Send + Sync + 'static {
     /// It changes or locks something. So its caller is in doubt when the reply is lost.
     const WRITES: bool = false;
 
+    /// For an operation whose words depend on its use.
+    fn doing(&self) -> &'static str {
+        Self::DOING
+    }
+
     fn params(&self) -> Vec<Param<'_>> {
         Vec::new()
     }

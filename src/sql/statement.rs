@@ -113,7 +113,7 @@ impl<O: Operation> AnyOperation for O {
     }
 
     fn doing(&self) -> &'static str {
-        O::DOING
+        O::doing(self)
     }
 
     fn writes(&self) -> bool {

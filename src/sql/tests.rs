@@ -39,7 +39,8 @@ pub(crate) use test_support::cluster;
 use test_support::spare_schemas;
 
 pub(crate) use crate::connection::database::SchemaName;
-pub(crate) use crate::features::admin::outcomes::{CancelOutcome, DeleteOutcome, RequeueOutcome, RunNowOutcome};
+pub(crate) use crate::features::admin::outcomes::{CancelOutcome, DeleteOutcome};
+pub(crate) use crate::features::retry::outcomes::{RequeueOutcome, RunNowOutcome};
 pub(crate) use crate::job::claimed::ClaimedJob;
 pub(crate) use crate::job::filter::JobFilter;
 pub(crate) use crate::job::id::RunId;

@@ -5,7 +5,7 @@ use std::time::Duration;
 /// Each table with its times. They have to move together, because claims compare them with each other.
 ///
 /// `lane_change` comes first, because triggers of the others write to it.
-const TIMES: [(&str, &[&str]); 14] = [
+const TIMES: [(&str, &[&str]); 17] = [
     ("lane_change", &["at", "since"]),
     ("turn", &["due", "since", "running_since", "checked_at", "next_by", "job_ages", "passed_at", "kept_at"]),
     ("live", &["created_at", "visible_at", "claim_expires_at", "cancel_requested_at", "claimed_at", "start_by"]),
@@ -15,6 +15,9 @@ const TIMES: [(&str, &[&str]); 14] = [
     ("output", &["at", "check_at"]),
     ("wake", &["at"]),
     ("once", &["expires_at"]),
+    ("kept_signal_id", &["expires_at"]),
+    ("requeue_marker", &["task_at"]),
+    ("form_token", &["expires_at"]),
     ("kind_state", &["paused_at", "cools_until", "laneless_at"]),
     ("lane", &["next_start", "released_at", "cools_until", "times"]),
     ("rate_state", &["expires_at", "times"]),
@@ -58,13 +61,7 @@ mod tests {
         // Nothing waits for these. The minute is a key, and a new `paused_at` would restart the schedule.
         let expected = [
             "id_range.begun_at",
-            "kind_state.parted_at",
-            "kind_state.shared_cooldown",
-            "kind_state.used_at",
-            "kind_state.walked_at",
-            "lane.shared_cooldown",
             "limits.changed_at",
-            "limits.held_until",
             "migration.applied_at",
             "relay.open_until",
             "schedule.paused_at",

@@ -14,6 +14,7 @@ use crate::error::{self, ErrorKind};
 use crate::limits::MAX_NOTE;
 
 pub(crate) use finite::NOT_FINITE;
+pub use visible::rearranges;
 pub(crate) use visible::{Spelt, Visible};
 
 /// JSON text that is never decoded or changed on its way.

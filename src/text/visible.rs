@@ -27,7 +27,9 @@ impl fmt::Display for Spelt<'_> {
     }
 }
 
-fn rearranges(letter: char) -> bool {
+/// True for the characters that could rearrange a line. The dashboard and the CLI spell them out, too.
+#[must_use]
+pub fn rearranges(letter: char) -> bool {
     matches!(letter, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 

@@ -16,7 +16,7 @@ use venturi::{
     Task, TaskError, r#async, blocking,
 };
 
-use crate::harness::spare::SpareSchema;
+use super::site;
 
 const HOUR: Duration = Duration::from_secs(3_600);
 
@@ -124,10 +124,8 @@ fn of(batch: Batch) -> Setup {
     Setup { batch, slots: 1, timeout: None, shutdown_timeout: HOUR, drains: false, priority_ratio: None }
 }
 
-struct Site {
+struct Batches {
     front: Front,
-    schema: SpareSchema,
-    queue: blocking::Queue,
     client: Client,
     sender: Sender<Vec<JobId>>,
     calls: Receiver<Vec<JobId>>,
@@ -135,26 +133,20 @@ struct Site {
     stop: CancellationToken,
 }
 
+type Site = site::Site<Batches>;
+
 fn on_both(test: impl Fn(&mut Site)) {
     [Front::Threads, Front::Futures].into_iter().for_each(|front| test(&mut Site::new(front)));
 }
 
 impl Site {
     fn new(front: Front) -> Self {
-        let (schema, (sender, calls)) = (SpareSchema::new(), channel());
-        let mut client = Client::connect(&cluster::shared_url().unwrap(), NoTls).unwrap();
-        client.batch_execute(&format!("SET search_path = {}; CREATE TABLE effect ()", schema.name())).unwrap();
-        let queue = blocking::Queue::connect(&schema.database()).unwrap();
-        Self {
-            front,
-            schema,
-            queue,
-            client,
-            sender,
-            calls,
-            gate: CancellationToken::new(),
-            stop: CancellationToken::new(),
-        }
+        Self::with(false, |schema| {
+            let (sender, calls) = channel();
+            let mut client = site::client_of(schema);
+            client.batch_execute("CREATE TABLE effect ()").unwrap();
+            Batches { front, client, sender, calls, gate: CancellationToken::new(), stop: CancellationToken::new() }
+        })
     }
 
     fn enqueue(&self, items: impl IntoIterator<Item = Item>) -> Vec<JobId> {

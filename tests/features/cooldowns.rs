@@ -6,7 +6,6 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread;
 use std::time::{Duration, SystemTime};
 
-use futures_lite::future::block_on;
 use serde::{Deserialize, Serialize};
 use test_support::cluster;
 use venturi::{
@@ -14,7 +13,7 @@ use venturi::{
     WaitsFor, r#async, blocking,
 };
 
-use crate::harness::spare::SpareSchema;
+use super::site;
 
 const HOUR: Duration = Duration::from_secs(3_600);
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -65,37 +64,32 @@ impl r#async::Handler<Sender<JobId>> for Call {
     }
 }
 
-struct Site {
-    schema: SpareSchema,
-    queue: blocking::Queue,
+struct Calls {
     sender: Sender<JobId>,
     calls: Receiver<JobId>,
 }
 
+type Site = site::Site<Calls>;
+
 /// Works until the token is cancelled, or without one until no job may start. It never polls.
 fn work(database: Database, calls: Sender<JobId>, is_async: bool, slots: usize, stop: Option<CancellationToken>) {
-    if is_async {
-        let worker = r#async::Worker::builder(calls).database(database).concurrency(slots).poll_max(HOUR);
-        let worker = worker.register::<Call>().register_blocking::<Other>().build().unwrap();
-        match stop {
-            Some(stop) => drop(block_on(worker.run(stop)).unwrap()),
-            None => drop(block_on(worker.drain()).unwrap()),
-        }
-    } else {
-        let worker = blocking::Worker::builder(calls).database(database).concurrency(slots).poll_max(HOUR);
-        let worker = worker.register::<Call>().register::<Other>().build().unwrap();
-        match stop {
-            Some(stop) => drop(worker.run(stop).unwrap()),
-            None => drop(worker.drain().unwrap()),
-        }
+    macro_rules! builder {
+        ($front:ident) => {
+            $front::Worker::builder(calls).database(database).concurrency(slots).poll_max(HOUR).register::<Call>()
+        };
     }
+    site::work!(
+        is_async,
+        stop,
+        threads: builder!(blocking).register::<Other>(),
+        futures: builder!(r#async).register_blocking::<Other>(),
+    );
 }
 
 impl Site {
     fn new() -> Self {
-        let schema = SpareSchema::new();
         let (sender, calls) = channel();
-        Self { queue: blocking::Queue::connect(&schema.database()).unwrap(), schema, sender, calls }
+        Self::with(false, |_| Calls { sender, calls })
     }
 
     fn start(&self, is_async: bool, slots: usize, stop: Option<CancellationToken>) -> thread::JoinHandle<()> {
@@ -117,7 +111,7 @@ impl Site {
     }
 
     fn waits_for(&self, job: JobId) -> WaitsFor {
-        self.queue.job(job).unwrap().unwrap().waits_for.unwrap()
+        self.job(job).waits_for.unwrap()
     }
 
     fn cooldowns(&self) -> Vec<(String, Option<String>)> {

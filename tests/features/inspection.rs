@@ -8,7 +8,6 @@ use std::thread;
 use std::time::Duration;
 
 use futures_lite::future::block_on;
-use postgres::{Client, NoTls};
 use serde::{Deserialize, Serialize};
 use test_support::cluster;
 use test_support::wait::until;
@@ -19,7 +18,7 @@ use venturi::{
     Timeline, r#async, blocking,
 };
 
-use crate::harness::spare::SpareSchema;
+use super::site::{self, ask, work};
 
 const HOUR: Duration = Duration::from_secs(3_600);
 /// The work of the step "charge".
@@ -68,50 +67,30 @@ impl Handler<()> for Order {
     }
 }
 
-struct Site {
-    schema: SpareSchema,
-    queue: blocking::Queue,
-    /// It asks the questions, if there is one.
-    other: Option<r#async::Queue>,
-}
+#[derive(Default)]
+struct Inspection;
 
-macro_rules! ask {
-    ($site:expr, $($call:tt)*) => {
-        match &$site.other {
-            Some(queue) => block_on(queue.$($call)*),
-            None => $site.queue.$($call)*,
-        }
-    };
-}
+type Site = site::Site<Inspection>;
 
 fn on_both(test: fn(&Site)) {
-    for is_async in [false, true] {
-        let schema = SpareSchema::new();
-        let other = is_async.then(|| r#async::Queue::lazy(&schema.database()));
-        test(&Site { queue: blocking::Queue::lazy(&schema.database()), schema, other });
-    }
+    site::on_both(test);
 }
 
 impl Site {
     fn drain(&self) {
-        if self.other.is_some() {
-            let worker = r#async::Worker::builder(()).database(self.schema.database()).register_blocking::<Order>();
-            block_on(worker.build().unwrap().drain()).unwrap();
-        } else {
-            let worker = blocking::Worker::builder(()).database(self.schema.database()).register::<Order>();
-            worker.build().unwrap().drain().unwrap();
-        }
+        let database = self.schema.database();
+        work!(
+            self.is_async(),
+            None::<CancellationToken>,
+            threads: blocking::Worker::builder(()).database(database).register::<Order>(),
+            futures: r#async::Worker::builder(()).database(database).register_blocking::<Order>(),
+        );
     }
 
     fn run<const N: usize>(&self, orders: [Order; N]) -> [JobId; N] {
         let ids = orders.map(|order| self.queue.enqueue(order).unwrap().id);
         self.drain();
         ids
-    }
-
-    fn sql(&self, sql: &str) {
-        let mut client = Client::connect(&cluster::shared_url().unwrap(), NoTls).unwrap();
-        client.batch_execute(&sql.replace("{schema}", self.schema.name())).unwrap();
     }
 
     fn ids(&self, filter: JobFilter) -> Vec<JobId> {
@@ -477,7 +456,7 @@ fn a_kind_with_jobs_is_unserved_while_no_worker_runs_it() {
         let unserved = || ask!(site, unserved_kinds()).unwrap();
         assert_eq!(unserved(), ["order", "other"]);
         let stop = CancellationToken::new();
-        let (_, worker) = start(site.schema.database(), site.other.is_some(), stop.clone());
+        let (_, worker) = start(site.schema.database(), site.futures.is_some(), stop.clone());
         until("the idle worker counts", || unserved() == ["other"]);
         stop.cancel();
         worker.join().unwrap();

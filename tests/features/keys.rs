@@ -6,15 +6,14 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
 use futures_lite::future::block_on;
-use postgres::{Client, NoTls};
+use postgres::Client;
 use serde::{Deserialize, Serialize};
-use test_support::cluster;
 use venturi::{
     Context, Effect, ErrorKind, JobFilter, JobId, Merge, OnDuplicate, Outcome, Pending, Prepared, RawJob,
     RequeueOutcome, Submit, Task, TaskError, r#async, blocking,
 };
 
-use crate::harness::spare::SpareSchema;
+use super::site;
 
 /// The tests take an hour for a second, so that the real time does not count.
 const SECOND: Duration = Duration::from_secs(3_600);
@@ -43,12 +42,12 @@ impl blocking::Handler<Sender<i32>> for Edit {
     }
 }
 
-struct Site {
-    schema: SpareSchema,
-    queue: blocking::Queue,
+struct Keys {
     client: Client,
     runs: (Sender<i32>, Receiver<i32>),
 }
+
+type Site = site::Site<Keys>;
 
 #[derive(Clone, Copy)]
 enum Key {
@@ -62,11 +61,7 @@ const WAYS: i32 = 8;
 
 impl Site {
     fn new() -> Self {
-        let url = cluster::shared_url().unwrap();
-        let schema = SpareSchema::new();
-        let (queue, client) =
-            (blocking::Queue::connect(&schema.database()).unwrap(), Client::connect(&url, NoTls).unwrap());
-        Self { schema, queue, client, runs: channel() }
+        Self::with(false, |schema| Keys { client: site::client_of(schema), runs: channel() })
     }
 
     /// The number of the edit chooses the way.
@@ -96,8 +91,9 @@ impl Site {
             }
             3 => self.queue.enqueue_raw(raw).unwrap().id,
             4 => {
+                let queue = self.queue.clone();
                 let mut transaction = self.client.transaction().unwrap();
-                let job = self.queue.enqueue_with(&mut transaction, task).unwrap().id;
+                let job = queue.enqueue_with(&mut transaction, task).unwrap().id;
                 transaction.commit().map(|()| job).unwrap()
             }
             5 => {
@@ -119,12 +115,8 @@ impl Site {
     }
 
     fn call(&mut self, arguments: &str) -> Result<JobId, postgres::Error> {
-        let row = self.client.query_one(&format!("SELECT {}.enqueue('edit', {arguments})", self.schema.name()), &[])?;
+        let row = self.client.query_one(&format!("SELECT enqueue('edit', {arguments})"), &[])?;
         Ok(row.get::<_, i64>(0).into())
-    }
-
-    fn sql(&mut self, sql: &str) {
-        self.client.batch_execute(&sql.replace("{schema}", self.schema.name())).unwrap();
     }
 
     /// Lets the time pass, and returns the edits that run then.

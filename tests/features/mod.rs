@@ -17,6 +17,7 @@ mod retries;
 mod schedules;
 mod sessions;
 mod shared_slots;
+mod site;
 mod steps;
 mod testing;
 mod tracing;

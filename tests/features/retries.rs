@@ -6,15 +6,13 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures_lite::future::{block_on, zip};
-use postgres::{Client, NoTls};
 use serde::{Deserialize, Serialize};
-use test_support::cluster;
 use venturi::{
-    Attempts, Context, Database, DeadJob, ErrorKind, JobId, JobInfo, JobStatus, Outcome, Priority, RawJob, Submit,
-    Task, TaskError, r#async, blocking,
+    Attempts, Context, Database, DeadJob, ErrorKind, JobId, JobStatus, Outcome, Priority, RawJob, Submit, Task,
+    TaskError, r#async, blocking,
 };
 
-use crate::harness::spare::SpareSchema;
+use super::site::{self, drain};
 
 const HOUR: Duration = Duration::from_secs(3_600);
 
@@ -147,35 +145,20 @@ completes! {
     Undo: |Undo(it)| Some((it.id(), None, it.error().unwrap_or_default().to_owned(), it.was_cancelled()));
 }
 
-struct Site {
-    schema: SpareSchema,
-    queue: blocking::Queue,
-    is_async: bool,
+#[derive(Default)]
+struct Retries {
     log: Log,
 }
 
-/// Drains with a worker that has these settings.
-macro_rules! drain {
-    ($site:expr, $($setting:tt)*) => {{
-        let (database, log) = ($site.schema.database(), Arc::clone(&$site.log));
-        if $site.is_async {
-            block_on(r#async::Worker::builder(log).database(database)$($setting)*.build().unwrap().drain()).unwrap()
-        } else {
-            blocking::Worker::builder(log).database(database)$($setting)*.build().unwrap().drain().unwrap()
-        }
-    }};
-}
+type Site = site::Site<Retries>;
 
 fn sites() -> impl Iterator<Item = Site> {
-    [false, true].into_iter().map(|is_async| {
-        let schema = SpareSchema::new();
-        Site { queue: blocking::Queue::connect(&schema.database()).unwrap(), schema, is_async, log: Log::default() }
-    })
+    site::sites()
 }
 
 impl Site {
     fn work(&self) {
-        drain!(self, .jitter(0.0).register::<Webhook>().register::<Disable>().register::<Hang>().register::<Undo>());
+        drain!(self, Arc::clone(&self.log), .jitter(0.0).register::<Webhook>().register::<Disable>().register::<Hang>().register::<Undo>());
     }
 
     fn work_after(&self, time: Duration) {
@@ -189,17 +172,8 @@ impl Site {
         told
     }
 
-    fn job(&self, id: JobId) -> JobInfo {
-        self.queue.job(id).unwrap().unwrap()
-    }
-
     fn state(&self, id: JobId) -> (JobStatus, u32) {
         (self.job(id).status, self.job(id).failure_count)
-    }
-
-    fn sql(&self, sql: &str) {
-        let mut client = Client::connect(&cluster::shared_url().unwrap(), NoTls).unwrap();
-        client.batch_execute(&sql.replace("{schema}", self.schema.name())).unwrap();
     }
 
     /// Leaves the job as a worker does that is killed.
@@ -208,11 +182,6 @@ impl Site {
             "UPDATE {{schema}}.live SET state = 2, run_count = run_count + 1, claimed_by = 'gone', claimed_at = now(), \
              claim_expires_at = now() - interval '1 day' WHERE id = {id}"
         ));
-    }
-
-    fn hours_until(&self, id: JobId) -> u64 {
-        let left = self.job(id).due_at.duration_since(std::time::SystemTime::now()).unwrap_or_default();
-        (left + HOUR / 2).as_secs() / 3_600
     }
 }
 
@@ -247,7 +216,7 @@ fn a_follow_up_gets_a_large_task_or_an_unreadable_one_and_outlasts_the_dead_job(
         let unreadable = site.queue.enqueue_raw(RawJob::new("hook", "[1e400]").unwrap()).unwrap().id;
         for _ in 0..3 {
             site.schema.advance(6 * HOUR).unwrap();
-            drain!(site, .register::<Webhook>());
+            drain!(site, Arc::clone(&site.log), .register::<Webhook>());
         }
         assert_eq!([refused, unreadable].map(|id| site.state(id)), [(JobStatus::Dead, 1), (JobStatus::Dead, 3)]);
         let waiting = site.schema.jobs(venturi::JobFilter::new().kind("disable")).unwrap();
@@ -284,7 +253,7 @@ fn a_crash_counts_by_the_policy_of_its_own_kind_whoever_recovers_it() {
         let webhook = site.queue.enqueue(Webhook::Fails).unwrap().id;
         site.crash(plain);
         site.crash(webhook);
-        drain!(site, .backstop(Some(1)).register::<Undo>());
+        drain!(site, Arc::clone(&site.log), .backstop(Some(1)).register::<Undo>());
         assert_eq!(
             [plain, webhook].map(|id| (site.state(id), site.hours_until(id))),
             [0, 1].map(|it| ((JobStatus::Pending, 1), it))
@@ -294,7 +263,7 @@ fn a_crash_counts_by_the_policy_of_its_own_kind_whoever_recovers_it() {
         assert_eq!((site.queue.recover_stale().unwrap().repended, site.hours_until(webhook)), (1, 5));
 
         site.crash(webhook);
-        drain!(site, .backstop(None).register::<Undo>());
+        drain!(site, Arc::clone(&site.log), .backstop(None).register::<Undo>());
         assert_eq!(site.state(webhook), (JobStatus::Dead, 3));
         site.work();
         assert!(
@@ -312,11 +281,11 @@ fn the_backstop_of_a_worker_is_the_policy_of_its_kinds_until_other_code_runs() {
             site.queue.recover_stale().unwrap();
             site.job(id).status
         };
-        drain!(site, .backstop(Some(1)).register::<Plain>());
+        drain!(site, Arc::clone(&site.log), .backstop(Some(1)).register::<Plain>());
         assert_eq!(status_after_a_crash(), JobStatus::Dead);
         // On a busy machine, the worker may have stopped without leaving the list.
         site.sql("DELETE FROM {schema}.worker");
-        drain!(site, .register::<Plain>());
+        drain!(site, Arc::clone(&site.log), .register::<Plain>());
         assert_eq!(status_after_a_crash(), JobStatus::Pending);
     }
 }
@@ -343,7 +312,7 @@ fn a_follow_up_holds_while_any_live_worker_has_it() {
             .unwrap()
             .drain()
             .unwrap();
-        drain!(site, .register::<Disable>());
+        drain!(site, Arc::clone(&site.log), .register::<Disable>());
         site.told().len()
     };
     site.work();
@@ -364,7 +333,7 @@ fn a_policy_outlasts_its_worker_until_another_one_shows_that_it_lives() {
     let site = sites().next().unwrap();
     let follow_ups_of_a_cancel = || {
         site.queue.cancel(site.queue.enqueue(Hang).unwrap().id).unwrap();
-        drain!(site, .register::<Undo>());
+        drain!(site, Arc::clone(&site.log), .register::<Undo>());
         site.told().len()
     };
     site.sql(
@@ -387,7 +356,7 @@ fn a_time_in_an_error_replaces_the_backoff_and_counts_as_an_attempt() {
     for site in sites() {
         let tasks = [Webhook::Throttled, Webhook::ThrottledInStep, Webhook::ThrottledInAttempts];
         let ids = tasks.map(|it| site.queue.enqueue(it).unwrap().id);
-        drain!(site, .jitter(1.0).register::<Webhook>());
+        drain!(site, Arc::clone(&site.log), .jitter(1.0).register::<Webhook>());
         assert_eq!(ids.map(|id| (site.hours_until(id), site.state(id).1)), [(100, 1), (100, 1), (100, 0)]);
         site.work_after(99 * HOUR);
         assert_eq!(ids.map(|id| site.job(id).run_count), [1; 3]);
@@ -401,7 +370,7 @@ fn a_time_in_an_error_replaces_the_backoff_and_counts_as_an_attempt() {
 #[test]
 fn the_time_in_the_error_of_a_step_holds_although_the_run_fails_of_another() {
     for site in sites() {
-        let ids = [false, site.is_async].map(|it| site.queue.enqueue(Webhook::FailsBeside(it)).unwrap().id);
+        let ids = [false, site.is_async()].map(|it| site.queue.enqueue(Webhook::FailsBeside(it)).unwrap().id);
         site.work();
         site.work_after(10 * HOUR);
         assert_eq!(ids.map(|id| (site.state(id), site.hours_until(id))), [((JobStatus::Pending, 1), 90); 2]);

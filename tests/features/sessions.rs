@@ -9,11 +9,10 @@ use postgres::{Client, NoTls};
 use serde::{Deserialize, Serialize};
 use test_support::cluster;
 use venturi::{
-    Context, Effect, Enqueued, Error, ErrorKind, JobId, JobInfo, JobStatus, Merge, OnDuplicate, Outcome, Pending,
-    Prepared, Priority, SignalOutcome, Submit, Task, TaskError, r#async, blocking,
+    Context, Effect, Enqueued, Error, ErrorKind, JobId, JobStatus, Merge, OnDuplicate, Outcome, Pending, Prepared,
+    Priority, SignalOutcome, Submit, Task, TaskError, r#async, blocking,
 };
 
-use crate::harness::spare::SpareSchema;
 use crate::harness::text_only::TextOnly;
 
 const AWKWARD: &str = "\"{NULL}\", \\ 'é' 🦀";
@@ -71,15 +70,13 @@ impl App {
     }
 }
 
-struct Site {
-    schema: SpareSchema,
-    queue: blocking::Queue,
-}
+struct Sessions;
+
+type Site = super::site::Site<Sessions>;
 
 impl Site {
     fn new() -> Self {
-        let schema = SpareSchema::new();
-        Self { queue: blocking::Queue::connect(&schema.database()).unwrap(), schema }
+        Self::with(false, |_| Sessions)
     }
 
     fn apps(&self) -> [App; 2] {
@@ -87,14 +84,6 @@ impl Site {
         let client = runtime.block_on(connect()).unwrap();
         let futures = App::Futures(r#async::Queue::lazy(&self.schema.database()), client.into(), runtime);
         [App::Threads(blocking::Queue::lazy(&self.schema.database()), client_for_threads().into()), futures]
-    }
-
-    fn job(&self, id: JobId) -> JobInfo {
-        self.queue.job(id).unwrap().unwrap()
-    }
-
-    fn value<T: for<'a> postgres::types::FromSql<'a>>(&self, sql: &str) -> T {
-        client_for_threads().query_one(&sql.replace("{schema}", self.schema.name()), &[]).unwrap().get(0)
     }
 
     fn lines(&self, id: JobId) -> Vec<String> {

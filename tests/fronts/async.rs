@@ -30,7 +30,6 @@ mod bare_blocking {
         super::Async { mount: crate::suite::mount!(), executor: super::Executor::Bare, hands: super::Hands::Threads }
     }
 
-    crate::suite::bodies!(runs);
     crate::suite::bodies!(transactions);
     crate::suite::bodies! { tests:
         surrounding: [
@@ -43,14 +42,15 @@ mod bare_blocking {
 
 // The calls run without an executor, which shows that none needs one.
 async_front::executors! {
-    tokio_threads_spawning: TokioThreads, Spawned, crate::suite::bodies!(handlers);
-    bare: Bare, Inside, crate::suite::bodies!(brief);
+    tokio_threads_spawning: TokioThreads, Spawned, crate::suite::bodies!(brief);
     bare_queue: Bare, Inside, crate::suite::bodies!(queue);
 }
 
 /// Further executors, and the tests of the core that `blocking.rs` mounts, too.
 mod repeats {
     super::async_front::executors! {
+        tokio_threads_spawning: TokioThreads, Spawned, crate::suite::bodies!(handlers);
+        bare_blocking: Bare, Threads, crate::suite::bodies!(runs);
         tokio_current: TokioCurrent, Inside, crate::suite::bodies!(brief);
         smol_spawning: Smol, Spawned, crate::suite::bodies!(brief);
         bare: Bare, Inside, crate::suite::bodies!(handlers);

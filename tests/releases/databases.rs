@@ -23,8 +23,16 @@ use super::workflows::{Booking, Order};
 
 const PATIENCE: Duration = Duration::from_secs(120);
 
-const PRIVILEGES: &str = "SELECT relname, grantee::regrole, privilege_type FROM pg_class, aclexplode(relacl)
-    WHERE relnamespace = 'frozen_schema'::regnamespace AND grantee <> relowner";
+/// Of tables, and of the columns of tables on which the role lacks them as a whole.
+const PRIVILEGES: &str = "SELECT relname::text, grantee::regrole, privilege_type FROM pg_class, aclexplode(relacl)
+    WHERE relnamespace = 'frozen_schema'::regnamespace AND grantee <> relowner
+    UNION SELECT relname || '.' || attname, grantee::regrole, privilege_type
+    FROM pg_class c JOIN pg_attribute ON attrelid = c.oid, aclexplode(attacl)
+    WHERE relnamespace = 'frozen_schema'::regnamespace AND NOT has_table_privilege(grantee, c.oid, privilege_type)";
+
+/// No release reads them.
+const DROPPED_COLUMNS: &str =
+    "'{next_names,parted_at,parted_from,relatives,shared_cooldown,used_at,walked_at,held_until}'";
 
 #[track_caller]
 fn assert_same(found: &BTreeSet<String>, expected: &BTreeSet<String>, version: i32) {
@@ -36,24 +44,17 @@ fn assert_same(found: &BTreeSet<String>, expected: &BTreeSet<String>, version: i
 fn inventory(frozen: &mut Frozen) -> BTreeSet<String> {
     let inventory = file("src/schema/inventory.sql").replace("{schema_in_text}", "frozen_schema");
     let inventory = inventory.replace("$1::", "ARRAY[c.relname]::").replace("$2::", "ARRAY[p.proname]::");
-    let definitions = "WITH home AS (SELECT 'frozen_schema'::regnamespace::oid)
-        -- A dump and its restore drop parentheses of what the server has parsed.
-        SELECT relname, concat(reloptions, translate(pg_get_viewdef(oid), '()', '')) FROM pg_class WHERE relnamespace = (TABLE home)
-        UNION SELECT proname, translate(pg_get_functiondef(oid), CASE WHEN prosqlbody IS NULL THEN '' ELSE '()' END, '')
-          FROM pg_proc WHERE pronamespace = (TABLE home)
-        UNION SELECT conname, translate(pg_get_constraintdef(oid), '()', '') FROM pg_constraint
-          WHERE connamespace = (TABLE home)";
-    &frozen.rows(&inventory) | &frozen.rows(definitions)
+    &frozen.rows(&inventory) | &frozen.rows(include_str!("definitions.sql"))
 }
 
 /// Queries for all that is stored, which name the columns that there are now.
 fn queries_of_contents(frozen: &mut Frozen) -> Vec<String> {
-    let queries = frozen.rows(
+    let queries = frozen.rows(&format!(
         "SELECT format('SELECT %L, %s FROM %s', relname, string_agg('t.' || attname, ', '), c.oid::regclass || ' t')
          FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
          WHERE relnamespace = 'frozen_schema'::regnamespace AND relkind IN ('r', 'S') AND attnum > 0
-           AND relname <> 'migration' GROUP BY c.oid",
-    );
+           AND relname <> 'migration' AND attname <> ALL ({DROPPED_COLUMNS}) GROUP BY c.oid"
+    ));
     queries.iter().map(|row| row.trim_matches(['(', '"', ')']).to_owned()).collect()
 }
 
@@ -499,6 +500,34 @@ fn views_triggers_and_calls_of_users_keep_working() {
             "SELECT payload::text, priority, count(*) FROM frozen_schema.own_jobs WHERE kind = 'mail' GROUP BY 1, 2";
         assert_eq!(Vec::from_iter(frozen.rows(mails)), ["(1,0,2)", "(2,1,2)", "(3,2,2)", "(4,1,1)"]);
     }
+}
+
+#[test]
+fn an_unused_column_stays_if_a_view_of_the_user_has_it() {
+    let mut frozen = Frozen::of(42);
+    frozen.run_as("owner", "CREATE VIEW frozen_schema.own_limits AS SELECT * FROM frozen_schema.limits");
+    let before = frozen.rows("TABLE frozen_schema.own_limits");
+    frozen.migrate();
+    assert_same(&frozen.rows("TABLE frozen_schema.own_limits"), &before, 42);
+    let findings = Queue::lazy(&frozen.database("reader")).doctor().expect("findings");
+    let of_schema = Vec::from_iter(findings.iter().filter(|it| it.code.starts_with("schema")));
+    assert!(matches!(of_schema[..], [it] if it.severity == venturi::Severity::Note), "{findings:?}");
+    assert!(!work(&frozen, false).is_empty());
+}
+
+#[test]
+fn default_privileges_on_tables_are_enough_for_a_worker_in_a_new_schema() {
+    let mut frozen = Frozen::of(42);
+    frozen.run("DROP SCHEMA frozen_schema CASCADE; CREATE SCHEMA frozen_schema AUTHORIZATION frozen_schema_owner");
+    frozen.run_as(
+        "owner",
+        "GRANT USAGE ON SCHEMA frozen_schema TO frozen_schema_worker;
+         ALTER DEFAULT PRIVILEGES GRANT SELECT, INSERT, UPDATE, DELETE ON TABLES TO frozen_schema_worker",
+    );
+    frozen.migrate();
+    Queue::lazy(&frozen.database("worker")).enqueue(Order::Children).expect("a workflow");
+    let end = work(&frozen, false).pop();
+    assert_eq!(end.as_deref(), Some("Children: charged before false, got [Completed, Completed]"));
 }
 
 /// An application that owns its tables has no grants that a migration could copy.

@@ -10,6 +10,7 @@ mod databases;
 mod frozen;
 mod history;
 mod locks;
+mod once;
 mod policies;
 mod renames;
 mod tasks;

@@ -71,13 +71,13 @@ macro_rules! futures_only {
 
 async_front::executors! {
     futures_on_tokio: TokioThreads, Spawned, futures!();
-    threads_beside_futures: TokioCurrent, Threads, threads!();
     /// Tests that make no sense with threads.
     what_only_futures_can: Bare, Spawned, futures_only!();
 }
 
 mod repeats {
     super::async_front::executors! {
+        threads_beside_futures: TokioCurrent, Threads, threads!();
         futures_on_smol: Smol, Spawned, futures!();
         futures_inside: Bare, Inside, futures!();
     }

@@ -1,17 +1,19 @@
 -- cleanup_once: delete once keys whose time is over, the oldest first. Also delete what no lane needs any more, and the throughput
 --   of more than a day ago. Forget the cooldowns of kinds that are over, so that their claims are cheap again. Check the lanes of kinds without workers.
 --   Delete the links of chains whose jobs are gone, and the notes about wanted jobs that have started.
+--   Delete the IDs of signals, the markers of requeues and the tokens of forms that have expired.
 --   $1 from float8   as cleanup  $2 most int  rows of each table
 -- Rows: one: deleted bigint (the most in any table), reached float8, as cleanup; has_reports bool (take_unread_reports may find some).
 -- Locks: FOR UPDATE SKIP LOCKED, and those of check_unserved_lanes; never waits.
--- Index: once_age, chain_link_check, lane_age, rate_state_age, output_check, turn_idle and throughput_pkey, then TIDs; live_pkey, finished_pkey; kind_state_pkey and wanted_job_pkey, all of them.
+-- Index: kept_signal_id_age, requeue_marker_age, form_token_age,
+--   once_age, chain_link_check, lane_age, rate_state_age, output_check, turn_idle and throughput_pkey, then TIDs; live_pkey, finished_pkey; kind_state_pkey and wanted_job_pkey, all of them.
 -- Signals find a job by its key. So the key stays while its job has not ended, or may be retried. It is checked again after a day, or
--- less often for a job that has failed long ago, because those may be kept forever. A key that begins with chr(1) is no address.
+-- less often for a job that has failed long ago, because those may be kept forever.
 WITH expired AS MATERIALIZED (
   SELECT e.ctid AS tid, e.expires_at, coalesce(
     (SELECT interval '1 day' FROM "venturi".live l WHERE l.id = e.job_id),
     (SELECT greatest(interval '1 day', (now() - least(greatest(f.finished_at, now() - interval '1 year'), now())) / 10)
-     FROM "venturi".finished f WHERE f.id = e.job_id AND f.status + 0 > 3 AND ascii(e.key) > 1)) AS stays_for
+     FROM "venturi".finished f WHERE f.id = e.job_id AND f.status + 0 > 3 AND "venturi".is_once_key(e.key))) AS stays_for
   FROM "venturi".once e
   WHERE e.expires_at >= to_timestamp($1::float8) AND e.expires_at < now()
   ORDER BY e.expires_at
@@ -59,6 +61,33 @@ served AS (
     LIMIT $2::int
     FOR UPDATE SKIP LOCKED))
   RETURNING 1),
+signal_ids AS (
+  DELETE FROM "venturi".kept_signal_id kept
+  WHERE kept.ctid = ANY (ARRAY(
+    SELECT due.ctid FROM "venturi".kept_signal_id due
+    WHERE due.expires_at < now()
+    ORDER BY due.expires_at
+    LIMIT $2::int
+    FOR UPDATE SKIP LOCKED))
+  RETURNING 1),
+markers AS (
+  DELETE FROM "venturi".requeue_marker marker
+  WHERE marker.ctid = ANY (ARRAY(
+    SELECT due.ctid FROM "venturi".requeue_marker due
+    WHERE due.task_at < now() - interval '2 years'
+    ORDER BY due.task_at
+    LIMIT $2::int
+    FOR UPDATE SKIP LOCKED))
+  RETURNING 1),
+tokens AS (
+  DELETE FROM "venturi".form_token used
+  WHERE used.ctid = ANY (ARRAY(
+    SELECT due.ctid FROM "venturi".form_token due
+    WHERE due.expires_at < now()
+    ORDER BY due.expires_at
+    LIMIT $2::int
+    FOR UPDATE SKIP LOCKED))
+  RETURNING 1),
 -- Deletes the output of jobs that were discarded, or deleted by an older program. Each check of a job comes at twice the age of the last,
 -- so the cost does not grow with the history.
 checked AS MATERIALIZED (
@@ -82,7 +111,8 @@ old AS (
   RETURNING 1)
 SELECT greatest((SELECT $2::int WHERE "venturi".check_unserved_lanes()), count(*),
                 (SELECT count(*) FROM idle), (SELECT count(*) FROM rested), (SELECT count(*) FROM empty), (SELECT count(*) FROM old),
-                (SELECT count(*) FROM checked), (SELECT count(*) FROM served), "venturi".forget_links($2::int)) AS deleted,
+                (SELECT count(*) FROM checked), (SELECT count(*) FROM served), (SELECT count(*) FROM signal_ids),
+                (SELECT count(*) FROM markers), (SELECT count(*) FROM tokens), "venturi".forget_links($2::int)) AS deleted,
   extract(epoch FROM max(g.expires_at))::float8 AS reached,
   (SELECT r.kind FROM "venturi".unread_report r ORDER BY r.kind LIMIT 1) IS NOT NULL AS has_reports
 FROM expired g

@@ -3,7 +3,7 @@
 -- Rows: one per id: job, answer, kind (of a job that was deleted now), once_keys bigint, parent bigint. The answers are:
 --   0 gone   1 running   2 locked, or pending again   3 its parent is unfinished   4 it has children
 -- Locks: the jobs FOR UPDATE SKIP LOCKED, in the order of their ids. It waits only for their once keys.
--- Index: finished_pkey, live_pkey, live_children, finished_children, payload_pkey, journal_pkey, output_pkey, once_job.
+-- Index: finished_pkey, live_pkey, live_children, finished_children, payload_pkey, journal_pkey, output_pkey, once_job, requeue_marker_job.
 WITH asked AS MATERIALIZED (
   SELECT i.id, f.kind, f.parent,
     CASE WHEN l.state = 2 THEN 1
@@ -36,13 +36,20 @@ copies AS (
   WHERE e.job_id = ANY (ARRAY(
       SELECT DISTINCT a.parent FROM asked a
       WHERE a.id IN (SELECT g.id FROM gone g) AND (SELECT p.status FROM "venturi".finished p WHERE p.id = a.parent) = 3))
-    AND e.part_of IS NOT NULL AND left(e.attachment::text, 8) = '{"ends":'),
+    AND coalesce(e.copies_children, "venturi".reads_as_ends(e.event, e.part_of, e.attachment))),
 earlier_outputs AS (
   DELETE FROM "venturi".output o WHERE o.job_id = ANY (ARRAY(SELECT a.id FROM asked a WHERE a.answer = 0))),
+erased AS (
+  SELECT gone.id FROM gone
+  UNION ALL
+  SELECT asked.id FROM asked WHERE asked.answer = 0),
+markers AS (
+  DELETE FROM "venturi".requeue_marker marker
+  WHERE marker.job_id = ANY (ARRAY(TABLE erased))),
 keys AS (
-  DELETE FROM "venturi".once o
-  WHERE o.job_id = ANY (ARRAY(SELECT g.id FROM gone g UNION ALL SELECT a.id FROM asked a WHERE a.answer = 0))
-  RETURNING o.job_id, ascii(o.key) > 1 AS is_once_key)
+  DELETE FROM "venturi".once own
+  WHERE own.job_id = ANY (ARRAY(TABLE erased))
+  RETURNING own.job_id, "venturi".is_once_key(own.key))
 SELECT a.id AS job, coalesce(a.answer, CASE WHEN a.id IN (SELECT g.id FROM gone g) THEN 0 ELSE 2 END)::smallint AS answer,
   a.kind, a.parent, (SELECT count(*) FROM keys k WHERE k.job_id = a.id AND k.is_once_key) AS once_keys
 FROM asked a

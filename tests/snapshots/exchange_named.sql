@@ -20,14 +20,14 @@ gone AS (
         SELECT l.ctid FROM "venturi".live l
         WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = 2
         FOR UPDATE SKIP LOCKED) l))
-  RETURNING id, created_at, visible_at, run_count, failure_count, priority, claimed_by, claimed_at, carry, kind, dedup_key, payload, trace, lane, parent, unique_key, origins,
+  RETURNING id, created_at, visible_at, run_count, failure_count, priority, claimed_by, claimed_at, carry, kind, dedup_key, payload, trace, lane, parent, unique_key, origins, follows,
     array_position($14::bigint[], id) AS noted),
 -- Not parts/finish.sql: its care for rows that were written by hand costs the server 5 % more in each of these settlements.
 done AS (
   INSERT INTO "venturi".finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome,
-    claimed_by, claimed_at, carry, note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key, origins)
+    claimed_by, claimed_at, carry, note, attachment, kind, dedup_key, payload, trace, lane, parent, unique_key, origins, follows)
   SELECT id, created_at, visible_at, run_count, failure_count, priority, 3, 3,
-    claimed_by, claimed_at, carry, ($15::text[])[noted], ($16::json[])[noted], kind, dedup_key, payload, trace, lane, parent, unique_key, origins
+    claimed_by, claimed_at, carry, ($15::text[])[noted], ($16::json[])[noted], kind, dedup_key, payload, trace, lane, parent, unique_key, origins, follows
   FROM gone
   RETURNING id, run_count, kind, lane)
 SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, d.unread, d.freed_kinds, c.*,

@@ -43,7 +43,7 @@ look AS MATERIALIZED (
             FROM with_once k WHERE k.kind IS NOT NULL)
           SELECT o.job_id FROM with_once k
           CROSS JOIN LATERAL (SELECT o.job_id FROM "venturi".once o WHERE o.kind = k.kind AND o.key = $21::text OFFSET 0) o
-          WHERE ascii($21::text) > 1)))
+          WHERE "venturi".is_once_key($21::text))))
         AND ($5::float8 = '-Infinity' OR j.created_at >= to_timestamp($5::float8))
         AND ($6::float8 = 'Infinity' OR j.created_at < to_timestamp($6::float8))
         AND ($7::float8 = '-Infinity' OR j.finished_at >= to_timestamp($7::float8))

@@ -20,17 +20,23 @@ WITH asked AS MATERIALIZED (
     (SELECT o.job_id FROM "venturi".output o WHERE $5::bool AND o.job_id < $4::bigint ORDER BY o.job_id DESC OFFSET $6::int LIMIT 1),
     $3::bigint, 1) AS floor),
 look AS MATERIALIZED (
-  SELECT l.id, l.kind, l.lane, l.origins, l.parent, true AS is_unfinished
+  SELECT l.id, l.kind, l.lane, l.origins, l.parent, l.follows, true AS is_unfinished
   FROM "venturi".live l WHERE l.id >= (SELECT a.floor FROM asked a) AND l.id < $4::bigint
   UNION ALL
-  SELECT f.id, f.kind, f.lane, f.origins, f.parent, false
+  SELECT f.id, f.kind, f.lane, f.origins, f.parent, f.follows, false
   FROM "venturi".finished f WHERE $5::bool AND f.id >= (SELECT a.floor FROM asked a) AND f.id < $4::bigint),
--- Reading each payload would take long. One job of a kind shows that it has follow-ups, also if no code declares them any more.
+-- The kinds that may have follow-ups without origins. Those of older releases have no `follows`.
 follow_up_kinds AS MATERIALIZED (
-  SELECT k.kind FROM (
-    SELECT j.kind, min(j.id) AS id FROM look j WHERE j.parent IS NULL AND j.origins IS NULL AND coalesce(j.lane, '') = '' GROUP BY j.kind OFFSET 0) k
-  WHERE k.kind = ANY (ARRAY(SELECT p.follow_up FROM "venturi".policy p WHERE p.follow_up IS NOT NULL ORDER BY p.kind))
-     OR "venturi".followed_job(k.id) IS NOT NULL),
+  SELECT oldest.kind
+  FROM (
+    SELECT job.kind, min(job.id) AS id, bool_or(job.follows IS NOT NULL) AS has_follow_ups
+    FROM look job
+    WHERE job.parent IS NULL AND job.origins IS NULL AND coalesce(job.lane, '') = ''
+    GROUP BY job.kind
+    OFFSET 0) oldest
+  WHERE oldest.has_follow_ups
+    OR oldest.kind = ANY (ARRAY(SELECT rule.follow_up FROM "venturi".policy rule ORDER BY rule.kind))
+    OR "venturi".followed_job(oldest.id) IS NOT NULL),
 parents AS MATERIALIZED (
   SELECT p.id, EXISTS (SELECT FROM "venturi".live l WHERE l.id = p.id OFFSET 0) AS is_unfinished
   FROM asked a, (SELECT DISTINCT j.parent FROM look j WHERE j.parent IS NOT NULL OFFSET 0) p (id)
@@ -64,7 +70,7 @@ namesakes AS (
     AND j.id > coalesce((SELECT min(e.id) FROM page e HAVING count(*) >= $7::int), 0))
 SELECT p.id, p.kind, p.is_unfinished,
   CASE WHEN p.parent IS NOT NULL THEN ("venturi".family_in_lane(p.parent, $1::text, a.kinds)).needed_by END AS needed_by,
-  (SELECT count(*) FROM "venturi".once o WHERE o.job_id = p.id AND ascii(o.key) > 1) AS once_keys,
+  (SELECT count(*) FROM "venturi".once o WHERE o.job_id = p.id AND "venturi".is_once_key(o.key)) AS once_keys,
   coalesce((SELECT min(e.id) FROM page e HAVING count(*) >= $7::int), nullif(a.floor, greatest($3::bigint, 1))) AS floor,
   least((SELECT l.id FROM "venturi".live l ORDER BY l.id LIMIT 1), (SELECT f.id FROM "venturi".finished f ORDER BY f.id LIMIT 1)) AS lowest,
   greatest((SELECT l.id FROM "venturi".live l ORDER BY l.id DESC LIMIT 1),

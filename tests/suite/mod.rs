@@ -297,7 +297,7 @@ pub(crate) mod waiting;
 /// Mounts tests in a module that has a function `front`.
 ///
 /// * `brief` is for each executor. It has the ways in which `runs` end, `calls` wait, and `transactions` do both.
-/// * `handlers` is for each place where handlers run. It adds the other tests of runs.
+/// * `handlers` is for each place where handlers run. It adds the other tests of runs. The second front-end is a repeat.
 /// * `queue` is for each front-end. It has the other methods of a queue.
 /// * `engine` has what only depends on the core and the server. The second front-end is a repeat.
 /// * `slow` is the same for the tests that take long.

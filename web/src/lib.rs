@@ -68,6 +68,8 @@ use axum::routing::{get, post};
 use venturi::r#async::Queue;
 
 pub use access::Access;
+#[doc(hidden)]
+pub use text::length;
 
 use frame::Frame;
 use visit::Site;

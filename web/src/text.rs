@@ -46,8 +46,9 @@ pub(crate) fn age(time: Duration) -> String {
     whole.split(' ').take(2).collect::<Vec<_>>().join(" ")
 }
 
-/// As [`age`], but also for a short time.
-pub(crate) fn length(time: Duration) -> String {
+/// A time in its two largest units, or more exactly if it is short. The CLI shows run times in the same way.
+#[must_use]
+pub fn length(time: Duration) -> String {
     match time.as_millis() {
         0 => "<1ms".to_owned(),
         milliseconds @ 1..1_000 => format!("{milliseconds}ms"),

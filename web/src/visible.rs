@@ -1,13 +1,9 @@
 //! Spells out the characters with which a text could rearrange a page or a line of the log.
 
+use venturi::rearranges;
+
 /// The attributes that people read. All others may go back to the server.
 const READ: [&str; 5] = [" title=", " placeholder=", " alt=", " aria-label=", " data-label="];
-
-/// The controls of bidirectional text, and the separators of lines and paragraphs. The joiners U+200C and U+200D are not among
-/// them, because emoji and Persian need them.
-fn rearranges(letter: char) -> bool {
-    matches!(letter, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
-}
 
 /// Writes them as escapes, such as `\u{202e}`.
 pub(crate) fn text(text: &str) -> String {

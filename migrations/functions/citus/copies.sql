@@ -12,7 +12,7 @@ DECLARE
   -- The others read no table, or only run on the coordinator.
   names  CONSTANT text := (
     SELECT string_agg(DISTINCT split_part(f, '(', 1), '|') FROM unnest(ARRAY[{functions}]) f
-    WHERE split_part(f, '(', 1) <> ALL ('{add_histograms,check_new_job,check_signal,current_trace,demand,enqueue,gap_of_starts,has_origin,id_range_size,is_loading_dump,is_misplaced,is_restored,list_shards,next_id,place_in_id_range,push_or_start,push_signal,push_signal_key,recheck_lanes,refuse_if_misplaced,send_or_start,send_signal,signal,signal_key,waits_in_note,with_origin}'));
+    WHERE split_part(f, '(', 1) <> ALL ('{add_histograms,check_new_job,check_signal,current_trace,demand,enqueue,gap_of_starts,has_origin,id_range_size,is_loading_dump,is_misplaced,is_once_key,is_restored,list_shards,next_id,place_in_id_range,push_or_start,push_signal,push_signal_key,reads_as_ends,recheck_lanes,refuse_if_misplaced,send_or_start,send_signal,signal,signal_key,waits_in_note,with_origin}'));
   part   record;
   piece  record;
   script text;

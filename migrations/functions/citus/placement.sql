@@ -1,5 +1,7 @@
 -- On Citus, the functions for the node name its tables, such as live_102008. A table keeps that name when its schema moves.
 -- But it gets another one in a restore, and its first one when its schema is distributed by hand. `migrate` then makes the functions anew.
+--
+-- A single server has the functions of this file, too, because they notice that a schema has come to Citus, or has left it.
 
 -- The tables of the schema with their names on the node. There are none unless Citus has distributed the schema.
 CREATE OR REPLACE FUNCTION {schema}.list_shards() RETURNS TABLE (table_name text, shard_name text)
@@ -45,3 +47,9 @@ BEGIN
   END IF;
 END
 $venturi_refuse_if_misplaced$;
+
+-- How many IDs a range of ids.sql has. After a move away from Citus, `repair` skips the last one.
+-- 90,000 ranges fit below 2^53, up to which JavaScript reads numbers exactly.
+CREATE OR REPLACE FUNCTION {schema}.id_range_size() RETURNS bigint
+LANGUAGE sql IMMUTABLE
+AS $venturi_id_range_size$ SELECT 100000000000 $venturi_id_range_size$;

@@ -56,16 +56,6 @@ BEGIN
 END
 $venturi_announce_ids$;
 
--- The same for one job, or NULL. Queues of schema 42 and older call it.
-CREATE OR REPLACE FUNCTION {schema}.announce_jobs(news text, job bigint) RETURNS void
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, {schema}, pg_temp
-AS $venturi_announce_jobs$
-BEGIN
-  PERFORM announce_ids(news, ARRAY[job]);
-END
-$venturi_announce_jobs$;
-
 -- Empties the outbox, and keeps it open while 20 transactions a second use it. The caller has to claim the jobs or to send their news.
 --   opens    open it for a second, however few have used it
 -- Returns

@@ -63,7 +63,7 @@ END
 $venturi_confirm_policies$;
 
 -- A job is dead or cancelled. A trigger stores its follow-up and reports its unread signals, so that no way to end a job can miss that,
--- not even one of older code. The payload is a `DeadJob`. The function followed_job relies on how it begins.
+-- not even one of older code. The payload is a `DeadJob`.
 CREATE OR REPLACE FUNCTION {schema}.job_given_up() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -91,9 +91,9 @@ BEGIN
     json_build_object('job', NEW.id, 'cancelled', is_cancelled, 'error', NEW.note,
                       'task', coalesce(NEW.payload, (SELECT p.body FROM payload p WHERE p.job_id = NEW.id))),
     NEW.priority, 0, NULL, NULL, 'independent', '*', NULL, NULL, false, true, NEW.trace) e;
-  IF NEW.origins IS NOT NULL OR NEW.lane > '' THEN
-    UPDATE live l SET origins = with_origin(NEW.origins, NEW.kind, NEW.lane) WHERE l.id = next_job;
-  END IF;
+  UPDATE live follow_up
+  SET follows = NEW.id, origins = with_origin(NEW.origins, NEW.kind, NEW.lane)
+  WHERE follow_up.id = next_job;
   RETURN NULL;
 END
 $venturi_job_given_up$;

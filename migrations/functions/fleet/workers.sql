@@ -3,7 +3,7 @@
 -- A transaction locks the row of a worker before it changes its declarations. Then it calls apply_declarations.
 --
 -- The setting `venturi.declaring` tells the triggers whose write it is: 'derived' in store_strictest_limits, 'inherited' in
--- move_rules, 'older' in the statement of a worker of version 10 or 11.
+-- move_rules, 'older' in the statement of a worker of schema 10.
 
 -- The strictest of all declarations for these names, field by field.
 CREATE OR REPLACE FUNCTION {schema}.strictest_limits(all_names text[]) RETURNS record

@@ -76,7 +76,7 @@ SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 AS $venturi_rules_changed$
 DECLARE
-  of_kind CONSTANT text[] := '{in_all,kind_starts,kind_period,kind_burst,kind_windows,changed_at,held_until}';
+  of_kind CONSTANT text[] := '{in_all,kind_starts,kind_period,kind_burst,kind_windows,changed_at}';
 BEGIN
   IF TG_TABLE_SCHEMA <> (current_schemas(false))[2] THEN
     PERFORM refuse_foreign_table();

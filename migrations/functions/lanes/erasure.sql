@@ -12,7 +12,7 @@ BEGIN
 END
 $venturi_is_being_erased$;
 
--- Deletes the limits and cooldowns of a lane, and what claims remember of it. Returns how many limits and cooldowns were in force.
+-- Deletes the limits and cooldowns of a lane, and what claims and requeues remember of it. Returns how many limits and cooldowns were in force.
 -- Locks: advisory, on the lane, to the end of the transaction. It waits for claims, which never wait for a lane.
 CREATE OR REPLACE FUNCTION {schema}.forget_lane(of_lane text, kinds text[], OUT limits_gone bigint, OUT cooldowns_gone bigint)
 LANGUAGE plpgsql VOLATILE
@@ -28,7 +28,7 @@ DECLARE
       UNION SELECT l.kind FROM limits l WHERE l.lane = of_lane
       UNION SELECT s.kind FROM lane s WHERE s.lane = of_lane
       UNION SELECT r.kind FROM rate_state r WHERE r.lane = of_lane
-      UNION SELECT r.kind FROM shared_rule r WHERE r.lane = of_lane) n
+      UNION SELECT marker.kind FROM requeue_marker marker WHERE marker.lane = of_lane) n
     WHERE kinds IS NULL OR n.kind = ANY (kinds));
   all_names CONSTANT text[] := ARRAY(SELECT DISTINCT unnest(names_of(n.kind)) FROM unnest(names) n (kind) ORDER BY 1);
 BEGIN
@@ -38,7 +38,7 @@ BEGIN
   WITH gone AS (DELETE FROM lane s WHERE s.kind = ANY (all_names) AND s.lane = of_lane RETURNING s.cools_until)
   SELECT count(*) INTO cooldowns_gone FROM gone g WHERE g.cools_until > now();
   DELETE FROM rate_state r WHERE r.kind = ANY (all_names) AND r.lane = of_lane;
-  DELETE FROM shared_rule r WHERE r.kind = ANY (all_names) AND r.lane = of_lane;
+  DELETE FROM requeue_marker marker WHERE marker.kind = ANY (all_names) AND marker.lane = of_lane;
   -- A job that has come since the erasure needs its change or its turn. One statement sees the job if it sees the change.
   WITH idle AS MATERIALIZED (
     SELECT WHERE NOT EXISTS (

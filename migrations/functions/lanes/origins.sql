@@ -1,7 +1,8 @@
 -- Which jobs belong to a lane, for its erasure. `kinds` limits whose lanes count, and NULL means all kinds.
 --
 -- A job belongs to a lane if it has that lane, or if its parent belongs to it, or the job that it follows. Those may be deleted first, so
--- the column `origins` has their lanes. Workers of schema 37 neither write nor keep that column, so the jobs themselves are asked, too.
+-- the column `origins` has their lanes. The jobs themselves are asked, too, because a chain may get its lane only with a successor, and
+-- workers of schema 37 neither write nor keep that column.
 
 -- The origins of what a job causes: its own ones, and its lane if it has one.
 CREATE OR REPLACE FUNCTION {schema}.with_origin(origins text[], kind text, lane text) RETURNS text[]
@@ -24,22 +25,6 @@ BEGIN
 END
 $venturi_has_origin$;
 
--- The job that this one follows. NULL means that it is no follow-up.
--- Trap: the operators of json fail on a NUL anywhere in a value. So the payload is read as text.
-CREATE OR REPLACE FUNCTION {schema}.followed_job(job bigint) RETURNS bigint
-LANGUAGE plpgsql STABLE
-SET search_path = pg_catalog, {schema}, pg_temp
-SET enable_seqscan = off
-AS $venturi_followed_job$
-DECLARE
-  body CONSTANT text COLLATE "C" := coalesce(
-    (SELECT l.payload FROM live l WHERE l.id = job), (SELECT f.payload FROM finished f WHERE f.id = job),
-    (SELECT p.body FROM payload p WHERE p.job_id = job));
-BEGIN
-  RETURN substring(left(body, 50) FROM '^[{]"job" : ([0-9]{1,18}), "cancelled" : ');
-END
-$venturi_followed_job$;
-
 -- Whether a job belongs to the lane. It also finds the nearest job outside the lane, among this one and its ancestors, and returns it as
 -- `needed_by` unless it has completed. Such a job may be the parent of several customers' jobs, and may still read how they have ended.
 CREATE OR REPLACE FUNCTION {schema}.family_in_lane(job bigint, of_lane text, kinds text[], OUT belongs boolean, OUT needed_by bigint)
@@ -56,9 +41,15 @@ BEGIN
   -- Parents that were written by hand may form a circle.
   WHILE job <> ALL (seen) LOOP
     seen := seen || job;
-    SELECT l.kind, l.lane, l.origins, l.parent, false AS has_completed INTO it FROM live l WHERE l.id = job;
+    SELECT own.kind, own.lane, own.origins, own.parent, own.follows, false AS has_completed INTO it
+    FROM live own
+    WHERE own.id = job;
     IF NOT FOUND THEN
-      SELECT f.kind, f.lane, f.origins, f.parent, f.status = {status.completed} AS has_completed INTO it FROM finished f WHERE f.id = job;
+      SELECT own.kind, own.lane, own.origins, own.parent, own.follows,
+        own.status = {status.completed} AS has_completed
+      INTO it
+      FROM finished own
+      WHERE own.id = job;
     END IF;
     EXIT WHEN NOT FOUND;
     IF it.lane = of_lane AND (kinds IS NULL OR it.kind = ANY (kinds)) OR of_lane = ANY (it.origins) AND has_origin(it.origins, of_lane, kinds) THEN
@@ -71,7 +62,11 @@ BEGIN
         needed_by := job;
       END IF;
       is_outside := true;
-      job        := coalesce(it.parent, CASE WHEN it.origins IS NULL AND coalesce(it.lane, '') = '' THEN followed_job(job) END);
+      job        := CASE
+        WHEN it.parent IS NOT NULL THEN it.parent
+        WHEN it.origins IS NULL AND coalesce(it.lane, '') = ''
+          THEN coalesce(it.follows, followed_job(job))
+      END;
     END IF;
   END LOOP;
 END

@@ -14,26 +14,6 @@ BEGIN
 END
 $venturi_first_job$;
 
--- The row in `once` with which schema 42 named the successor of a job that it discarded.
-CREATE OR REPLACE FUNCTION {schema}.successor_key(job bigint) RETURNS text
-LANGUAGE sql IMMUTABLE
-AS $venturi_successor_key$
-  SELECT chr(1) || 'after ' || job::text
-$venturi_successor_key$;
-
--- The successor that the job's own rows name. Chains of schema 42 may have no other link.
-CREATE OR REPLACE FUNCTION {schema}.noted_successor(job bigint) RETURNS bigint
-LANGUAGE plpgsql STABLE STRICT
-AS $venturi_noted_successor$
-DECLARE
-  entry CONSTANT record := named_entry(job, 'continue_as (successor)', false);
-BEGIN
-  RETURN coalesce(
-    substring(entry.value::text FROM '^[{]"successor" : ([0-9]{1,18}),')::bigint,
-    (SELECT o.job_id FROM once o WHERE o.kind = '' AND o.key = successor_key(job)));
-END
-$venturi_noted_successor$;
-
 -- The next job of the chain that is still known. NULL means that this one has not handed over.
 CREATE OR REPLACE FUNCTION {schema}.successor_of(job bigint) RETURNS bigint
 LANGUAGE plpgsql STABLE STRICT

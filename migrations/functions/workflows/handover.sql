@@ -35,7 +35,7 @@ BEGIN
   -- The kind was renamed. Senders find the successor under either name, whichever version of the code they have.
   INSERT INTO once (kind, key, job_id, lane, expires_at, is_over)
   SELECT DISTINCT ON (o.key) next_kind, o.key, job, o.lane, o.expires_at, o.is_over FROM once o
-  WHERE o.job_id = job AND ascii(o.key) > 1 AND o.kind <> next_kind COLLATE "C"
+  WHERE o.job_id = job AND is_once_key(o.key) AND o.kind <> next_kind COLLATE "C"
     AND NOT EXISTS (
       SELECT FROM once taken
       WHERE taken.kind = next_kind COLLATE "C" AND taken.key = o.key AND holds_key(taken.job_id, o.key, true)
@@ -43,7 +43,7 @@ BEGIN
   ON CONFLICT (kind, key) DO UPDATE SET job_id = job;
   PERFORM remember_signal_ids(job, NULL, true);
   UPDATE once o SET job_id = successor, lane = (SELECT l.lane FROM live l WHERE l.id = successor)
-  WHERE o.job_id = job AND ascii(o.key) > 1;
+  WHERE o.job_id = job AND is_once_key(o.key);
 END
 $venturi_pass_on_keys$;
 
@@ -69,7 +69,7 @@ CREATE OR REPLACE FUNCTION {schema}.refuse_if_replaced(job bigint) RETURNS void
 LANGUAGE plpgsql STABLE
 AS $venturi_refuse_if_replaced$
 BEGIN
-  IF NOT EXISTS (SELECT FROM once o WHERE o.job_id = job AND ascii(o.key) > 1) AND EXISTS (
+  IF NOT EXISTS (SELECT FROM once o WHERE o.job_id = job AND is_once_key(o.key)) AND EXISTS (
     SELECT FROM journal e
     WHERE e.job_id = job AND e.event + 0 = {event.signal} AND e.attachment IS NULL AND e.part_of IS NOT NULL)
   THEN
@@ -139,13 +139,4 @@ BEGIN
   END IF;
   RETURN successor;
 END
-$venturi_hand_over$;
-
--- The handover of workers of schema 42.
-CREATE OR REPLACE FUNCTION {schema}.hand_over(job bigint, next_kind text, next_payload json, is_discarded boolean)
-RETURNS bigint
-LANGUAGE sql VOLATILE
-SET search_path = pg_catalog, {schema}, pg_temp
-AS $venturi_hand_over$
-  SELECT hand_over(job, next_kind, next_payload, is_discarded, NULL)
 $venturi_hand_over$;

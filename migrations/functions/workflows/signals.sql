@@ -103,13 +103,6 @@ BEGIN
 END
 $venturi_store_signal$;
 
--- Stores a signal that is not pushed, for queues of schema 31.
-CREATE OR REPLACE FUNCTION {schema}.store_signal(
-  id bigint, kinds text[], key text, name text, value json, OUT answer text, OUT job bigint, OUT kind text)
-LANGUAGE sql VOLATILE
-SET search_path = pg_catalog, {schema}, pg_temp
-AS $venturi_store_first_signal$ SELECT * FROM store_signal(id, kinds, key, name, value, false, NULL) $venturi_store_first_signal$;
-
 -- Fails if a signal can't be stored as it is.
 CREATE OR REPLACE FUNCTION {schema}.check_signal(name text, value json, signal_id text) RETURNS void
 LANGUAGE plpgsql STABLE

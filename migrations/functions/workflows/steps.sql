@@ -3,7 +3,7 @@
 -- Stores the results of steps, if their runs still have their jobs. It also checks each claim for the next step.
 CREATE OR REPLACE FUNCTION {schema}.store_steps(
   worker text, ids bigint[], runs int[], names text[], results json[], parts_of text[],
-  begun timestamptz[], last_steps text[])
+  begun timestamptz[], last_steps text[], are_copies boolean[])
 RETURNS TABLE (answer smallint, result json, lease double precision, at timestamptz)
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -29,9 +29,10 @@ BEGIN
           AND (last_steps[nth] IS NULL OR entry_of_step(job.id, last_steps[nth], false) IS NOT NULL)
         FOR KEY SHARE) held ON true),
     stored AS (
-      INSERT INTO journal (job_id, run_no, event, at, note, attachment, part_of, claimed_at)
+      INSERT INTO journal (
+        job_id, run_no, event, at, note, attachment, part_of, claimed_at, copies_children)
       SELECT id, runs[nth], CASE WHEN results[nth] IS NULL THEN {event.signal} ELSE {event.step} END,
-        statement_timestamp(), names[nth], results[nth], parts_of[nth], begun[nth]
+        statement_timestamp(), names[nth], results[nth], parts_of[nth], begun[nth], are_copies[nth]
       FROM asked
       WHERE id IS NOT NULL
       ORDER BY id, names[nth]

@@ -112,9 +112,9 @@ BEGIN
       SELECT true FROM journal e, generate_series(1, (SELECT 1)) in_order
       WHERE e.job_id = j.id AND e.event > {event.before_steps} AND e.event + 0 = {event.signal} ORDER BY e.note LIMIT 1)
   LOOP
-    -- A role that was made by a script for schema 37 must still complete its jobs.
-    IF has_table_privilege('once', 'INSERT') THEN
-      PERFORM remember_signal_ids(job, NULL, false);
+    -- A role that was made by the script for an older release must still complete its jobs.
+    IF has_table_privilege('kept_signal_id', 'INSERT') THEN
+      PERFORM remember_signal_ids(job, series => NULL, binds_next_job => false);
     END IF;
     unread := (SELECT count(*) FROM unread_signals(job));
     IF unread > 0 THEN

@@ -4,8 +4,7 @@ use std::time::Duration;
 
 use crate::error::Error;
 use crate::features::admin::outcomes::{
-    CancelOutcome, CancelledAll, ChangeOutcome, ChangedAll, DeleteOutcome, DeletedAll, RequeueOutcome, RequeuedAll,
-    RunNowAll, RunNowOutcome,
+    CancelOutcome, CancelledAll, ChangeOutcome, ChangedAll, DeleteOutcome, DeletedAll,
 };
 use crate::features::admin::queries::change_pending::PendingChange;
 use crate::features::admin::queries::find::ReadJob;
@@ -82,68 +81,6 @@ impl crate::r#async::Queue {
     /// is not valid, or has an empty [`note`](JobFilter::note) or [`lane`](JobFilter::lane).
     pub async fn cancel_all(&self, filter: JobFilter) -> Result<CancelledAll, Error> {
         calls::cancel_all(&self.handle, filter).await
-    }
-
-    /// Makes a dead, cancelled or completed job pending again, and wakes a worker.
-    ///
-    /// **A completed job repeats all its effects.** For a job that has failed, prefer [`retry`](Self::retry).
-    ///
-    /// The job keeps its ID, its age, and so its place in the order. Its runs are counted on, its failures
-    /// start from 0. A dead or cancelled job continues from its carry. A completed one starts from the beginning. Its
-    /// former end becomes an entry of its journal, followed by an entry `requeued`.
-    ///
-    /// A job with a dedup key stays as it is while another pending job of its kind has the key, and has no step or signal yet. The result is
-    /// [`RequeueOutcome::Conflict`](crate::RequeueOutcome::Conflict) then. The same goes for a [unique job](crate::Submit::once_until_ended) while another one has its key.
-    ///
-    /// # Errors
-    /// As [`cancel`](Self::cancel). [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) also when another
-    /// session held the dedup key all the time.
-    pub async fn requeue(&self, id: JobId) -> Result<RequeueOutcome, Error> {
-        calls::requeue(&self.handle, id).await
-    }
-
-    /// Makes all jobs that match pending again, as [`requeue`](Self::requeue) does. Without a status in the filter,
-    /// these are the dead ones.
-    ///
-    /// Of several jobs with one dedup key, the one with the newest task comes back, and the others count as conflicts. They also do so
-    /// in later calls for two years, so that an old payload does not overwrite a new one. [`requeue`](Self::requeue) still brings them back.
-    /// That also goes for a dead job that was cancelled, and for a failed unique job whose key another job has taken since.
-    ///
-    /// The oldest jobs come first, so an ordered lane keeps its order. Children that match come with their parent, even beyond a `limit`.
-    ///
-    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
-    ///
-    /// # Errors
-    /// As [`cancel_all`](Self::cancel_all).
-    pub async fn requeue_all(&self, filter: JobFilter) -> Result<RequeuedAll, Error> {
-        calls::requeue_all(&self.handle, filter).await
-    }
-
-    /// Makes a job ready that waits for its due time or its next try, and wakes a worker.
-    ///
-    /// The job keeps its age, and so its place in the order. It also keeps its failures and its carry. If its kind
-    /// is paused, it runs when the kind is resumed.
-    ///
-    /// It also ends the sleep of a workflow. A job that waits for a signal or for children runs, and waits on.
-    /// If the job has continued as a new one, the call is for the [current job](Self::current_job) of its chain.
-    ///
-    /// # Errors
-    /// As [`cancel`](Self::cancel).
-    pub async fn run_now(&self, id: JobId) -> Result<RunNowOutcome, Error> {
-        calls::run_now(&self.handle, id).await
-    }
-
-    /// Makes all jobs that match and wait ready, as [`run_now`](Self::run_now) does. For example, call it when a
-    /// service is back that many jobs have failed for.
-    ///
-    /// It ends no sleep, and leaves workflows alone that wait for a sleep, a signal or children.
-    ///
-    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
-    ///
-    /// # Errors
-    /// As [`cancel_all`](Self::cancel_all).
-    pub async fn run_now_all(&self, filter: JobFilter) -> Result<RunNowAll, Error> {
-        calls::run_now_all(&self.handle, filter).await
     }
 
     /// Gives a pending job another priority, also if it is delayed, retrying or waits in a workflow.
@@ -424,68 +361,6 @@ impl crate::blocking::Queue {
     /// is not valid, or has an empty [`note`](JobFilter::note) or [`lane`](JobFilter::lane).
     pub fn cancel_all(&self, filter: JobFilter) -> Result<CancelledAll, Error> {
         block_on(calls::cancel_all(&self.handle, filter))
-    }
-
-    /// Makes a dead, cancelled or completed job pending again, and wakes a worker.
-    ///
-    /// **A completed job repeats all its effects.** For a job that has failed, prefer [`retry`](Self::retry).
-    ///
-    /// The job keeps its ID, its age, and so its place in the order. Its runs are counted on, its failures
-    /// start from 0. A dead or cancelled job continues from its carry. A completed one starts from the beginning. Its
-    /// former end becomes an entry of its journal, followed by an entry `requeued`.
-    ///
-    /// A job with a dedup key stays as it is while another pending job of its kind has the key, and has no step or signal yet. The result is
-    /// [`RequeueOutcome::Conflict`](crate::RequeueOutcome::Conflict) then. The same goes for a [unique job](crate::Submit::once_until_ended) while another one has its key.
-    ///
-    /// # Errors
-    /// As [`cancel`](Self::cancel). [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) also when another
-    /// session held the dedup key all the time.
-    pub fn requeue(&self, id: JobId) -> Result<RequeueOutcome, Error> {
-        block_on(calls::requeue(&self.handle, id))
-    }
-
-    /// Makes all jobs that match pending again, as [`requeue`](Self::requeue) does. Without a status in the filter,
-    /// these are the dead ones.
-    ///
-    /// Of several jobs with one dedup key, the one with the newest task comes back, and the others count as conflicts. They also do so
-    /// in later calls for two years, so that an old payload does not overwrite a new one. [`requeue`](Self::requeue) still brings them back.
-    /// That also goes for a dead job that was cancelled, and for a failed unique job whose key another job has taken since.
-    ///
-    /// The oldest jobs come first, so an ordered lane keeps its order. Children that match come with their parent, even beyond a `limit`.
-    ///
-    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
-    ///
-    /// # Errors
-    /// As [`cancel_all`](Self::cancel_all).
-    pub fn requeue_all(&self, filter: JobFilter) -> Result<RequeuedAll, Error> {
-        block_on(calls::requeue_all(&self.handle, filter))
-    }
-
-    /// Makes a job ready that waits for its due time or its next try, and wakes a worker.
-    ///
-    /// The job keeps its age, and so its place in the order. It also keeps its failures and its carry. If its kind
-    /// is paused, it runs when the kind is resumed.
-    ///
-    /// It also ends the sleep of a workflow. A job that waits for a signal or for children runs, and waits on.
-    /// If the job has continued as a new one, the call is for the [current job](Self::current_job) of its chain.
-    ///
-    /// # Errors
-    /// As [`cancel`](Self::cancel).
-    pub fn run_now(&self, id: JobId) -> Result<RunNowOutcome, Error> {
-        block_on(calls::run_now(&self.handle, id))
-    }
-
-    /// Makes all jobs that match and wait ready, as [`run_now`](Self::run_now) does. For example, call it when a
-    /// service is back that many jobs have failed for.
-    ///
-    /// It ends no sleep, and leaves workflows alone that wait for a sleep, a signal or children.
-    ///
-    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
-    ///
-    /// # Errors
-    /// As [`cancel_all`](Self::cancel_all).
-    pub fn run_now_all(&self, filter: JobFilter) -> Result<RunNowAll, Error> {
-        block_on(calls::run_now_all(&self.handle, filter))
     }
 
     /// Gives a pending job another priority, also if it is delayed, retrying or waits in a workflow.

@@ -3,26 +3,20 @@
 pub(crate) mod bulk;
 mod cancel_all;
 mod change_pending;
-mod requeue_all;
 pub(crate) mod scan;
 
 pub(crate) use cancel_all::cancel_all;
 pub(crate) use change_pending::{change_pending, set_priority_all};
-pub(crate) use requeue_all::requeue_all;
 
 use crate::error::{Error, ErrorKind};
 use crate::features::admin::calls::bulk::{Bulk, Order};
 use crate::features::admin::calls::scan::{MAX_SEARCHES, Scan, rows};
-use crate::features::admin::outcomes::{
-    CancelOutcome, DeleteOutcome, DeletedAll, RequeueOutcome, RunNowAll, RunNowOutcome,
-};
+use crate::features::admin::outcomes::{CancelOutcome, DeleteOutcome, DeletedAll};
 use crate::features::admin::queries::cancel::Cancel;
 use crate::features::admin::queries::delete::Delete;
 use crate::features::admin::queries::find::{CurrentJobs, FoundJobs, ReadJob};
 use crate::features::admin::queries::journal::ReadJournal;
 use crate::features::admin::queries::kinds::{PauseKind, ResumeKind};
-use crate::features::admin::queries::requeue::Requeue;
-use crate::features::admin::queries::run_now::{Replay, RunNow};
 use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::job::filter::{Cursor, JobFilter, JobPage, JournalPage};
 use crate::job::id::JobId;
@@ -38,7 +32,7 @@ use crate::sql::Operation;
 const EMPTY_SEARCH: u32 = 3;
 
 /// The statuses of finished jobs.
-const ENDS: [JobStatus; 3] = [JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled];
+pub(crate) const ENDS: [JobStatus; 3] = [JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled];
 pub(crate) const FAILED: [JobStatus; 2] = [JobStatus::Dead, JobStatus::Cancelled];
 const CANCELLABLE: [JobStatus; 3] = [JobStatus::Pending, JobStatus::Claimed, JobStatus::Dead];
 
@@ -113,62 +107,27 @@ async fn current_id(queue: &impl Runner, id: JobId) -> Result<JobId, Error> {
 }
 
 /// The job that a caller means by an ID: the current one of its chain, unless the caller expects a state of that very job.
-async fn meant_job(queue: &impl Runner, id: JobId) -> Result<JobId, Error> {
+pub(crate) async fn meant_job(queue: &impl Runner, id: JobId) -> Result<JobId, Error> {
     if queue.expected().is_some() { Ok(id) } else { current_id(queue, id).await }
 }
 
-pub(crate) async fn requeue(queue: &impl Runner, id: JobId) -> Result<RequeueOutcome, Error> {
-    change_one(queue, id, &ENDS, Requeue).await
-}
-
-pub(crate) async fn run_now(queue: &impl Runner, id: JobId) -> Result<RunNowOutcome, Error> {
-    let mut job = id;
+/// Changes a pending job. If it has ended, the change goes to the current job of its chain.
+pub(crate) async fn change_current<T, F: Future<Output = Result<Vec<(i64, Touched<T>)>, Error>>>(
+    queue: &impl Runner,
+    mut id: JobId,
+    change: impl Fn(Touch) -> F,
+    has_ended: fn(&T) -> bool,
+) -> Result<T, Error> {
     // The job may hand over between two statements.
     loop {
-        let outcome = change_one(queue, job, &[JobStatus::Pending], RunNow).await?;
-        let has_ended = matches!(outcome, RunNowOutcome::AlreadyFinished | RunNowOutcome::NotFound);
-        let current = if has_ended { meant_job(queue, job).await? } else { job };
-        if current == job {
+        let touch = touch_one(queue, id, &[JobStatus::Pending]).await?;
+        let outcome = only_outcome(id, change(touch).await?)?;
+        let current = if has_ended(&outcome) { meant_job(queue, id).await? } else { id };
+        if current == id {
             return Ok(outcome);
         }
-        job = current;
+        id = current;
     }
-}
-
-pub(crate) async fn run_now_all(queue: &impl Runner, filter: JobFilter) -> Result<RunNowAll, Error> {
-    make_ready(queue, filter, RunNow).await
-}
-
-pub(crate) async fn replay(queue: &impl Runner, id: JobId) -> Result<bool, Error> {
-    let touch = touch_one(queue, meant_job(queue, id).await?, &[JobStatus::Pending]).await?;
-    let answers = queue.run(Replay(touch)).await?;
-    Ok(answers.iter().any(|(_, answer)| matches!(answer, Touched::Outcome(RunNowOutcome::Ready, _))))
-}
-
-pub(crate) async fn replay_all(queue: &impl Runner, filter: JobFilter) -> Result<RunNowAll, Error> {
-    make_ready(queue, filter, Replay).await
-}
-
-async fn make_ready<O: Operation<Output = Vec<(i64, Touched<RunNowOutcome>)>>>(
-    queue: &impl Runner,
-    filter: JobFilter,
-    change: fn(Touch) -> O,
-) -> Result<RunNowAll, Error> {
-    let mut done = RunNowAll::default();
-    let tally = |outcome| {
-        match outcome {
-            RunNowOutcome::Ready => done.ready += 1,
-            // It waits for nothing but a worker, or it has changed since it was found.
-            RunNowOutcome::AlreadyReady
-            | RunNowOutcome::Running
-            | RunNowOutcome::AlreadyFinished
-            | RunNowOutcome::NotFound => return false,
-        }
-        true
-    };
-    let bulk = Bulk::begin(queue, Scan::new(filter, &[JobStatus::Pending])?, Order::OldestFirst).await?;
-    (done.skipped, done.next) = bulk.change_all(change, tally).await?;
-    Ok(done)
 }
 
 pub(crate) async fn delete(queue: &impl Runner, id: JobId) -> Result<DeleteOutcome, Error> {
@@ -206,7 +165,7 @@ async fn change_one<T, O: Operation<Output = Vec<(i64, Touched<T>)>>>(
     only_outcome(id, queue.run(change(touch)).await?)
 }
 
-fn only_outcome<T>(id: JobId, answers: Vec<(i64, Touched<T>)>) -> Result<T, Error> {
+pub(crate) fn only_outcome<T>(id: JobId, answers: Vec<(i64, Touched<T>)>) -> Result<T, Error> {
     // Its parent and its children may have further rows.
     match answers.into_iter().next() {
         Some((_, Touched::Outcome(outcome, _))) => Ok(outcome),
@@ -216,7 +175,7 @@ fn only_outcome<T>(id: JobId, answers: Vec<(i64, Touched<T>)>) -> Result<T, Erro
 }
 
 /// Names a job for a change. If the caller expects a state, the statement checks it again under the job's lock.
-async fn touch_one(queue: &impl Runner, id: JobId, statuses: &[JobStatus]) -> Result<Touch, Error> {
+pub(crate) async fn touch_one(queue: &impl Runner, id: JobId, statuses: &[JobStatus]) -> Result<Touch, Error> {
     let mut touch =
         Touch { ids: vec![id.get()], statuses: statuses.to_vec(), runs: Vec::new(), patient: true, by: queue.user() };
     if let Some((status, runs)) = queue.expected() {

@@ -1,4 +1,4 @@
-//! Administration: listing, counting, cancelling, requeueing and deleting jobs.
+//! Administration: listing, counting, cancelling, changing and deleting jobs.
 
 #[cfg(any(feature = "async", feature = "blocking"))]
 mod api;

@@ -1,7 +1,11 @@
 //! Retries: the methods of both `Queue`s.
 
-use super::calls;
-use super::outcomes::{RetriedAll, RetryOutcome};
+use super::calls::requeue::{requeue, requeue_all};
+use super::calls::retry::{retry, retry_all};
+use super::calls::run_now::{replay, replay_all, run_now, run_now_all};
+use super::calls::workflow::requeue_workflow;
+use super::outcomes::{RequeueOutcome, RequeuedAll, RetriedAll, RetryOutcome, RunNowAll, RunNowOutcome};
+use super::workflow::{RequeueOptions, RequeuedWorkflow};
 use crate::error::Error;
 use crate::job::filter::JobFilter;
 use crate::job::id::JobId;
@@ -37,7 +41,7 @@ impl crate::r#async::Queue {
     /// # }
     /// ```
     pub async fn retry(&self, id: JobId) -> Result<RetryOutcome, Error> {
-        calls::retry(&self.handle, id).await
+        retry(&self.handle, id).await
     }
 
     /// Retries all failed jobs that match, as [`retry`](Self::retry) does. Without a status in the filter, these are the retrying and
@@ -50,7 +54,7 @@ impl crate::r#async::Queue {
     /// # Errors
     /// As [`cancel_all`](Self::cancel_all).
     pub async fn retry_all(&self, filter: JobFilter) -> Result<RetriedAll, Error> {
-        calls::retry_all(&self.handle, filter).await
+        retry_all(&self.handle, filter).await
     }
 
     /// Returns the same queue for a decision about a job that somebody has seen with this status and this number of runs.
@@ -70,6 +74,101 @@ impl crate::r#async::Queue {
     #[must_use]
     pub fn if_still(&self, status: JobStatus, run_count: u32) -> Self {
         Self { handle: self.handle.if_still(status, run_count) }
+    }
+
+    /// Makes a dead, cancelled or completed job pending again, and wakes a worker.
+    ///
+    /// **A completed job repeats all its effects.** For a job that has failed, prefer [`retry`](Self::retry).
+    ///
+    /// The job keeps its ID, its age, and so its place in the order. Its runs are counted on, its failures
+    /// start from 0. A dead or cancelled job continues from its carry. A completed one starts from the beginning. Its
+    /// former end becomes an entry of its journal, followed by an entry `requeued`.
+    ///
+    /// A job with a dedup key stays as it is while another pending job of its kind has the key, and has no step or signal yet. The result is
+    /// [`RequeueOutcome::Conflict`](crate::RequeueOutcome::Conflict) then. The same goes for a [unique job](crate::Submit::once_until_ended) while another one has its key.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) also when another
+    /// session held the dedup key all the time.
+    pub async fn requeue(&self, id: JobId) -> Result<RequeueOutcome, Error> {
+        requeue(&self.handle, id).await
+    }
+
+    /// Makes all jobs that match pending again, as [`requeue`](Self::requeue) does. Without a status in the filter,
+    /// these are the dead ones.
+    ///
+    /// Of several jobs with one dedup key, the one with the newest task comes back, and the others count as conflicts. They also do so
+    /// in later calls for two years, so that an old payload does not overwrite a new one. [`requeue`](Self::requeue) still brings them back.
+    /// That also goes for a dead job that was cancelled, and for a failed unique job whose key another job has taken since.
+    ///
+    /// The oldest jobs come first, so an ordered lane keeps its order. Children that match come with their parent, even beyond a `limit`.
+    ///
+    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
+    ///
+    /// # Errors
+    /// As [`cancel_all`](Self::cancel_all).
+    pub async fn requeue_all(&self, filter: JobFilter) -> Result<RequeuedAll, Error> {
+        requeue_all(&self.handle, filter).await
+    }
+
+    /// Makes a job ready that waits for its due time or its next try, and wakes a worker.
+    ///
+    /// The job keeps its age, and so its place in the order. It also keeps its failures and its carry. If its kind
+    /// is paused, it runs when the kind is resumed.
+    ///
+    /// It also ends the sleep of a workflow. A job that waits for a signal or for children runs, and waits on.
+    /// If the job has continued as a new one, the call is for the [current job](Self::current_job) of its chain.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel).
+    pub async fn run_now(&self, id: JobId) -> Result<RunNowOutcome, Error> {
+        run_now(&self.handle, id).await
+    }
+
+    /// Makes all jobs that match and wait ready, as [`run_now`](Self::run_now) does. For example, call it when a
+    /// service is back that many jobs have failed for.
+    ///
+    /// It ends no sleep, and leaves workflows alone that wait for a sleep, a signal or children.
+    ///
+    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
+    ///
+    /// # Errors
+    /// As [`cancel_all`](Self::cancel_all).
+    pub async fn run_now_all(&self, filter: JobFilter) -> Result<RunNowAll, Error> {
+        run_now_all(&self.handle, filter).await
+    }
+
+    /// As [`requeue`](Self::requeue) for a dead or cancelled job, together with its dead children, or from an earlier step.
+    ///
+    /// The children are requeued first. If the call fails in between, repeat it.
+    ///
+    /// # Errors
+    /// As [`requeue`](Self::requeue). [`ErrorKind::Config`](crate::ErrorKind::Config) when the job has completed, or has not stored the step.
+    /// [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) when a step to forget has children that have not ended.
+    pub async fn requeue_workflow(&self, id: JobId, options: RequeueOptions) -> Result<RequeuedWorkflow, Error> {
+        requeue_workflow(&self.handle, id, options).await
+    }
+
+    /// Runs the handler of a waiting workflow again, with the code that is deployed now. Its sleeps, timeouts and backoffs keep their ends.
+    ///
+    /// Returns `false` if the job has not paused in a wait of a workflow, or is ready already.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel).
+    pub async fn replay(&self, id: JobId) -> Result<bool, Error> {
+        replay(&self.handle, id).await
+    }
+
+    /// As [`replay`](Self::replay), for all jobs that match. Call it after a deployment that removes a wait or renames a signal.
+    ///
+    /// A job that the new code can't read fails at once, and not only when its wait is over. Each such run counts as a failure.
+    ///
+    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
+    ///
+    /// # Errors
+    /// As [`cancel_all`](Self::cancel_all).
+    pub async fn replay_all(&self, filter: JobFilter) -> Result<RunNowAll, Error> {
+        replay_all(&self.handle, filter).await
     }
 }
 
@@ -100,7 +199,7 @@ impl crate::blocking::Queue {
     /// # }
     /// ```
     pub fn retry(&self, id: JobId) -> Result<RetryOutcome, Error> {
-        block_on(calls::retry(&self.handle, id))
+        block_on(retry(&self.handle, id))
     }
 
     /// Retries all failed jobs that match, as [`retry`](Self::retry) does. Without a status in the filter, these are the retrying and
@@ -113,7 +212,7 @@ impl crate::blocking::Queue {
     /// # Errors
     /// As [`cancel_all`](Self::cancel_all).
     pub fn retry_all(&self, filter: JobFilter) -> Result<RetriedAll, Error> {
-        block_on(calls::retry_all(&self.handle, filter))
+        block_on(retry_all(&self.handle, filter))
     }
 
     /// Returns the same queue for a decision about a job that somebody has seen with this status and this number of runs.
@@ -133,5 +232,100 @@ impl crate::blocking::Queue {
     #[must_use]
     pub fn if_still(&self, status: JobStatus, run_count: u32) -> Self {
         Self { handle: self.handle.if_still(status, run_count) }
+    }
+
+    /// Makes a dead, cancelled or completed job pending again, and wakes a worker.
+    ///
+    /// **A completed job repeats all its effects.** For a job that has failed, prefer [`retry`](Self::retry).
+    ///
+    /// The job keeps its ID, its age, and so its place in the order. Its runs are counted on, its failures
+    /// start from 0. A dead or cancelled job continues from its carry. A completed one starts from the beginning. Its
+    /// former end becomes an entry of its journal, followed by an entry `requeued`.
+    ///
+    /// A job with a dedup key stays as it is while another pending job of its kind has the key, and has no step or signal yet. The result is
+    /// [`RequeueOutcome::Conflict`](crate::RequeueOutcome::Conflict) then. The same goes for a [unique job](crate::Submit::once_until_ended) while another one has its key.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) also when another
+    /// session held the dedup key all the time.
+    pub fn requeue(&self, id: JobId) -> Result<RequeueOutcome, Error> {
+        block_on(requeue(&self.handle, id))
+    }
+
+    /// Makes all jobs that match pending again, as [`requeue`](Self::requeue) does. Without a status in the filter,
+    /// these are the dead ones.
+    ///
+    /// Of several jobs with one dedup key, the one with the newest task comes back, and the others count as conflicts. They also do so
+    /// in later calls for two years, so that an old payload does not overwrite a new one. [`requeue`](Self::requeue) still brings them back.
+    /// That also goes for a dead job that was cancelled, and for a failed unique job whose key another job has taken since.
+    ///
+    /// The oldest jobs come first, so an ordered lane keeps its order. Children that match come with their parent, even beyond a `limit`.
+    ///
+    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
+    ///
+    /// # Errors
+    /// As [`cancel_all`](Self::cancel_all).
+    pub fn requeue_all(&self, filter: JobFilter) -> Result<RequeuedAll, Error> {
+        block_on(requeue_all(&self.handle, filter))
+    }
+
+    /// Makes a job ready that waits for its due time or its next try, and wakes a worker.
+    ///
+    /// The job keeps its age, and so its place in the order. It also keeps its failures and its carry. If its kind
+    /// is paused, it runs when the kind is resumed.
+    ///
+    /// It also ends the sleep of a workflow. A job that waits for a signal or for children runs, and waits on.
+    /// If the job has continued as a new one, the call is for the [current job](Self::current_job) of its chain.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel).
+    pub fn run_now(&self, id: JobId) -> Result<RunNowOutcome, Error> {
+        block_on(run_now(&self.handle, id))
+    }
+
+    /// Makes all jobs that match and wait ready, as [`run_now`](Self::run_now) does. For example, call it when a
+    /// service is back that many jobs have failed for.
+    ///
+    /// It ends no sleep, and leaves workflows alone that wait for a sleep, a signal or children.
+    ///
+    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
+    ///
+    /// # Errors
+    /// As [`cancel_all`](Self::cancel_all).
+    pub fn run_now_all(&self, filter: JobFilter) -> Result<RunNowAll, Error> {
+        block_on(run_now_all(&self.handle, filter))
+    }
+
+    /// As [`requeue`](Self::requeue) for a dead or cancelled job, together with its dead children, or from an earlier step.
+    ///
+    /// The children are requeued first. If the call fails in between, repeat it.
+    ///
+    /// # Errors
+    /// As [`requeue`](Self::requeue). [`ErrorKind::Config`](crate::ErrorKind::Config) when the job has completed, or has not stored the step.
+    /// [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) when a step to forget has children that have not ended.
+    pub fn requeue_workflow(&self, id: JobId, options: RequeueOptions) -> Result<RequeuedWorkflow, Error> {
+        block_on(requeue_workflow(&self.handle, id, options))
+    }
+
+    /// Runs the handler of a waiting workflow again, with the code that is deployed now. Its sleeps, timeouts and backoffs keep their ends.
+    ///
+    /// Returns `false` if the job has not paused in a wait of a workflow, or is ready already.
+    ///
+    /// # Errors
+    /// As [`cancel`](Self::cancel).
+    pub fn replay(&self, id: JobId) -> Result<bool, Error> {
+        block_on(replay(&self.handle, id))
+    }
+
+    /// As [`replay`](Self::replay), for all jobs that match. Call it after a deployment that removes a wait or renames a signal.
+    ///
+    /// A job that the new code can't read fails at once, and not only when its wait is over. Each such run counts as a failure.
+    ///
+    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
+    ///
+    /// # Errors
+    /// As [`cancel_all`](Self::cancel_all).
+    pub fn replay_all(&self, filter: JobFilter) -> Result<RunNowAll, Error> {
+        block_on(replay_all(&self.handle, filter))
     }
 }

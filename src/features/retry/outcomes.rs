@@ -1,4 +1,4 @@
-//! The results of `retry` and `retry_all`.
+//! The results of the calls that let jobs run again.
 
 use crate::job::filter::Cursor;
 use crate::job::id::JobId;
@@ -72,4 +72,64 @@ impl RetriedAll {
         }
         true
     }
+}
+
+/// The result of [`requeue`](crate::blocking::Queue::requeue).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum RequeueOutcome {
+    /// The job is pending again.
+    Requeued,
+    /// The job is pending or running. Nothing was changed.
+    NotFinished,
+    /// This other job with the same kind and dedup key is pending, or it has the key of a unique job. Nothing was changed.
+    Conflict(JobId),
+    /// There is no such job.
+    NotFound,
+}
+
+/// The result of [`requeue_all`](crate::blocking::Queue::requeue_all).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RequeuedAll {
+    /// Jobs that are pending again.
+    pub requeued: u64,
+    /// Jobs that stay as they are, because another one is pending with the same kind and dedup key, has taken their unique key, or is their successor.
+    pub conflicts: u64,
+    /// Jobs that stay dead, because they were cancelled.
+    pub cancelled: u64,
+    /// Jobs whose rows other sessions held. Call again for them.
+    pub skipped: u64,
+    /// Where to continue, if the filter's [`limit`](crate::JobFilter::limit) has ended the call. Give it to
+    /// [`after`](crate::JobFilter::after). `None` means that all jobs are done.
+    pub next: Option<Cursor>,
+}
+
+/// The result of [`run_now`](crate::blocking::Queue::run_now).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum RunNowOutcome {
+    /// The job waited for its due time or its next try, and is ready now.
+    Ready,
+    /// The job was ready before. Nothing was changed.
+    AlreadyReady,
+    /// The job is running. Nothing was changed.
+    Running,
+    /// The job had ended before. Requeue it to run it again.
+    AlreadyFinished,
+    /// There is no such job.
+    NotFound,
+}
+
+/// The result of [`run_now_all`](crate::blocking::Queue::run_now_all) and [`replay_all`](crate::blocking::Queue::replay_all).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RunNowAll {
+    /// Jobs that waited, and are ready now.
+    pub ready: u64,
+    /// Jobs whose rows other sessions held. Call again for them.
+    pub skipped: u64,
+    /// Where to continue, if the filter's [`limit`](crate::JobFilter::limit) has ended the call. Give it to
+    /// [`after`](crate::JobFilter::after). `None` means that all jobs are done.
+    pub next: Option<Cursor>,
 }

@@ -3,13 +3,9 @@
 use serde::Serialize;
 
 use crate::error::Error;
-use crate::features::admin::calls::{replay, replay_all};
-use crate::features::admin::outcomes::RunNowAll;
 use crate::features::workflow::recipient::Recipient;
-use crate::features::workflow::requeue::{RequeueOptions, RequeuedWorkflow};
 use crate::handler::queries::signals::{SendSignalInside, SignalOutcome};
 use crate::handler::steps::unread::UnreadSignal;
-use crate::job::filter::JobFilter;
 use crate::job::id::JobId;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
@@ -206,39 +202,6 @@ impl crate::r#async::Queue {
     pub async fn set_signal_aside(&self, id: JobId, name: &str, number: u32) -> Result<bool, Error> {
         repairs::set_signal_aside(&self.handle, id, name, number).await
     }
-
-    /// As [`requeue`](Self::requeue) for a dead or cancelled job, together with its dead children, or from an earlier step.
-    ///
-    /// The children are requeued first. If the call fails in between, repeat it.
-    ///
-    /// # Errors
-    /// As [`requeue`](Self::requeue). [`ErrorKind::Config`](crate::ErrorKind::Config) when the job has completed, or has not stored the step.
-    /// [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) when a step to forget has children that have not ended.
-    pub async fn requeue_workflow(&self, id: JobId, options: RequeueOptions) -> Result<RequeuedWorkflow, Error> {
-        repairs::requeue_workflow(&self.handle, id, options).await
-    }
-
-    /// Runs the handler of a waiting workflow again, with the code that is deployed now. Its sleeps, timeouts and backoffs keep their ends.
-    ///
-    /// Returns `false` if the job has not paused in a wait of a workflow, or is ready already.
-    ///
-    /// # Errors
-    /// As [`cancel`](Self::cancel).
-    pub async fn replay(&self, id: JobId) -> Result<bool, Error> {
-        replay(&self.handle, id).await
-    }
-
-    /// As [`replay`](Self::replay), for all jobs that match. Call it after a deployment that removes a wait or renames a signal.
-    ///
-    /// A job that the new code can't read fails at once, and not only when its wait is over. Each such run counts as a failure.
-    ///
-    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
-    ///
-    /// # Errors
-    /// As [`cancel_all`](Self::cancel_all).
-    pub async fn replay_all(&self, filter: JobFilter) -> Result<RunNowAll, Error> {
-        replay_all(&self.handle, filter).await
-    }
 }
 
 /// # Workflows
@@ -423,38 +386,5 @@ impl crate::blocking::Queue {
     /// As [`cancel`](Self::cancel). [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) while the job runs.
     pub fn set_signal_aside(&self, id: JobId, name: &str, number: u32) -> Result<bool, Error> {
         block_on(repairs::set_signal_aside(&self.handle, id, name, number))
-    }
-
-    /// As [`requeue`](Self::requeue) for a dead or cancelled job, together with its dead children, or from an earlier step.
-    ///
-    /// The children are requeued first. If the call fails in between, repeat it.
-    ///
-    /// # Errors
-    /// As [`requeue`](Self::requeue). [`ErrorKind::Config`](crate::ErrorKind::Config) when the job has completed, or has not stored the step.
-    /// [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) when a step to forget has children that have not ended.
-    pub fn requeue_workflow(&self, id: JobId, options: RequeueOptions) -> Result<RequeuedWorkflow, Error> {
-        block_on(repairs::requeue_workflow(&self.handle, id, options))
-    }
-
-    /// Runs the handler of a waiting workflow again, with the code that is deployed now. Its sleeps, timeouts and backoffs keep their ends.
-    ///
-    /// Returns `false` if the job has not paused in a wait of a workflow, or is ready already.
-    ///
-    /// # Errors
-    /// As [`cancel`](Self::cancel).
-    pub fn replay(&self, id: JobId) -> Result<bool, Error> {
-        block_on(replay(&self.handle, id))
-    }
-
-    /// As [`replay`](Self::replay), for all jobs that match. Call it after a deployment that removes a wait or renames a signal.
-    ///
-    /// A job that the new code can't read fails at once, and not only when its wait is over. Each such run counts as a failure.
-    ///
-    /// It works in batches, and with a `limit` in parts, as [`cancel_all`](Self::cancel_all) does.
-    ///
-    /// # Errors
-    /// As [`cancel_all`](Self::cancel_all).
-    pub fn replay_all(&self, filter: JobFilter) -> Result<RunNowAll, Error> {
-        block_on(replay_all(&self.handle, filter))
     }
 }

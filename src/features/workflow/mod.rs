@@ -8,4 +8,3 @@ pub(crate) mod calls;
 pub(super) mod duty;
 pub(crate) mod queries;
 pub(crate) mod recipient;
-pub(crate) mod requeue;

@@ -90,6 +90,8 @@ pub(crate) struct StepResult {
     pub(crate) began_at: Option<SystemTime>,
     /// It is stored only if the server still has this earlier step of its run.
     pub(crate) last_step: Option<Arc<str>>,
+    /// Its result says how children have ended, so their erasure deletes it.
+    pub(crate) copies_children: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -145,6 +147,7 @@ impl Operation for StoreSteps {
             column(&steps, |step| step.part_of.as_deref()),
             column(&steps, |step| step.began_at.map(Stamp::from)),
             column(&steps, |step| step.last_step.as_deref()),
+            column(&steps, |step| step.copies_children),
         ]
     }
 

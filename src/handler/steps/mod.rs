@@ -223,7 +223,15 @@ impl Step {
     pub(crate) fn entry(&self, result: Json) -> StepResult {
         self.steps.state().past.add_own(Some(&result));
         let (id, began_at) = (self.steps.0.facts.id, self.began_at.get().copied());
-        StepResult { id, name: Arc::clone(&self.name), result: Some(result), part_of: None, began_at, last_step: None }
+        StepResult {
+            id,
+            name: Arc::clone(&self.name),
+            result: Some(result),
+            part_of: None,
+            began_at,
+            last_step: None,
+            copies_children: false,
+        }
     }
 
     /// The entry that says that the job has stopped waiting for the signal with this note.
@@ -236,6 +244,7 @@ impl Step {
             part_of: None,
             began_at: None,
             last_step: None,
+            copies_children: false,
         }
     }
 
@@ -248,6 +257,7 @@ impl Step {
     pub(crate) fn part(&self, of: &str, part: Part) -> Result<StepResult, Error> {
         let (id, json) = (self.steps.0.facts.id, part.encode()?);
         let name = part.note(of, id.run).into();
+        let copies_children = matches!(part, Part::Ends { .. });
         self.steps.state().past.add_own_part(of, part, &json);
         Ok(StepResult {
             id,
@@ -256,6 +266,7 @@ impl Step {
             part_of: Some(of.into()),
             began_at: self.began_at.get().copied(),
             last_step: None,
+            copies_children,
         })
     }
 

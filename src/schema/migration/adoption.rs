@@ -2,15 +2,14 @@
 //!
 //! The versions in `migration` are the only rows of a new schema. So a schema is whole again once they are recorded.
 
-use crate::connection::database::SchemaName;
 use crate::error::{Error, ErrorKind};
 use crate::schema::inventory::{self, Piece};
 use crate::sql::interest::fnv_1a;
 
-use super::{MIGRATIONS, latest, record};
+use super::latest;
 
 /// The version and the [`fingerprint`] of each release that can be adopted and then upgraded. A test computes them from the
-/// records of the releases. Schema 4 is not among them, because its steps are not in [`MIGRATIONS`].
+/// records of the releases. Schema 4 is not among them, because its steps are not in [`MIGRATIONS`](super::MIGRATIONS).
 pub(crate) const RELEASES: &[(i32, u64)] =
     &[(10, 18098999081781249011), (31, 16832104937877167122), (37, 14867261550925182642), (42, 3319607257742622474)];
 
@@ -32,11 +31,6 @@ pub(super) fn recognise(pieces: &[Piece]) -> Result<i32, Error> {
         Some((version, _)) => Ok(*version),
         None => Err(unknown_schema(&in_the_way, &Vec::from_iter(&differing))),
     }
-}
-
-/// The batch that records all steps up to this version.
-pub(super) fn record_up_to(version: i32, schema: &SchemaName) -> String {
-    MIGRATIONS.iter().filter(|step| step.version <= version).map(|step| record(step, schema)).collect()
 }
 
 /// Stands for a whole inventory, so that the library needs no list for each release. An index or a trigger that a user has

@@ -20,7 +20,6 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/schedules.sql"),
     include_str!("../../../migrations/functions/repair.sql"),
     include_str!("../../../migrations/functions/fleet/workers.sql"),
-    include_str!("../../../migrations/functions/fleet/older_workers.sql"),
     include_str!("../../../migrations/functions/fleet/policies.sql"),
     include_str!("../../../migrations/functions/fleet/abandoned.sql"),
     include_str!("../../../migrations/functions/lanes/rates.sql"),
@@ -45,7 +44,6 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/lanes/unserved.sql"),
     include_str!("../../../migrations/functions/lanes/waits_for.sql"),
     include_str!("../../../migrations/functions/lanes/lingering.sql"),
-    include_str!("../../../migrations/functions/lanes/deprecated.sql"),
     include_str!("../../../migrations/functions/workflows/wakes.sql"),
     include_str!("../../../migrations/functions/workflows/children.sql"),
     include_str!("../../../migrations/functions/workflows/steps.sql"),
@@ -64,8 +62,19 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/lanes/origins.sql"),
     include_str!("../../../migrations/functions/lanes/erasure.sql"),
     include_str!("../../../migrations/functions/histograms.sql"),
-    include_str!("../../../migrations/functions/citus/ids.sql"),
     include_str!("../../../migrations/functions/citus/placement.sql"),
+    include_str!("../../../migrations/older_releases/schema_10.sql"),
+    include_str!("../../../migrations/older_releases/schema_10_limits.sql"),
+    include_str!("../../../migrations/older_releases/schema_31.sql"),
+    include_str!("../../../migrations/older_releases/schema_37.sql"),
+    include_str!("../../../migrations/older_releases/schema_42.sql"),
+    include_str!("../../../migrations/older_releases/schema_42_once.sql"),
+    include_str!("../../../migrations/older_releases/schema_42_erasure.sql"),
+];
+
+/// These look at the server and the roles, and need all functions, triggers and views.
+const ADJUSTMENTS: [&str; 6] = [
+    include_str!("../../../migrations/functions/citus/ids.sql"),
     include_str!("../../../migrations/functions/citus/first_range.sql"),
     include_str!("../../../migrations/functions/citus/copies.sql"),
     include_str!("../../../migrations/functions/citus/passing_on.sql"),
@@ -73,13 +82,22 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/grants.sql"),
 ];
 
-/// The template of the script that installs all functions.
-pub(crate) fn script() -> String {
+/// The functions of `citus/ids.sql`. The inventory lacks them, because a single server does.
+pub(super) const FOR_CITUS: [&str; 5] =
+    ["id_range_for(bigint)", "peek_id()", "place_in_id_range(bigint)", "skip_ids(bigint, integer)", "take_id()"];
+
+/// The template of the script that installs the functions of each server.
+pub(crate) fn definitions() -> String {
     // Functions name their tables without the schema, as their copies for Citus expect.
     let finish = with_parts("{finish}".to_owned()).replace("{schema}.", "");
     let functions = with_part(&FILES.join("\n"), "{finish}", &finish);
     // Most functions rely on the `search_path` of their caller, so the server can't check their bodies here.
     format!("SET LOCAL check_function_bodies = off;\n\n{functions}")
+}
+
+/// The template of the script that adds or removes what Citus needs, and grants the functions.
+pub(crate) fn adjustments() -> String {
+    ADJUSTMENTS.join("\n")
 }
 
 #[cfg(test)]
@@ -90,20 +108,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_file_of_the_folder_is_installed() {
-        let mut paths = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("migrations/functions")];
+    fn each_file_of_functions_is_installed() {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("migrations");
+        let mut paths = vec![folder.join("functions"), folder.join("older_releases")];
         while let Some(path) = paths.pop() {
             if path.is_dir() {
                 paths.extend(fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()));
-            } else if path.extension().is_some_and(|it| it == "sql") {
-                assert!(FILES.contains(&fs::read_to_string(&path).unwrap().as_str()), "{}", path.display());
+            } else if path.extension().is_some_and(|it| it == "sql") && !path.ends_with("tables.sql") {
+                let text = fs::read_to_string(&path).unwrap();
+                assert!(FILES.iter().chain(&ADJUSTMENTS).any(|file| *file == text), "{}", path.display());
             }
         }
     }
 
     #[test]
     fn each_function_has_a_line_of_purpose() {
-        let script = script();
+        let script = definitions();
         for (above, line) in script.lines().zip(script.lines().skip(1)) {
             let defines = line.starts_with("CREATE ") && line.contains(" FUNCTION ");
             assert!(!defines || above.starts_with("-- "), "say in a comment what this is for: {line}");

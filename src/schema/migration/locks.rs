@@ -8,23 +8,23 @@ use crate::sql::text::render;
 /// Each table and view that a step writes or alters, with the last such step. Views come first, as in
 /// a query. The most used tables follow.
 pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
-    ("jobs", 43),
+    ("jobs", 46),
     ("journal_entries", 10),
-    ("live", 45),
-    ("kind_state", 37),
+    ("live", 46),
+    ("kind_state", 46),
     ("relay", 39),
-    ("finished", 43),
-    ("journal", 18),
+    ("finished", 46),
+    ("journal", 46),
     ("once", 41),
     ("output", 41),
-    ("limits", 35),
-    ("lane", 35),
+    ("limits", 46),
+    ("lane", 46),
     ("turn", 30),
     ("shared_rule", 35),
     ("worker", 35),
     ("declaration", 40),
     ("policy", 40),
-    ("schedule", 43),
+    ("schedule", 46),
     ("throughput", 41),
 ];
 

@@ -19,8 +19,7 @@ const JOBS_IN_THE_VIEW: [&str; 4] = ["1 pending", "2 pending", "3 claimed no rou
 fn empty_schema() -> (Db, Vec<(i32, String)>) {
     let mut db = Db::without_schema();
     db.client.batch_execute(&migration::bootstrap(&db.schema)).unwrap();
-    let versions = migration::MIGRATIONS.iter().map(|step| step.version);
-    let steps = versions.zip(migration::plan(&db.schema, &[], &[]).unwrap()).collect();
+    let steps = migration::MIGRATIONS.iter().map(|step| (step.version, migration::batch(step, &db.schema))).collect();
     (db, steps)
 }
 

@@ -1,1 +1,1 @@
-kind, dedup_key, payload, trace, lane, parent, unique_key, origins
+kind, dedup_key, payload, trace, lane, parent, unique_key, origins, follows

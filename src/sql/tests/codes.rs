@@ -5,7 +5,7 @@ use super::*;
 /// The lines of all statements, parts and functions, without comments.
 fn lines() -> Vec<String> {
     let mut all: Vec<String> = sources("sql").iter().map(|path| std::fs::read_to_string(path).unwrap()).collect();
-    all.push(migration::functions::script());
+    all.extend([migration::functions::definitions(), migration::functions::adjustments()]);
     all.iter()
         .flat_map(|sql| sql.lines())
         .filter(|line| !line.trim_start().starts_with("--"))

@@ -113,7 +113,7 @@ fn a_requeued_job_has_no_deadline() {
     let (run, _) = db.claim_late();
     db.settle_one(ME, bare(run, JournalEvent::Cancelled));
     let ended = vec![JobStatus::Cancelled];
-    db.ask(Requeue(Touch { ids: vec![id], statuses: ended, runs: Vec::new(), patient: true, by: None }));
+    db.ask(Requeue::new(Touch { ids: vec![id], statuses: ended, runs: Vec::new(), patient: true, by: None }));
     assert_eq!((db.start_in(id), db.claim_late().1), (None, false));
 }
 

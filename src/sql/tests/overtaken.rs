@@ -71,7 +71,7 @@ fn a_cancel_reaches_a_job_that_changes_at_that_moment() {
 #[test]
 fn no_statement_fails_or_drops_a_cancel_because_its_job_changes_at_that_moment() {
     let statements: [fn(RunId) -> AnyStatement; 4] = [
-        |id| RunNow(touch(id)).into(),
+        |id| RunNow::new(touch(id)).into(),
         |id| Renew { worker: ME.into(), rows: vec![(id, 60.0)] }.into(),
         |id| {
             Recover {

@@ -69,12 +69,14 @@ fn control(db: &mut Db, id: i64) {
     let found = db.ask(find(JobFilter::new(), &JobStatus::ALL));
     assert!(!found.jobs.is_empty());
     let touch = Touch { ids: vec![id], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None };
-    db.ask(RunNow(touch));
+    db.ask(RunNow::new(touch));
     let both = vec![JobStatus::Pending, JobStatus::Claimed];
     let cancelled = db.ask(Cancel(Touch { ids: vec![id], statuses: both, runs: Vec::new(), patient: true, by: None }));
     assert!(cancelled[0].1 == Touched::Outcome(CancelOutcome::Cancelled, None), "{cancelled:?}");
     let ended = vec![JobStatus::Cancelled];
-    let requeued = db.ask(Requeue(Touch { ids: vec![id], statuses: ended, runs: Vec::new(), patient: true, by: None }));
+    let requeued = db
+        .ask(Requeue::new(Touch { ids: vec![id], statuses: ended, runs: Vec::new(), patient: true, by: None }))
+        .answers;
     assert!(matches!(requeued[0].1, Touched::Outcome(RequeueOutcome::Requeued, Some(_))), "{requeued:?}");
 }
 

@@ -31,8 +31,6 @@ pub(crate) use crate::features::admin::queries::delete::*;
 pub(crate) use crate::features::admin::queries::find::*;
 pub(crate) use crate::features::admin::queries::journal::*;
 pub(crate) use crate::features::admin::queries::kinds::*;
-pub(crate) use crate::features::admin::queries::requeue::*;
-pub(crate) use crate::features::admin::queries::run_now::*;
 pub(crate) use crate::features::admin::queries::touch::*;
 pub(crate) use crate::features::cooldown::queries::*;
 pub(crate) use crate::features::doctor::queries::history::EstimateHistory;
@@ -45,6 +43,9 @@ pub(crate) use crate::features::lanes::queries::missing::*;
 pub(crate) use crate::features::lanes::queries::*;
 pub(crate) use crate::features::output::queries::*;
 pub(crate) use crate::features::retention::queries::*;
+pub(crate) use crate::features::retry::queries::CancelledAlone;
+pub(crate) use crate::features::retry::queries::requeue::*;
+pub(crate) use crate::features::retry::queries::run_now::*;
 pub(crate) use crate::features::schedule::queries::*;
 pub(crate) use crate::features::throughput::queries::*;
 pub(crate) use crate::features::workflow::queries::push_or_start::*;
@@ -154,8 +155,20 @@ pub(crate) fn samples() -> Vec<AnyStatement> {
     .collect()
 }
 
+fn first_job(status: JobStatus) -> Touch {
+    Touch { ids: vec![1], statuses: vec![status], runs: Vec::new(), patient: true, by: None }
+}
+
 pub(crate) fn step_result(id: RunId, name: &str) -> StepResult {
-    StepResult { id, name: name.into(), result: Some(json("1")), part_of: None, began_at: None, last_step: None }
+    StepResult {
+        id,
+        name: name.into(),
+        result: Some(json("1")),
+        part_of: None,
+        began_at: None,
+        last_step: None,
+        copies_children: false,
+    }
 }
 
 /// Those for a transaction of the application's.
@@ -203,10 +216,8 @@ fn inquiries() -> Vec<AnyStatement> {
         EstimateHistory.into(),
         Cancel(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None })
             .into(),
-        Requeue(Touch { ids: vec![1], statuses: vec![JobStatus::Dead], runs: Vec::new(), patient: true, by: None })
-            .into(),
-        RunNow(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None })
-            .into(),
+        Requeue::new(first_job(JobStatus::Dead)).into(),
+        RunNow::new(first_job(JobStatus::Pending)).into(),
         Delete(Touch { ids: vec![1], statuses: vec![JobStatus::Dead], runs: Vec::new(), patient: true, by: None })
             .into(),
         PauseKind("a".into()).into(),
@@ -328,14 +339,7 @@ fn workflows() -> Vec<AnyStatement> {
         ListMissingLanes.into(),
         StoreSteps {
             worker: ME.into(),
-            steps: vec![StepResult {
-                id,
-                name: "s".into(),
-                result: Some(json("1")),
-                part_of: None,
-                began_at: Some(UNIX_EPOCH),
-                last_step: Some("s".into()),
-            }],
+            steps: vec![StepResult { began_at: Some(UNIX_EPOCH), last_step: Some("s".into()), ..step_result(id, "s") }],
         }
         .into(),
         SendSignalInside { signal: signal.clone(), notifies: true }.into(),
@@ -346,21 +350,18 @@ fn workflows() -> Vec<AnyStatement> {
         FindSteps { job: 1, steps: vec![("s".into(), Default::default())], reads_journal: true, is_patient: false }
             .into(),
         CancelChildren(vec![2]).into(),
-        RequeueFrom {
-            touch: Touch { ids: vec![1], statuses: vec![JobStatus::Dead], runs: Vec::new(), patient: true, by: None },
-            is_dry_run: false,
-            forgotten: vec![Forgotten { entry: 1, mark: json(r#"{"forgotten":null}"#) }],
-        }
+        Requeue::forgetting(
+            Touch { ids: vec![1], statuses: vec![JobStatus::Dead], runs: Vec::new(), patient: true, by: None },
+            vec![Forgotten { entry: 1, mark: json(r#"{"forgotten":null}"#) }],
+        )
         .into(),
-        BringBack {
-            touch: Touch { ids: vec![1], statuses: vec![JobStatus::Dead], runs: vec![1], patient: true, by: None },
-            uncancelled: vec![1],
-        }
+        Requeue::keeping_delays(
+            Touch { ids: vec![1], statuses: vec![JobStatus::Dead], runs: vec![1], patient: true, by: None },
+            vec![1],
+        )
         .into(),
-        EndBackoff(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], runs: vec![1], patient: true, by: None })
-            .into(),
-        Replay(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None })
-            .into(),
+        RunNow::end_backoff(first_job(JobStatus::Pending)).into(),
+        RunNow::replay(first_job(JobStatus::Pending)).into(),
         RelayNews { opens: false }.into(),
         Wake { jobs: vec![1], after: Some(0), waits: false }.into(),
         Wake { jobs: vec![1], after: None, waits: true }.into(),

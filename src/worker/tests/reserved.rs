@@ -189,7 +189,8 @@ mod slow {
     #[test]
     fn reserved_slots_are_shared_among_priorities() {
         let mut unfair = Vec::new();
-        for (reserved, lane) in [(1, None), (4, None), (4, Some("x"))] {
+        let all = [(4, Some("x")), (1, None), (4, None)];
+        for (reserved, lane) in all.into_iter().take(test_support::size(1, all.len())) {
             for others in [&[][..], &["idle"], &["busy"]] {
                 for charge in [None, Some(ms(70)), Some(S(1_000))] {
                     let shares = shares_in_reserve(reserved, others, charge, lane);

@@ -125,6 +125,9 @@ pub(crate) enum Flaw {
     SilentEnd,
 }
 
+/// The job that a bulk requeue has brought back, and how new its task is.
+type RequeueMarker = (i64, (Duration, u64));
+
 #[derive(Debug, Default)]
 pub(crate) struct Server {
     pub(crate) now: Duration,
@@ -141,8 +144,8 @@ pub(crate) struct Server {
     pub(crate) once: BTreeMap<(String, String), (i64, Duration)>,
     /// Those of them whose period is over, and whose job had not ended then.
     pub(crate) once_over: BTreeSet<(String, String)>,
-    /// For the rows of `once` that bulk requeues have stored: how new the task is.
-    pub(crate) requeued: BTreeMap<(String, String), (Duration, u64)>,
+    /// By kind and dedup key.
+    pub(crate) requeue_markers: BTreeMap<(String, String), RequeueMarker>,
     pub(crate) policies: BTreeMap<&'static str, crate::job::policy::Policy>,
     pub(crate) paused_kinds: BTreeSet<String>,
     pub(crate) lanes: lanes::LanesModel,

@@ -8,6 +8,7 @@ use venturi::lanes::Limits;
 use venturi::{ErrorKind, JobId, JobStatus};
 
 use super::site::{Does, HOUR, Site, import, on_both};
+use crate::features::site::ask;
 
 const KILLED: &str = "web-1:4711:killed";
 
@@ -46,12 +47,12 @@ fn each_limit_names_the_abandoned_job_that_fills_it() {
             site.queue.set_limits("import", None, limits.clone()).unwrap();
             let first = job_of_killed_worker(site, lane);
             let second = site.enqueue(lane, import("second", Does::Passes));
-            let reason = || site.job(second).unwrap().waits_for.unwrap();
+            let reason = || site.job(second).waits_for.unwrap();
             assert!(matches!(reason(), WaitsFor::FullLane | WaitsFor::FullKind), "{:?}", reason());
             assert_eq!(is_named(site), [false; 3]);
 
             miss_heartbeats(site);
-            assert_eq!(reason(), WaitsFor::AbandonedJob(site.job(first).unwrap().lease_expires_at.unwrap()));
+            assert_eq!(reason(), WaitsFor::AbandonedJob(site.job(first).lease_expires_at.unwrap()));
             assert_eq!(is_named(site), [true; 3]);
 
             // Freeing the job would not help.
@@ -75,9 +76,9 @@ fn an_idle_worker_recovers_the_job_when_its_lease_is_ended() {
         miss_heartbeats(site);
         let done = ask!(site, end_leases(KILLED)).unwrap();
         assert_eq!((done.ended, done.skipped), (1, 0));
-        until("the lane goes on", || site.job(second).unwrap().status == JobStatus::Completed);
+        until("the lane goes on", || site.job(second).status == JobStatus::Completed);
         let events = Vec::from_iter(site.queue.journal(first, None).unwrap().entries.iter().map(|entry| entry.event));
-        assert_eq!((events, site.job(first).unwrap().failure_count), (vec![JournalEvent::StaleRecovered], 1));
+        assert_eq!((events, site.job(first).failure_count), (vec![JournalEvent::StaleRecovered], 1));
         assert_eq!(is_named(site), [false; 3]);
     });
 }
@@ -95,10 +96,10 @@ fn a_locked_job_and_the_jobs_of_other_workers_keep_their_leases() {
         client.batch_execute("COMMIT").unwrap();
 
         site.drain();
-        let statuses = [locked, free, foreign].map(|job| site.job(job).unwrap().status);
+        let statuses = [locked, free, foreign].map(|job| site.job(job).status);
         assert_eq!(statuses, [JobStatus::Claimed, JobStatus::Pending, JobStatus::Claimed]);
         site.schema.advance(HOUR).unwrap();
         site.drain();
-        assert_eq!(site.job(free).unwrap().status, JobStatus::Completed);
+        assert_eq!(site.job(free).status, JobStatus::Completed);
     });
 }

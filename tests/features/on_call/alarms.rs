@@ -7,6 +7,7 @@ use test_support::wait::until;
 use venturi::Limits;
 
 use super::site::{Does, HOUR, Site, import, on_both};
+use crate::features::site::ask;
 
 /// The whole hours for which the oldest job has been due, and the oldest one that needs a worker.
 fn hours(site: &Site) -> (u64, Option<u64>) {

@@ -16,14 +16,14 @@ impl blocking::Handler<Queue> for CloseAccount {
 fn close(site: &Site, task: Submit<'_, CloseAccount>) -> venturi::JobInfo {
     let (job, database) = (site.queue.enqueue(task).unwrap().id, site.schema.database());
     let queue = Queue::lazy(&database);
-    if site.other.is_some() {
+    if site.futures.is_some() {
         let worker = r#async::Worker::builder(queue).database(database).register::<CloseAccount>();
         block_on(worker.build().unwrap().drain()).unwrap();
     } else {
         let worker = blocking::Worker::builder(queue).database(database).register::<CloseAccount>();
         worker.build().unwrap().drain().unwrap();
     }
-    site.job(job).unwrap()
+    site.job(job)
 }
 
 #[test]
@@ -33,7 +33,7 @@ fn the_job_of_the_manual_erases_a_customer_and_fails_while_something_is_left() {
         let job = site.enqueue("42", import("a", Does::Passes));
         let close = || close(site, Submit::new(CloseAccount { customer: 42 }));
         assert_eq!(close().status, JobStatus::Completed);
-        assert!(site.job(job).is_none());
+        assert!(site.find(job).is_none());
         assert_eq!(close().note.unwrap(), "nothing was found in the queue");
         site.enqueue("/customer/42", import("a", Does::Passes));
         let failed = close();
@@ -48,7 +48,7 @@ fn a_job_that_would_erase_itself_gets_an_error_and_changes_nothing() {
         let refused = close(site, Submit::new(CloseAccount { customer: 42 }).lane("42"));
         assert_ne!(refused.status, JobStatus::Cancelled);
         assert!(refused.note.unwrap().contains("would cancel itself"));
-        assert_eq!(site.job(job).unwrap().status, JobStatus::Pending);
+        assert_eq!(site.job(job).status, JobStatus::Pending);
         assert!(site.queue.cooldowns().unwrap().is_empty());
     });
 }

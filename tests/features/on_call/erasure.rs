@@ -7,9 +7,13 @@ use std::time::Duration;
 
 use test_support::cluster;
 use test_support::wait::until;
-use venturi::{Erased, Erasure, ErrorKind, JobFilter, JobStatus, Lane, Leftover, Limits, RawJob, Schedule, Submit};
+use venturi::{
+    Erased, Erasure, ErrorKind, JobFilter, JobId, JobStatus, Lane, Leftover, Limits, RawJob, RequeueOptions, Schedule,
+    Submit,
+};
 
 use super::site::{Does, HOUR, Import, Reports, Site, import, on_both, parent};
+use crate::features::site::ask;
 
 const MARKER: &str = "erased-tenant";
 
@@ -119,7 +123,7 @@ fn beside_running_workers_no_trace_stays_and_other_tenants_keep_all_rows() {
 
         let again = Submit::new(import("new", Does::Passes)).lane(MARKER).once(format!("{MARKER} passes"), HOUR);
         let again = site.queue.enqueue(again).unwrap().id;
-        until("a new job with the old key has run", || site.job(again).unwrap().status == JobStatus::Completed);
+        until("a new job with the old key has run", || site.job(again).status == JobStatus::Completed);
     });
 }
 
@@ -155,7 +159,7 @@ fn families_that_span_many_batches_go_whole_with_the_follow_ups_of_schema_37() {
         let dead = site.enqueue(MARKER, import(MARKER, Does::Dies));
         site.drain();
         site.sql(&format!(
-            "UPDATE finished SET origins = NULL;
+            "UPDATE finished SET origins = NULL, follows = NULL, created_at = '2020-01-01';
              DELETE FROM policy;
              INSERT INTO live (kind, payload, state, lane, parent)
              SELECT 'part', to_json(CASE WHEN i % 3 = 0 THEN 'kept' ELSE '{MARKER}' END), 0, NULL, CASE WHEN i % 3 > 0 THEN {dead} END
@@ -185,7 +189,7 @@ fn a_job_that_does_not_end_is_named_and_keeps_the_way_to_it() {
         until("the child has stored its step", || {
             children().first().is_some_and(|it| !site.queue.recent_output(it.id, 1).unwrap().is_empty())
         });
-        until("the parent waits", || site.job(family).unwrap().status == JobStatus::Pending);
+        until("the parent waits", || site.job(family).status == JobStatus::Pending);
         let child = children()[0].id;
         site.queue.enqueue(Submit::new(import(MARKER, Does::Passes)).lane(MARKER).delay(HOUR)).unwrap();
 
@@ -230,7 +234,7 @@ fn a_parent_of_several_tenants_keeps_its_child_until_it_has_completed_and_no_cop
         site.queue.retry(billing).unwrap();
         site.queue.signal(waiting, "paid", &"yes").unwrap();
         site.drain();
-        assert_eq!(site.job(billing).unwrap().status, JobStatus::Completed);
+        assert_eq!(site.job(billing).status, JobStatus::Completed);
 
         let of_billing =
             format!("SELECT count(*) FROM journal WHERE job_id = {billing} AND attachment::text LIKE '%{MARKER}%'");
@@ -238,7 +242,81 @@ fn a_parent_of_several_tenants_keeps_its_child_until_it_has_completed_and_no_cop
         let other_tenant = site.queue.jobs(JobFilter::new().lane("2")).unwrap().jobs[0].id;
         assert!(ask!(site, erase_lane(MARKER)).unwrap().is_complete());
         assert_no_trace(site);
-        assert!(site.job(billing).is_some() && site.job(other_tenant).is_some());
+        assert!(site.find(billing).is_some() && site.find(other_tenant).is_some());
+    });
+}
+
+/// A completed parent outside of the lane, whose one child has died in it.
+fn parent_of_a_dead_child(site: &Site, is_requeued: bool) -> JobId {
+    let children = vec![(Some(MARKER.to_owned()), import("invoice", Does::Dies))];
+    site.queue.set_limits("import", Some(MARKER), Limits::none().per_lane(0)).unwrap();
+    let billing = site.queue.enqueue(import("all", Does::Splits(Reports::Nothing, children))).unwrap().id;
+    site.drain();
+    site.queue.push_signal(billing, "other", &serde_json::json!({ "ends": "kept" }), None).unwrap();
+    // The payload of the parent must have no marker.
+    site.sql(&format!(
+        "UPDATE live SET payload = replace(payload::text, 'invoice', '{MARKER}')::json WHERE lane = '{MARKER}';
+         UPDATE live SET payload = replace(payload::text, '{MARKER}', 'other')::json WHERE id = {billing}"
+    ));
+    site.queue.reset_limits("import", Some(MARKER)).unwrap();
+    site.drain();
+    if is_requeued {
+        site.sql(&format!("UPDATE finished SET status = 4, outcome = 4 WHERE id = {billing}"));
+        // It sets the copy aside, and stores a new child.
+        site.queue.requeue_workflow(billing, RequeueOptions::new().from_step("parts")).unwrap();
+        site.drain();
+    }
+    assert_eq!(site.job(billing).status, JobStatus::Completed);
+    billing
+}
+
+#[test]
+fn a_copy_of_how_a_child_has_ended_goes_also_after_a_requeue_and_a_signal_that_looks_like_one_stays() {
+    for is_of_schema_42 in [false, true] {
+        for is_set_aside in [false, true] {
+            on_both(|site| {
+                let billing = parent_of_a_dead_child(site, is_set_aside);
+                let copies =
+                    format!("SELECT count(*) FROM journal WHERE job_id = {billing} AND attachment::text ~ '{MARKER}'");
+                assert_eq!(site.value::<i64>(&format!("{copies} AND copies_children")), 1);
+                if is_of_schema_42 {
+                    site.sql("UPDATE journal SET copies_children = NULL");
+                }
+                assert!(ask!(site, erase_lane(MARKER)).unwrap().is_complete());
+                assert_no_trace(site);
+                assert_eq!(site.value::<i64>("SELECT count(*) FROM journal WHERE attachment::text ~ 'kept'"), 1);
+            });
+        }
+    }
+}
+
+#[test]
+fn a_follow_up_is_found_by_its_column_and_another_job_with_such_a_payload_stays() {
+    on_both(|site| {
+        let dead = site.enqueue(MARKER, import(MARKER, Does::Dies));
+        site.drain();
+        // As the follow-up of a job whose chain gets its lane only later.
+        site.sql("UPDATE finished SET origins = NULL, payload = '1' WHERE kind = 'apology'; DELETE FROM policy");
+        let alike = RawJob::new("audit", format!(r#"{{"job" : {dead}, "cancelled" : false}}"#)).unwrap();
+        let alike = site.queue.enqueue_raw(alike).unwrap().id;
+        assert_eq!(ask!(site, erase_lane(MARKER)).unwrap().total(), 2);
+        assert_eq!(site.job(alike).status, JobStatus::Pending);
+    });
+}
+
+#[test]
+fn the_marker_of_a_bulk_retry_goes_with_its_lane_also_when_its_job_is_gone() {
+    on_both(|site| {
+        let job = Submit::new(import("invoice", Does::Dies)).lane(MARKER).dedup_key(MARKER);
+        let job = site.queue.enqueue(job).unwrap().id;
+        site.drain();
+        assert_eq!(ask!(site, retry_all(JobFilter::new())).unwrap().requeued, 1);
+        site.drain();
+        site.queue.delete(job).unwrap();
+        assert_eq!(site.value::<String>("SELECT dedup_key FROM requeue_marker"), MARKER);
+        assert_eq!(site.value::<i64>("SELECT count(*) FROM once"), 0);
+        assert!(ask!(site, erase_lane(MARKER)).unwrap().is_complete());
+        assert_no_trace(site);
     });
 }
 
@@ -269,7 +347,7 @@ fn a_locked_job_and_a_schedule_of_the_code_are_named() {
         assert_eq!(erased.left, [Leftover::DeclaredSchedule("nightly".into()), Leftover::Locked(job), Leftover::Rules]);
         client.batch_execute("ROLLBACK").unwrap();
         site.drain();
-        assert_eq!(site.job(job).unwrap().status, JobStatus::Completed);
+        assert_eq!(site.job(job).status, JobStatus::Completed);
     });
 }
 
@@ -298,7 +376,7 @@ fn a_job_that_comes_just_before_the_end_keeps_its_turn() {
         };
         ask!(site, erase_lane_with(Erasure::of(MARKER), enqueue)).unwrap();
         site.drain();
-        assert_eq!(site.job(job.unwrap()).unwrap().status, JobStatus::Completed);
+        assert_eq!(site.job(job.unwrap()).status, JobStatus::Completed);
     });
 }
 
@@ -318,7 +396,7 @@ fn only_the_named_lane_of_the_named_kinds_goes() {
         for lane in lanes {
             assert_eq!(erase(site, Erasure::of(lane).kind("import")).total(), 1, "the follow-up in {lane}");
         }
-        assert!(site.job(other).is_some());
+        assert!(site.find(other).is_some());
         assert_eq!(site.queue.limits().unwrap().len(), 1);
     });
 }
@@ -342,7 +420,7 @@ fn an_empty_lane_is_an_error() {
             let error = ask!(site, erase_lane(lane)).unwrap_err();
             assert!(error.kind() == ErrorKind::Config && error.to_string().contains("its name"), "{error}");
         }
-        assert!(site.job(job).is_some());
+        assert!(site.find(job).is_some());
     });
 }
 
@@ -403,7 +481,7 @@ fn the_lane_of_an_abandoned_erasure_shows_a_cooldown_and_goes_on_after_a_minute(
         site.drain();
         site.schema.advance(Duration::from_secs(60)).unwrap();
         site.drain();
-        assert_eq!(site.job(job).unwrap().status, JobStatus::Completed);
+        assert_eq!(site.job(job).status, JobStatus::Completed);
     });
 }
 

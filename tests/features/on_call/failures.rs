@@ -3,6 +3,7 @@
 use venturi::JobStatus;
 
 use super::site::{Does, import, on_both};
+use crate::features::site::ask;
 
 #[test]
 fn a_group_names_its_lanes_and_is_retried_for_one() {
@@ -26,6 +27,6 @@ fn a_group_names_its_lanes_and_is_retried_for_one() {
 
         assert_eq!(ask!(site, retry_all(groups[0].filter().lane("core"))).unwrap().ready, 2);
         assert_eq!(ask!(site, retry_all(groups[1].filter().lane("bolt"))).unwrap().requeued, 1);
-        assert_eq!(dead.map(|job| site.job(job).unwrap().status), [JobStatus::Dead, JobStatus::Pending]);
+        assert_eq!(dead.map(|job| site.job(job).status), [JobStatus::Dead, JobStatus::Pending]);
     });
 }

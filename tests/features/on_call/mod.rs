@@ -2,16 +2,6 @@
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
 #![allow(clippy::disallowed_methods, reason = "a test has threads, and waits")]
 
-/// Asks the queue of the site's front-end.
-macro_rules! ask {
-    ($site:expr, $($call:tt)*) => {
-        match &$site.other {
-            Some(queue) => futures_lite::future::block_on(queue.$($call)*),
-            None => $site.queue.$($call)*,
-        }
-    };
-}
-
 mod abandoned;
 mod alarms;
 mod close_account;

@@ -11,20 +11,21 @@ use venturi::lanes::Limits;
 use venturi::{Context, ErrorKind, JobId, JobStatus, Outcome, Priority, Submit, Task, TaskError};
 
 use super::site::{Does, HOUR, Import, Reports, Site, import, on_both, parent};
+use crate::features::site::ask;
 
 fn passes(site: &Site, lane: &str) -> JobId {
     site.enqueue(lane, import("text", Does::Passes))
 }
 
 fn status(site: &Site, job: JobId) -> JobStatus {
-    site.job(job).unwrap().status
+    site.job(job).status
 }
 
 /// Runs the jobs with one slot, and returns them in the order of their ends.
 fn run_in_turn<const N: usize>(site: &Site, mut jobs: [JobId; N]) -> [JobId; N] {
     let _worker = site.start(1);
     until("all have completed", || jobs.iter().all(|job| status(site, *job) == JobStatus::Completed));
-    jobs.sort_by_key(|job| site.job(*job).unwrap().finished_at);
+    jobs.sort_by_key(|job| site.job(*job).finished_at);
     jobs
 }
 
@@ -53,11 +54,11 @@ fn each_state_has_its_answer() {
             (cancelled, AlreadyFinished, AlreadyFinished),
             (JobId::from(-1), NotFound, NotFound),
         ] {
-            let before = site.job(job).map(|it| (it.status, it.created_at, it.due_at));
+            let before = site.find(job).map(|it| (it.status, it.created_at, it.due_at));
             assert_eq!(ask!(site, set_priority(job, Priority::High)).unwrap(), priority, "{job}");
-            assert_eq!(site.job(job).is_some_and(|it| it.priority == Priority::High), priority == Changed, "{job}");
+            assert_eq!(site.find(job).is_some_and(|it| it.priority == Priority::High), priority == Changed, "{job}");
             assert_eq!(ask!(site, postpone(job, HOUR)).unwrap(), postponed, "{job}");
-            assert_eq!(site.job(job).map(|it| (it.status, it.created_at, it.due_at)) != before, postponed == Changed);
+            assert_eq!(site.find(job).map(|it| (it.status, it.created_at, it.due_at)) != before, postponed == Changed);
         }
         assert_eq!(ask!(site, set_priority(ready, Priority::High)).unwrap(), Unchanged);
         assert_eq!(ask!(site, postpone(ready, Duration::ZERO)).unwrap(), Unchanged);
@@ -78,14 +79,14 @@ fn one_customer_comes_first() {
         let [other, first, second] = ["bolt", "acme", "acme"].map(|lane| passes(site, lane));
         let acme = || JobFilter::new().lane("acme");
         let part = ask!(site, set_priority_all(acme().limit(1), Priority::High)).unwrap();
-        assert_eq!((part.changed, site.job(first).unwrap().priority), (1, Priority::High));
+        assert_eq!((part.changed, site.job(first).priority), (1, Priority::High));
         let rest = ask!(site, set_priority_all(acme().after(part.next.unwrap()), Priority::High)).unwrap();
         assert_eq!((rest.changed, rest.skipped, rest.next), (1, 0, None));
         assert_eq!(ask!(site, set_priority_all(acme(), Priority::High)).unwrap().changed, 0);
         // By default, lower priorities keep a share of the starts.
         let strict = Worker::builder(site.may_end.clone()).database(site.schema.database()).priority_ratio(None);
         strict.concurrency(1).register::<Import>().build().unwrap().drain().unwrap();
-        assert!([first, second, other].map(|job| site.job(job).unwrap().finished_at.unwrap()).is_sorted());
+        assert!([first, second, other].map(|job| site.job(job).finished_at.unwrap()).is_sorted());
 
         let refusal = ask!(site, set_priority_all(acme().status(JobStatus::Dead), Priority::High)).unwrap_err();
         assert!(refusal.kind() == ErrorKind::Config && refusal.to_string().contains("only pending"), "{refusal}");
@@ -112,7 +113,7 @@ fn an_ordered_lane_keeps_its_order() {
         ask!(site, postpone(second, HOUR)).unwrap();
         site.drain();
         assert_eq!(jobs.map(|job| status(site, job)), [JobStatus::Completed, JobStatus::Pending, JobStatus::Pending]);
-        assert_eq!(site.job(third).unwrap().waits_for, Some(WaitsFor::EarlierJob));
+        assert_eq!(site.job(third).waits_for, Some(WaitsFor::EarlierJob));
         let demand: i32 = site.client().query_one("SELECT runnable_jobs(NULL, 1, now())", &[]).unwrap().get(0);
         assert_eq!(demand, 0, "an autoscaler needs no worker for them");
         site.schema.advance(HOUR).unwrap();
@@ -136,7 +137,7 @@ fn the_lane_goes_on_when_its_postponed_job_is_cancelled_or_run_now() {
         site.queue.cancel(cancelled).unwrap();
         site.queue.run_now(hurried).unwrap();
         until("all are done", || behind.iter().all(|job| status(site, *job) == JobStatus::Completed));
-        assert!(site.job(hurried).unwrap().finished_at < site.job(behind[1]).unwrap().finished_at);
+        assert!(site.job(hurried).finished_at < site.job(behind[1]).finished_at);
     });
 }
 
@@ -201,6 +202,6 @@ fn the_first_id_reaches_the_current_job_of_a_renamed_chain_after_retention() {
             assert_eq!(ask!(site, postpone(first, HOUR)).unwrap(), ChangeOutcome::HasBegun);
             site.queue.cleanup(Cleanup::new().completed(Duration::ZERO)).unwrap();
         }
-        assert!(site.job(first).is_none());
+        assert!(site.find(first).is_none());
     });
 }

@@ -4,10 +4,11 @@ use test_support::wait::PATIENCE;
 use venturi::{JobFilter, JobId, Progress, Update};
 
 use super::site::{Does, Reports, Site, on_both, parent};
+use crate::features::site::ask;
 
 /// The progress in a job, which its row in a list, its follower and the view have, too.
 fn progress(site: &Site, job: JobId) -> Option<(u64, u64)> {
-    let progress = site.job(job).unwrap().progress;
+    let progress = site.job(job).progress;
     let listed = ask!(site, jobs(JobFilter::new().up_to(job).limit(1))).unwrap().jobs;
     assert_eq!(listed[0].progress, progress);
     let row =
@@ -23,7 +24,7 @@ fn progress(site: &Site, job: JobId) -> Option<(u64, u64)> {
 type Updates = Box<dyn Iterator<Item = Result<Update<serde_json::Value>, venturi::Error>>>;
 
 fn follow(site: &Site, job: JobId) -> Updates {
-    match &site.other {
+    match &site.futures {
         Some(queue) => Box::new(futures_lite::stream::block_on(queue.follow_raw(job).timeout(PATIENCE))),
         None => Box::new(site.queue.follow_raw(job).timeout(PATIENCE)),
     }

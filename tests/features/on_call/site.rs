@@ -2,20 +2,15 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread::{self, JoinHandle};
+use std::thread;
 use std::time::Duration;
 
-use futures_lite::future::block_on;
-use postgres::{Client, NoTls};
 use serde::{Deserialize, Serialize};
-use test_support::cluster;
 use test_support::wait::until;
 use venturi::blocking::{Handler, Steps};
-use venturi::{
-    CancellationToken, Context, DeadJob, JobId, JobInfo, Outcome, Submit, Task, TaskError, r#async, blocking,
-};
+use venturi::{CancellationToken, Context, DeadJob, JobId, Outcome, Submit, Task, TaskError, r#async, blocking};
 
-use crate::harness::spare::SpareSchema;
+use crate::features::site::{self, Running, work};
 
 pub(super) const HOUR: Duration = Duration::from_secs(3_600);
 
@@ -109,62 +104,38 @@ pub(super) fn parent(text: &str, reports: Reports, children: impl IntoIterator<I
     import(text, Does::Splits(reports, children.into_iter().map(|does| (None, import(text, does))).collect()))
 }
 
-pub(super) struct Site {
-    pub(super) schema: SpareSchema,
-    pub(super) queue: blocking::Queue,
-    /// It asks the questions, if there is one.
-    pub(super) other: Option<r#async::Queue>,
+#[derive(Default)]
+pub(super) struct Service {
     pub(super) may_end: MayEnd,
 }
 
-/// A worker that runs until it is dropped.
-pub(super) struct Running(CancellationToken, Option<JoinHandle<()>>);
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        self.0.cancel();
-        if !thread::panicking() {
-            self.1.take().unwrap().join().unwrap();
-        }
-    }
-}
+pub(super) type Site = site::Site<Service>;
 
 pub(super) fn on_both(test: impl Fn(&Site)) {
-    for is_async in [false, true] {
-        let schema = SpareSchema::new();
-        let other = is_async.then(|| r#async::Queue::lazy(&schema.database()));
-        test(&Site { queue: blocking::Queue::lazy(&schema.database()), schema, other, may_end: MayEnd::default() });
-    }
+    site::on_both(test);
 }
 
 impl Site {
     /// Without a token, the worker drains the queue.
-    fn worker(&self, slots: usize, lease: Option<Duration>, stop: Option<CancellationToken>) -> JoinHandle<()> {
-        let (database, may_end, is_async) = (self.schema.database(), Arc::clone(&self.may_end), self.other.is_some());
-        thread::spawn(move || {
-            let report = if is_async {
-                let worker = r#async::Worker::builder(may_end).database(database).concurrency(slots);
-                let worker = lease.into_iter().fold(worker, r#async::WorkerBuilder::lease);
-                let worker = worker.register_blocking::<Import>().register_blocking::<Apology>().build().unwrap();
-                match stop {
-                    Some(stop) => block_on(worker.run(stop)).map(drop),
-                    None => block_on(worker.drain()).map(drop),
-                }
-            } else {
-                let worker = blocking::Worker::builder(may_end).database(database).concurrency(slots);
-                let worker = lease.into_iter().fold(worker, blocking::WorkerBuilder::lease);
-                let worker = worker.register::<Import>().register::<Apology>().build().unwrap();
-                match stop {
-                    Some(stop) => worker.run(stop).map(drop),
-                    None => worker.drain().map(drop),
-                }
-            };
-            report.unwrap();
-        })
+    fn worker(&self, slots: usize, lease: Option<Duration>) -> impl FnOnce(Option<CancellationToken>) + use<> {
+        let database = self.schema.database();
+        let may_end = Arc::clone(&self.may_end);
+        let is_async = self.is_async();
+        macro_rules! builder {
+            ($front:ident, $register:ident) => {{
+                let worker = $front::Worker::builder(may_end).database(database).concurrency(slots);
+                lease
+                    .into_iter()
+                    .fold(worker, $front::WorkerBuilder::lease)
+                    .$register::<Import>()
+                    .$register::<Apology>()
+            }};
+        }
+        move |stop| work!(is_async, stop, threads: builder!(blocking, register), futures: builder!(r#async, register_blocking))
     }
 
     pub(super) fn drain(&self) {
-        self.worker(4, None, None).join().unwrap();
+        self.worker(4, None)(None);
     }
 
     pub(super) fn start(&self, slots: usize) -> Running {
@@ -172,25 +143,11 @@ impl Site {
     }
 
     pub(super) fn start_with_lease(&self, slots: usize, lease: Option<Duration>) -> Running {
-        let stop = CancellationToken::new();
-        Running(stop.clone(), Some(self.worker(slots, lease, Some(stop))))
+        let work = self.worker(slots, lease);
+        Running::start(|stop| work(Some(stop)))
     }
 
     pub(super) fn enqueue(&self, lane: &str, import: Import) -> JobId {
         self.queue.enqueue(Submit::new(import).lane(lane)).unwrap().id
-    }
-
-    pub(super) fn job(&self, job: JobId) -> Option<JobInfo> {
-        ask!(self, job(job)).unwrap()
-    }
-
-    pub(super) fn client(&self) -> Client {
-        let mut client = Client::connect(&cluster::shared_url().unwrap(), NoTls).unwrap();
-        client.batch_execute(&format!("SET search_path = {}", self.schema.name())).unwrap();
-        client
-    }
-
-    pub(super) fn sql(&self, sql: &str) {
-        self.client().batch_execute(sql).unwrap();
     }
 }

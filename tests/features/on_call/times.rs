@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::site::{Does, HOUR, import, on_both};
+use crate::features::site::ask;
 
 #[test]
 fn each_kind_has_its_run_times_and_waits_for_the_hour_and_the_day() {

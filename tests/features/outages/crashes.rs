@@ -46,7 +46,7 @@ fn spawn(site: &Site, role: &str) -> Child {
     test_support::spare_schemas::retire(site.schema.name());
     let (url, schema) = (cluster::shared_url().unwrap(), site.schema.name());
     let joint = if url.contains('?') { '&' } else { '?' };
-    let orders = (format!("{url}{joint}application_name={schema}"), schema, site.is_async, role);
+    let orders = (format!("{url}{joint}application_name={schema}"), schema, site.is_async(), role);
     let mut command = Command::new(std::env::current_exe().unwrap());
     command.args(["features::outages::crashes::child_process", "--exact", "--ignored", "--nocapture"]);
     command.env(ORDERS, serde_json::to_string(&orders).unwrap());

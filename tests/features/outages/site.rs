@@ -1,18 +1,18 @@
 //! A schema, a fake API, and workers of either front-end that call the API.
 
 use std::sync::{Arc, Mutex};
-use std::thread::{self, JoinHandle};
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use futures_lite::future::block_on;
 use serde::{Deserialize, Serialize};
 use test_support::wait::eventually;
 use venturi::{
-    Backoff, Batch, BatchJob, CancellationToken, Context, Database, DedupKey, JobFilter, JobId, JobInfo, JobStatus,
-    Merge, Outcome, Pending, Task, TaskError, r#async, blocking,
+    Backoff, Batch, BatchJob, CancellationToken, Context, Database, DedupKey, JobFilter, JobId, JobStatus, Merge,
+    Outcome, Pending, Task, TaskError, r#async, blocking,
 };
 
-use crate::harness::spare::SpareSchema;
+pub(super) use crate::features::site::drain;
+use crate::features::site::{self, Running, work};
 
 pub(super) const SECOND: Duration = Duration::from_secs(1);
 pub(super) const MINUTE: Duration = Duration::from_secs(60);
@@ -185,45 +185,23 @@ impl Setup {
                     Some(batch) => worker.register_batch::<Row>(batch),
                     None => worker.register::<Row>(),
                 };
-                worker.timeout(self.timeout).build().unwrap()
+                worker.timeout(self.timeout)
             }};
         }
-        match (is_async, stop) {
-            (false, None) => drop(worker!(blocking).drain().unwrap()),
-            (false, Some(stop)) => drop(worker!(blocking).run(stop).unwrap()),
-            (true, None) => drop(block_on(worker!(r#async).drain()).unwrap()),
-            (true, Some(stop)) => drop(block_on(worker!(r#async).run(stop)).unwrap()),
-        }
+        work!(is_async, stop, threads: worker!(blocking), futures: worker!(r#async));
     }
 }
 
-pub(super) struct Site {
-    pub(super) queue: blocking::Queue,
-    pub(super) schema: SpareSchema,
-    pub(super) is_async: bool,
+#[derive(Default)]
+pub(super) struct Outage {
     pub(super) api: Api,
 }
 
-pub(super) fn sites() -> impl Iterator<Item = Site> {
-    [false, true].into_iter().map(|is_async| {
-        let schema = SpareSchema::new();
-        Site { queue: blocking::Queue::connect(&schema.database()).unwrap(), schema, is_async, api: Api::default() }
-    })
-}
+pub(super) type Site = site::Site<Outage>;
 
-/// Drains with a worker of the site's front-end that has this state and these settings.
-macro_rules! drain {
-    ($site:expr, $state:expr, $($setting:tt)*) => {{
-        let database = $site.schema.database();
-        if $site.is_async {
-            let worker = venturi::r#async::Worker::builder($state).database(database)$($setting)*;
-            futures_lite::future::block_on(worker.build().unwrap().drain()).unwrap()
-        } else {
-            venturi::blocking::Worker::builder($state).database(database)$($setting)*.build().unwrap().drain().unwrap()
-        }
-    }};
+pub(super) fn sites() -> impl Iterator<Item = Site> {
+    site::sites()
 }
-pub(super) use drain;
 
 impl Site {
     pub(super) fn enqueue(&self, numbers: impl IntoIterator<Item = u32>) -> Vec<JobId> {
@@ -232,7 +210,7 @@ impl Site {
     }
 
     pub(super) fn drain(&self, setup: Setup) {
-        setup.work(self.is_async, self.schema.database(), self.api.clone(), None);
+        setup.work(self.is_async(), self.schema.database(), self.api.clone(), None);
     }
 
     pub(super) fn drain_after(&self, time: Duration, setup: Setup) {
@@ -253,16 +231,10 @@ impl Site {
 
     /// The worker stops when the result is dropped.
     pub(super) fn start(&self, setup: Setup) -> Running {
-        let stop = CancellationToken::new();
-        let token = Some(stop.clone());
-        let is_async = self.is_async;
+        let is_async = self.is_async();
         let database = self.schema.database();
         let api = self.api.clone();
-        Running { stop, thread: Some(thread::spawn(move || setup.work(is_async, database, api, token))) }
-    }
-
-    pub(super) fn job(&self, id: JobId) -> JobInfo {
-        self.queue.job(id).unwrap().unwrap()
+        Running::start(move |stop| setup.work(is_async, database, api, Some(stop)))
     }
 
     /// The oldest first.
@@ -280,24 +252,5 @@ impl Site {
     pub(super) fn wait_for_completed(&self, jobs: usize) {
         let completed = || self.queue.jobs(JobFilter::new().status(JobStatus::Completed).limit(1_000)).unwrap();
         eventually("the jobs are completed", || (completed().jobs.len() == jobs).then_some(()));
-    }
-
-    /// Rounded to the nearest hour.
-    pub(super) fn hours_until(&self, id: JobId) -> u64 {
-        let left = self.job(id).due_at.duration_since(SystemTime::now()).unwrap_or_default();
-        (left + HOUR / 2).as_secs() / 3_600
-    }
-}
-
-pub(super) struct Running {
-    stop: CancellationToken,
-    thread: Option<JoinHandle<()>>,
-}
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        self.stop.cancel();
-        let ended = self.thread.take().unwrap().join();
-        assert!(ended.is_ok() || thread::panicking(), "the worker has panicked");
     }
 }

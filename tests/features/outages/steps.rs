@@ -56,7 +56,7 @@ fn the_timeout_of_a_step_counts_for_that_step_and_a_late_thread_keeps_its_result
         }
         let job = site.job(id);
         let note = job.note.unwrap();
-        if site.is_async {
+        if site.is_async() {
             assert_eq!(
                 (job.status, job.failure_count, &*note),
                 (JobStatus::Completed, 0, "2 times: timed out after 20ms")

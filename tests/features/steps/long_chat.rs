@@ -362,9 +362,13 @@ fn on_threads_a_long_chat_answers_each_message_once_in_order_and_at_a_flat_cost(
     a_long_chat_answers_each_message_once_in_order_and_at_a_flat_cost(Front::Threads);
 }
 
-#[test]
-fn in_futures_a_long_chat_answers_each_message_once_in_order_and_at_a_flat_cost() {
-    a_long_chat_answers_each_message_once_in_order_and_at_a_flat_cost(Front::Futures);
+mod repeats {
+    use super::*;
+
+    #[test]
+    fn in_futures_a_long_chat_answers_each_message_once_in_order_and_at_a_flat_cost() {
+        a_long_chat_answers_each_message_once_in_order_and_at_a_flat_cost(Front::Futures);
+    }
 }
 
 #[test]

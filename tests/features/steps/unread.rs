@@ -103,8 +103,9 @@ fn an_event_that_a_closed_chat_has_answered_does_not_count_for_the_next_one_for_
         place.start_keyed(&[Op::Nap(99 * DAY)]);
         assert_eq!(place.push_by_key(1, "one"), SignalOutcome::NotNeeded);
         assert_eq!(place.push_by_key(2, "two"), SignalOutcome::Sent);
-        let days = "SELECT round(extract(epoch FROM expires_at - now()) / 86400) FROM once WHERE job_id = 0";
+        let days = "SELECT round(extract(epoch FROM expires_at - now()) / 86400) FROM kept_signal_id";
         assert_eq!(place.value(days), "30");
+        assert_eq!(place.value("SELECT count(*) FROM once"), "1");
     });
 }
 
@@ -213,7 +214,7 @@ fn an_event_that_is_repeated_after_its_job_is_not_needed_but_a_later_job_may_use
         place.work_and_observe(discards);
         let by_id = place.push(keyless, "message", 1, Some("one"));
         assert_eq!(by_id, if discards { SignalOutcome::NotFound } else { SignalOutcome::NotNeeded });
-        place.value("DELETE FROM once WHERE job_id > 0");
+        place.value("DELETE FROM once");
         assert_eq!(
             [place.push_by_key(1, "one"), place.push_by_key(2, "two")],
             [SignalOutcome::NotNeeded, SignalOutcome::NotFound]

@@ -10,7 +10,8 @@ use test_support::cluster::{Cluster, DATABASE, PASSWORD, USER};
 use test_support::pooler::PgBouncer;
 use venturi::{CancelOutcome, Ended, ErrorKind, JobFilter, JobId, Progress, RawJob, Submit, Update};
 
-use site::{Report, ask, on, on_both};
+use super::site::ask;
+use site::{Report, on, on_both};
 
 const PATIENCE: Duration = Duration::from_secs(120);
 const DONE: &str = r#"Completed("done")"#;

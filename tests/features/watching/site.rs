@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use venturi::{CancellationToken, Context, Database, Outcome, OutputCursor, Task, TaskError, r#async, blocking};
 
 use super::*;
+use crate::features::site::{self, Running};
 use crate::harness::spare::SpareSchema;
 
 #[derive(Clone, Serialize, Deserialize, Task)]
@@ -105,21 +106,10 @@ impl r#async::Handler<String> for Report {
     }
 }
 
-/// Calls a method of the queue of the site's front-end.
-macro_rules! ask {
-    ($site:ident, $($call:tt)*) => {
-        match &$site.futures {
-            Some(queue) => futures_lite::future::block_on(queue.$($call)*),
-            None => $site.queue.$($call)*,
-        }
-    };
-}
-pub(super) use ask;
+pub(super) struct Watching;
 
-pub(super) struct Site {
-    pub(super) queue: blocking::Queue,
-    pub(super) futures: Option<r#async::Queue>,
-}
+/// Its schema may be on a server of the test's own.
+pub(super) type Site = site::Site<Watching, ()>;
 
 /// Runs the test on each front-end, with a worker.
 pub(super) fn on_both(test: impl Fn(&Site)) {
@@ -130,18 +120,11 @@ pub(super) fn on_both(test: impl Fn(&Site)) {
 
 /// Handlers make their transactions at `url`.
 pub(super) fn on(database: &Database, url: &str, is_async: bool, test: impl Fn(&Site)) {
-    let stop = CancellationToken::new();
-    let site =
-        Site { queue: blocking::Queue::lazy(database), futures: is_async.then(|| r#async::Queue::lazy(database)) };
-    let worker = thread::spawn({
-        let database = database.clone();
-        let stop = stop.clone();
-        let url = url.to_owned();
-        move || work(database, url, is_async, stop)
-    });
+    let site = Site::at(database, (), is_async, Watching);
+    let database = database.clone();
+    let url = url.to_owned();
+    let _worker = Running::start(move |stop| work(database, url, is_async, stop));
     test(&site);
-    stop.cancel();
-    worker.join().unwrap();
 }
 
 fn work(database: Database, url: String, is_async: bool, stop: CancellationToken) {

@@ -20,30 +20,35 @@ const NAMED: &str = "host=db.test hostaddr=127.0.0.1 port={a} user=ada password=
 const TLS: &str = "a ada venturi tls";
 const PLAIN: &str = "a ada venturi plain";
 
-/// One test, because the cases share the servers and read their logs.
-#[test]
-fn venturi_connects_where_psql_does_except_for_the_listed_differences() {
-    let mut bench = Bench::new();
-    let parts = [
-        strings,
-        strings_of_other_clients,
-        variables,
-        password_files,
-        services,
-        modes,
-        slow_handshake,
-        authorities,
-        client_certificates,
-        log_in_methods,
-        files_from_editors,
-        revocation_list,
-        server_certificates,
-        names_in_certificates,
-        signers,
-        missing_algorithm,
-    ];
-    parts.iter().for_each(|part| part(&mut bench));
-    bench.assert_all_is_as_wanted();
+/// The tests of strings and of TLS in the library cover the usual cases without psql.
+mod repeats {
+    use super::*;
+
+    /// One test, because the cases share the servers and read their logs.
+    #[test]
+    fn venturi_connects_where_psql_does_except_for_the_listed_differences() {
+        let mut bench = Bench::new();
+        let parts = [
+            strings,
+            strings_of_other_clients,
+            variables,
+            password_files,
+            services,
+            modes,
+            slow_handshake,
+            authorities,
+            client_certificates,
+            log_in_methods,
+            files_from_editors,
+            revocation_list,
+            server_certificates,
+            names_in_certificates,
+            signers,
+            missing_algorithm,
+        ];
+        parts.iter().for_each(|part| part(&mut bench));
+        bench.assert_all_is_as_wanted();
+    }
 }
 
 fn strings(it: &mut Bench) {

@@ -8,8 +8,8 @@ use super::scan::{LARGEST_SCATTERED_WINDOW, MAX_SEARCHES, Scan, rows};
 use crate::error::Error;
 use crate::features::admin::queries::bulk::{ChainLink, NewestLinks, ReadPresent, WindowEnd};
 use crate::features::admin::queries::find::{Find, FoundJobs};
-use crate::features::admin::queries::requeue::RequeueFrom;
 use crate::features::admin::queries::touch::{Touch, Touched};
+use crate::features::retry::queries::requeue::Requeue;
 use crate::job::filter::{BulkPosition, Cursor};
 use crate::job::info::{JobInfo, JobStatus};
 use crate::queue::runner::{BATCH, Runner, or_shrink, partly_done};
@@ -66,7 +66,7 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
     }
 
     /// As [`change_batches`](Self::change_batches), with one statement for each batch.
-    pub(super) async fn change_all<T, O: Operation<Output = Vec<(i64, Touched<T>)>>>(
+    pub(crate) async fn change_all<T, O: Operation<Output = Vec<(i64, Touched<T>)>>>(
         self,
         change: fn(Touch) -> O,
         tally: impl FnMut(T) -> bool,
@@ -173,7 +173,7 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
             found.jobs.retain(competes_for_key);
             if !found.jobs.is_empty() {
                 let touch = touch_all(self.queue, &found, &self.scan.statuses);
-                self.queue.run(RequeueFrom { touch, forgotten: Vec::new(), is_dry_run: true }).await?;
+                self.queue.run(Requeue::dry_run(touch)).await?;
             }
         }
         Ok(())
@@ -220,7 +220,7 @@ fn ids(found: &FoundJobs) -> impl Iterator<Item = i64> {
     found.jobs.iter().map(|job| job.id.get()).chain(found.unreadable.iter().copied())
 }
 
-pub(super) fn touch_all(queue: &impl Runner, found: &FoundJobs, statuses: &[JobStatus]) -> Touch {
+pub(crate) fn touch_all(queue: &impl Runner, found: &FoundJobs, statuses: &[JobStatus]) -> Touch {
     let runs = found.jobs.iter().map(|job| job.run_count).collect();
     Touch { ids: ids(found).collect(), statuses: statuses.to_vec(), runs, patient: false, by: queue.user() }
 }

@@ -1,8 +1,8 @@
 //! Changing the priority of pending jobs, and postponing them.
 
 use super::bulk::{Bulk, Order, touch_all};
+use super::change_current;
 use super::scan::Scan;
-use super::{meant_job, only_outcome, touch_one};
 use crate::error::{Error, ErrorKind};
 use crate::features::admin::outcomes::{ChangeOutcome, ChangedAll};
 use crate::features::admin::queries::change_pending::{ChangePending, PendingChange};
@@ -17,20 +17,12 @@ const PENDING: [JobStatus; 1] = [JobStatus::Pending];
 
 pub(crate) async fn change_pending(
     queue: &impl Runner,
-    mut id: JobId,
+    id: JobId,
     change: PendingChange,
 ) -> Result<ChangeOutcome, Error> {
-    // The job may hand over between two statements.
-    loop {
-        let touch = touch_one(queue, id, &PENDING).await?;
-        let outcome = only_outcome(id, queue.run(ChangePending { touch, change }).await?.answers)?;
-        let has_ended = matches!(outcome, ChangeOutcome::AlreadyFinished | ChangeOutcome::NotFound);
-        let current = if has_ended { meant_job(queue, id).await? } else { id };
-        if current == id {
-            return Ok(outcome);
-        }
-        id = current;
-    }
+    let change_job = |touch| async move { Ok(queue.run(ChangePending { touch, change }).await?.answers) };
+    let has_ended = |outcome: &_| matches!(outcome, ChangeOutcome::AlreadyFinished | ChangeOutcome::NotFound);
+    change_current(queue, id, change_job, has_ended).await
 }
 
 pub(crate) async fn set_priority_all(

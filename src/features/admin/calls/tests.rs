@@ -6,6 +6,11 @@ use crate::features::admin::outcomes::CancelledAll;
 use crate::features::admin::queries::bulk::{NewestLinks, Present, ReadPresent, WindowEnd};
 use crate::features::admin::queries::cancel::CancelBatch;
 use crate::features::admin::queries::find::{Find, ReadJob};
+use crate::features::retry::calls::requeue::requeue_all;
+use crate::features::retry::calls::run_now::run_now_all;
+use crate::features::retry::outcomes::{RequeueOutcome, RunNowAll, RunNowOutcome};
+use crate::features::retry::queries::requeue::{Requeue, Requeued};
+use crate::features::retry::queries::run_now::RunNow;
 use crate::job::info::JobInfo;
 use crate::job::task::Priority;
 use crate::queue::runner::tests::{Scripted, rejection, took_too_long};
@@ -243,13 +248,13 @@ fn a_bulk_call_that_fails_half_way_says_how_many_jobs_are_done() {
             if let Some(find) = inquiry.get::<Find>() {
                 assert_eq!(find.statuses, [JobStatus::Dead], "nobody means to run all of history again");
                 Ok(Reply::new::<Find>(table(2_000, find)))
-            } else if let Some(Requeue(requeue)) = inquiry.get() {
+            } else if let Some(Requeue { touch: requeue, .. }) = inquiry.get() {
                 acts += 1;
                 let answer = |id: &i64| (*id, Touched::Outcome(RequeueOutcome::Requeued, Some("a".into())));
                 if acts == 3 {
                     return Err(Error::new(ErrorKind::Unknown, "cut"));
                 }
-                Ok(Reply::new::<Requeue>(requeue.ids.iter().map(answer).collect()))
+                Ok(Reply::new::<Requeue>(Requeued::due_now(requeue.ids.iter().map(answer).collect())))
             } else {
                 panic!("{inquiry:?}")
             }
@@ -277,7 +282,7 @@ fn only_waiting_jobs_count_as_run_now() {
             if let Some(find) = inquiry.get::<Find>() {
                 assert_eq!(find.statuses, [JobStatus::Pending]);
                 Ok(Reply::new::<Find>(table(1_200, find)))
-            } else if let Some(RunNow(touch)) = inquiry.get() {
+            } else if let Some(RunNow { touch, .. }) = inquiry.get() {
                 let answer = |id: i64| match id % 4 {
                     0 => Touched::Outcome(RunNowOutcome::Ready, Some("a".into())),
                     1 => Touched::Outcome(RunNowOutcome::AlreadyReady, None),
@@ -354,11 +359,15 @@ fn a_batch_that_takes_the_server_too_long_is_tried_again_with_fewer_jobs() {
         |inquiry| {
             if let Some(find) = inquiry.get::<Find>() {
                 Ok(Reply::new::<Find>(table(700, find)))
-            } else if let Some(Requeue(requeue)) = inquiry.get() {
+            } else if let Some(Requeue { touch: requeue, .. }) = inquiry.get() {
                 tried.push(requeue.ids.len());
                 let answer = |id: &i64| (*id, Touched::Outcome(RequeueOutcome::Requeued, Some("a".into())));
                 let requeued = requeue.ids.iter().map(answer).collect();
-                if requeue.ids.len() > 200 { Err(took_too_long()) } else { Ok(Reply::new::<Requeue>(requeued)) }
+                if requeue.ids.len() > 200 {
+                    Err(took_too_long())
+                } else {
+                    Ok(Reply::new::<Requeue>(Requeued::due_now(requeued)))
+                }
             } else {
                 panic!("{inquiry:?}")
             }

@@ -7,8 +7,6 @@ pub(crate) mod delete;
 pub(crate) mod find;
 pub(crate) mod journal;
 pub(crate) mod kinds;
-pub(crate) mod requeue;
-pub(crate) mod run_now;
 pub(crate) mod touch;
 
 #[cfg(test)]

@@ -19,11 +19,11 @@ pub(crate) struct Touch {
 }
 
 impl Touch {
-    pub(super) fn runs_param(&self) -> Param<'_> {
+    pub(crate) fn runs_param(&self) -> Param<'_> {
         param(Vec::from_iter(self.runs.iter().map(|runs| i32::try_from(*runs).unwrap_or(i32::MAX))))
     }
 
-    pub(super) fn should_retry<T>(&self, answers: &[(i64, Touched<T>)]) -> bool {
+    pub(crate) fn should_retry<T>(&self, answers: &[(i64, Touched<T>)]) -> bool {
         self.patient && answers.iter().any(|(_, answer)| matches!(answer, Touched::Busy))
     }
 }
@@ -52,7 +52,7 @@ impl<T> Touched<T> {
     }
 }
 
-pub(super) fn announce<T>(answers: &[(i64, Touched<T>)], news: &mut News) {
+pub(crate) fn announce<T>(answers: &[(i64, Touched<T>)], news: &mut News) {
     for (id, answer) in answers {
         match answer {
             Touched::Outcome(_, Some(kind)) => news.add_job(kind, 0.0),

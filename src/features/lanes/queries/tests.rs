@@ -254,7 +254,7 @@ fn a_dead_job_stops_its_lane_until_somebody_decides() {
     assert_eq!(numbers(&second), [all[1]]);
     db.ended(second[0], JournalEvent::Dead, 0.0);
     let dead = Touch { ids: all.clone(), statuses: vec![JobStatus::Dead], runs: Vec::new(), patient: true, by: None };
-    db.ask(Requeue(dead));
+    db.ask(Requeue::new(dead));
     let mut order = Vec::new();
     while let [run] = db.start()[..] {
         order.push(run.job);
@@ -320,7 +320,7 @@ fn the_lane_is_kept_in_all_ways_to_enqueue_and_after_each_end() {
     assert_eq!(db.value::<Vec<String>>(state), ["-1x"]);
     let touch =
         Touch { ids: vec![runs[2].job], statuses: vec![JobStatus::Dead], runs: Vec::new(), patient: true, by: None };
-    db.ask(Requeue(touch));
+    db.ask(Requeue::new(touch));
     assert_eq!(db.start().len(), 3);
     db.expire();
     let lost = db.rows("SELECT id, run_count FROM {schema}.live WHERE state = 2");

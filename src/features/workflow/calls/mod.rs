@@ -2,7 +2,6 @@
 
 pub(crate) mod changed;
 pub(crate) mod children;
-pub(crate) mod descendants;
 pub(crate) mod first_of;
 pub(crate) mod in_transaction;
 pub(crate) mod repairs;

@@ -4,7 +4,6 @@ pub(crate) mod push_or_start;
 
 use crate::connection::batch_size::PORTION;
 use crate::handler::steps::unread::UnreadSignal;
-use crate::job::id::JobId;
 use crate::sql::prelude::*;
 
 #[derive(Clone, Debug)]
@@ -66,23 +65,5 @@ impl Operation for SetSignalAside {
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         get(only(rows)?, "is_done")
-    }
-}
-
-/// Those of these children that don't come back with their parent.
-#[derive(Clone, Debug)]
-pub(crate) struct CancelledAlone(pub(crate) Vec<i64>);
-
-impl Operation for CancelledAlone {
-    type Output = Vec<JobId>;
-    const TEXT: Text = sql!("cancelled_alone");
-    const DOING: &'static str = "looking up how children were cancelled";
-
-    fn params(&self) -> Vec<Param<'_>> {
-        vec![param(&self.0)]
-    }
-
-    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        each(rows, |row| get(row, "id"))
     }
 }

@@ -152,6 +152,21 @@ fn only_expired_once_keys_are_deleted_the_oldest_first_and_not_more_than_asked()
 }
 
 #[test]
+fn signal_ids_requeue_markers_and_form_tokens_are_deleted_when_they_have_expired() {
+    let mut db = Db::new();
+    for time in ["now() - interval '1 hour'", "now() + interval '1 hour'"] {
+        let name = format!("({time} > now())::text");
+        db.run(&format!("INSERT INTO {{schema}}.kept_signal_id VALUES ({time}, true, {name}, '')"));
+        db.run(&format!("INSERT INTO {{schema}}.requeue_marker VALUES (1, {time} - interval '2 years', {name}, 'k')"));
+        db.run(&format!("INSERT INTO {{schema}}.form_token VALUES ({time}, {name})"));
+    }
+    assert_eq!(db.ask(CleanupOnce { from: f64::NEG_INFINITY, most: 100 }).jobs, 1);
+    for (table, column) in [("kept_signal_id", "kind"), ("requeue_marker", "kind"), ("form_token", "token")] {
+        assert_eq!(db.value::<String>(&format!("SELECT string_agg({column}, ' ') FROM {{schema}}.{table}")), "true");
+    }
+}
+
+#[test]
 fn a_key_finds_a_job_that_was_dead_or_cancelled_at_the_end_of_its_period() {
     test_support::not_on_citus!("it changes rows in a way that only the node could");
     let mut db = Db::new();
@@ -175,7 +190,7 @@ fn a_key_finds_a_job_that_was_dead_or_cancelled_at_the_end_of_its_period() {
     db.ask(Delete(touch(vec![deleted])));
     clean_up_later(&mut db);
     let later = enqueue(&mut db, "taken");
-    db.ask(Requeue(touch(vec![dead, cancelled, taken])));
+    db.ask(Requeue::new(touch(vec![dead, cancelled, taken])));
     for key in ["dead", "cancelled", "taken"] {
         assert_eq!(db.value::<String>(&format!("SELECT {{schema}}.signal_key('a', '{key}', 'paid', '1')")), "sent");
     }

@@ -74,7 +74,7 @@ fn a_job_keeps_its_context_to_whatever_end_and_through_every_return() {
         let finished = "SELECT count(*) FROM {schema}.finished";
         if db.value::<i64>(finished) == 1 {
             let status: i16 = db.value("SELECT status FROM {schema}.finished");
-            db.touch(|touch| Requeue(touch).into(), id, JobStatus::from_code(status).unwrap());
+            db.touch(|touch| Requeue::new(touch).into(), id, JobStatus::from_code(status).unwrap());
         }
         assert_eq!(db.claim_traced().1.as_deref(), Some(TRACE), "{end}, and claimed again");
     }

@@ -72,7 +72,7 @@ pub(super) fn answer(reply: &Reply) -> Vec<Line> {
         vec![plain(format!("reserved {:?}", numbers.ids))]
     } else if let Some(answers) = reply.get::<Cancel>() {
         answers.iter().map(|(id, it)| plain(format!("{id} {it:?}"))).collect()
-    } else if let Some(answers) = reply.get::<Requeue>() {
+    } else if let Some(Requeued { answers, .. }) = reply.get::<Requeue>() {
         answers.iter().map(|(id, it)| plain(format!("{id} {it:?}"))).collect()
     } else if let Some(Deleted { jobs, reached, .. }) = reply.get::<CleanupBatch>() {
         vec![line(format!("deleted {jobs}"), *reached)]
@@ -149,6 +149,7 @@ pub(super) const TABLES: &str = "\
     UNION ALL SELECT format('apart: %s', job_id), '{}' FROM {schema}.payload \
     UNION ALL SELECT format('paused: %s', kind), '{}' FROM {schema}.kind_state WHERE paused_at IS NOT NULL \
     UNION ALL SELECT format('once: %s %s %s', kind, key, job_id), ARRAY[extract(epoch FROM expires_at)] FROM {schema}.once \
+    UNION ALL SELECT format('requeued: %s %s %s', kind, dedup_key, job_id), '{}' FROM {schema}.requeue_marker \
     UNION ALL SELECT '', ARRAY[extract(epoch FROM clock_timestamp())::float8]";
 
 /// Larger payloads lie apart.
@@ -172,7 +173,9 @@ pub(super) fn tables(model: &Server) -> Vec<Line> {
         line(format!("once: {kind} {key} {id}"), [expires.as_secs_f64()])
     };
     let once = model.once.iter().map(once);
-    live.chain(finished).chain(entries).chain(apart).chain(paused).chain(once).collect()
+    let markers =
+        model.requeue_markers.iter().map(|((kind, key), (id, _))| plain(format!("requeued: {kind} {key} {id}")));
+    live.chain(finished).chain(entries).chain(apart).chain(paused).chain(once).chain(markers).collect()
 }
 
 fn live_job(id: i64, row: &ModelRow) -> Line {
@@ -212,7 +215,7 @@ pub(super) fn sorts(statement: &AnyStatement, reply: &Reply) -> Vec<&'static str
         answers.iter().map(keyed_sort).collect()
     } else if let Some(answers) = reply.get::<Cancel>() {
         answers.iter().map(|(_, it)| cancel_sort(it)).collect()
-    } else if let Some(answers) = reply.get::<Requeue>() {
+    } else if let Some(Requeued { answers, .. }) = reply.get::<Requeue>() {
         answers.iter().map(|(_, it)| requeue_sort(it)).collect()
     } else if let Some(Deleted { jobs: 1.., .. }) = reply.get::<CleanupBatch>() {
         vec!["deleted"]

@@ -26,7 +26,8 @@ impl Real {
         self.let_go();
         self.db.run(
             "ROLLBACK; DELETE FROM {schema}.live; DELETE FROM {schema}.payload; DELETE FROM {schema}.finished; \
-             DELETE FROM {schema}.journal; DELETE FROM {schema}.kind_state; DELETE FROM {schema}.once; ALTER SEQUENCE {schema}.job_id RESTART",
+             DELETE FROM {schema}.journal; DELETE FROM {schema}.kind_state; DELETE FROM {schema}.once; \
+             DELETE FROM {schema}.requeue_marker; ALTER SEQUENCE {schema}.job_id RESTART",
         );
     }
 
@@ -88,10 +89,12 @@ impl Real {
         let finished = set(&["created_at", "visible_at", "finished_at"]);
         self.db.run(&format!(
             "UPDATE {{schema}}.live SET {live}; UPDATE {{schema}}.finished SET {finished}; \
-             UPDATE {{schema}}.journal SET {}; UPDATE {{schema}}.kind_state SET {}; UPDATE {{schema}}.once SET {}",
+             UPDATE {{schema}}.journal SET {}; UPDATE {{schema}}.kind_state SET {}; UPDATE {{schema}}.once SET {}; \
+             UPDATE {{schema}}.requeue_marker SET {}",
             earlier("at"),
             earlier("paused_at"),
-            earlier("expires_at")
+            earlier("expires_at"),
+            earlier("task_at")
         ));
     }
 

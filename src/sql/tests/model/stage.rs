@@ -402,7 +402,7 @@ impl Stage<'_> {
             Step::Requeue { jobs, completed, dead, cancelled } => {
                 let may =
                     [(*completed, JobStatus::Completed), (*dead, JobStatus::Dead), (*cancelled, JobStatus::Cancelled)];
-                Requeue(touch(self.some_of(&self.model.finished, jobs), &may)).into()
+                Requeue::new(touch(self.some_of(&self.model.finished, jobs), &may)).into()
             }
             Step::PauseKind { kind } => PauseKind(KINDS[usize::from(*kind)].to_owned()).into(),
             Step::ResumeKind { kind } => ResumeKind(KINDS[usize::from(*kind)].to_owned()).into(),
@@ -470,7 +470,7 @@ impl Stage<'_> {
             (row.created, row.visible, row.ended) = (row.created - passed, row.visible - passed, row.ended - passed);
             row.tasked.0 -= passed;
         }
-        self.model.requeued.values_mut().for_each(|(tasked, _)| *tasked -= passed);
+        self.model.requeue_markers.values_mut().for_each(|(_, (tasked, _))| *tasked -= passed);
         self.model.once.values_mut().for_each(|(_, expires)| *expires -= passed);
         Ok(())
     }

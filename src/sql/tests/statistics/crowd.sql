@@ -17,6 +17,9 @@ INSERT INTO {schema}.journal (job_id, run_no, event, at, claimed_by, note)
 INSERT INTO {schema}.wake SELECT id, 0, now(), false FROM crowd WHERE n <= 2000 ON CONFLICT DO NOTHING;
 INSERT INTO {schema}.payload SELECT id, repeat('1', 1100)::json FROM crowd WHERE n <= 2000 ON CONFLICT DO NOTHING;
 INSERT INTO {schema}.once SELECT 'a', n, id, later FROM crowd WHERE n <= 2000 ON CONFLICT DO NOTHING;
+INSERT INTO {schema}.kept_signal_id SELECT later, true, 'a', int4send(n) FROM crowd WHERE n <= 2000 ON CONFLICT DO NOTHING;
+INSERT INTO {schema}.requeue_marker SELECT id, now(), 'a', n FROM crowd WHERE n <= 2000 ON CONFLICT DO NOTHING;
+INSERT INTO {schema}.form_token SELECT later, n FROM crowd WHERE n <= 2000 ON CONFLICT DO NOTHING;
 INSERT INTO {schema}.output (job_id, run_no, last_no, bytes_so_far, check_at) SELECT id, 0, 0, 1, later FROM crowd WHERE n <= 2000 ON CONFLICT DO NOTHING;
 INSERT INTO {schema}.lane (kind, lane, next_start) SELECT 'a', n, later FROM crowd WHERE n <= 2000 ON CONFLICT DO NOTHING;
 INSERT INTO {schema}.rate_state (kind, lane, version, expires_at) SELECT 'a', n, 1, later FROM crowd WHERE n <= 2000 ON CONFLICT DO NOTHING;

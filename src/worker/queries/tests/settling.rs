@@ -113,7 +113,7 @@ fn a_job_that_was_asked_to_be_cancelled_completes_or_is_cancelled() {
         assert_eq!(db.settle_one(ME, row.clone()), answers[1], "{ending:?}: its reply was lost");
         let requeue =
             Touch { ids: vec![run.job], statuses: JobStatus::ALL.to_vec(), runs: Vec::new(), patient: false, by: None };
-        assert!(db.ask(Requeue(requeue)).len() == 1);
+        assert!(db.ask(Requeue::new(requeue)).answers.len() == 1);
         assert_eq!(db.settle_one(ME, row), answers[1], "{ending:?}: whatever has been done to the job since");
         db.run("DELETE FROM {schema}.live");
     }

@@ -3,16 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::features::admin::outcomes::{CancelOutcome, RequeueOutcome};
+use crate::features::admin::outcomes::CancelOutcome;
 use crate::features::admin::queries::cancel::Cancel;
 use crate::features::admin::queries::kinds::{PauseKind, ResumeKind};
-use crate::features::admin::queries::requeue::Requeue;
 use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::features::cooldown::queries::CoolDown;
 use crate::features::fleet::queries::{Declare, DeclareReply, Heartbeat, HeartbeatReply, Leave};
 use crate::features::lanes::queries::missing::NoteMissingLane;
 use crate::features::output::queries::StoreOutput;
 use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted};
+use crate::features::retry::outcomes::RequeueOutcome;
+use crate::features::retry::queries::requeue::{Requeue, Requeued};
 use crate::features::schedule::queries::{DeclareSchedules, FindDueSchedules, FireSchedules};
 use crate::features::throughput::queries::AddThroughput;
 use crate::handler::queries::children::StoreChildren;
@@ -73,8 +74,8 @@ impl Server {
         } else if let Some(Cancel(cancel)) = inquiry.get() {
             let ids: BTreeSet<i64> = cancel.ids.iter().copied().collect();
             Reply::new::<Cancel>(ids.into_iter().map(|id| (id, self.cancel(id, cancel))).collect())
-        } else if let Some(Requeue(requeue)) = inquiry.get() {
-            Reply::new::<Requeue>(self.requeue(requeue))
+        } else if let Some(Requeue { touch, .. }) = inquiry.get() {
+            Reply::new::<Requeue>(Requeued::due_now(self.requeue(touch)))
         } else if let Some(PauseKind(kind)) = inquiry.get() {
             Reply::new::<PauseKind>(self.paused_kinds.insert(kind.clone()))
         } else if let Some(ResumeKind(kind)) = inquiry.get() {
@@ -170,9 +171,7 @@ impl Server {
         old.sort_unstable();
         old.truncate(usize::try_from(batch.most).unwrap());
         for (_, key) in &old {
-            let may_be_retried = |job| {
-                !key.1.starts_with('\u{1}') && self.finished.get(&job).is_some_and(|(_, how)| *how != "completed")
-            };
+            let may_be_retried = |job| self.finished.get(&job).is_some_and(|(_, how)| *how != "completed");
             if let Some((job, _)) =
                 self.once.remove(key).filter(|(job, _)| self.live.contains_key(job) || may_be_retried(*job))
             {
@@ -239,9 +238,7 @@ impl Server {
             .collect();
         for (id, _) in heirs.iter().filter(|(id, heir)| id == heir && !requeue.patient) {
             if let Some(key) = requeued_key(&self.finished[id].0) {
-                let tasked = self.finished[id].0.tasked;
-                self.requeued.insert(key.clone(), tasked);
-                self.once.insert(key, (*id, tasked.0 + Duration::from_secs(17_520 * 3_600)));
+                self.requeue_markers.insert(key, (*id, self.finished[id].0.tasked));
             }
         }
         ids.iter().map(|id| (*id, self.requeue_one(*id, heirs.get(id).copied()))).collect()
@@ -250,11 +247,8 @@ impl Server {
     /// The job that will be pending with this one's key after all of these were requeued.
     fn heir(&self, id: i64, row: &Row, ids: &BTreeSet<i64>, may: &impl Fn(&str) -> bool, is_bulk: bool) -> i64 {
         let Some(key) = requeued_key(row) else { return id };
-        let newer = self
-            .once
-            .get(&key)
-            .map(|(job, _)| *job)
-            .filter(|job| is_bulk && *job != id && self.requeued[&key] > row.tasked);
+        let marker = self.requeue_markers.get(&key).filter(|_| is_bulk);
+        let newer = marker.filter(|(job, tasked)| *job != id && *tasked > row.tasked).map(|(job, _)| *job);
         let same = |other: &Row| other.kind == row.kind && other.key == row.key;
         let pending = self.live.iter().filter(|(_, other)| same(other) && !other.is_claimed());
         let newest = || {
@@ -299,7 +293,7 @@ impl Server {
     }
 }
 
-/// Where `once` remembers that a bulk requeue has brought back a job with this row's dedup key.
+/// Where the server remembers that a bulk requeue has brought back a job with this row's dedup key.
 fn requeued_key(row: &Row) -> Option<(String, String)> {
-    Some((row.kind.to_owned(), format!("\u{1}{}", row.key.as_ref()?)))
+    Some((row.kind.to_owned(), row.key.as_ref()?.to_string()))
 }

@@ -7,10 +7,11 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use crate::connection::link::STATEMENT_DEADLINE;
-use crate::features::admin::outcomes::{CancelOutcome, RequeueOutcome};
+use crate::features::admin::outcomes::CancelOutcome;
 use crate::features::admin::queries::cancel::Cancel;
-use crate::features::admin::queries::requeue::Requeue;
 use crate::features::admin::queries::touch::{Touch, Touched};
+use crate::features::retry::outcomes::RequeueOutcome;
+use crate::features::retry::queries::requeue::Requeue;
 use crate::handler::report::RunEnd;
 use crate::job::backoff::Backoff;
 use crate::job::batch::Batch;
@@ -392,8 +393,8 @@ fn cancel(world: &mut World, id: i64) {
 
 fn requeue(world: &mut World, id: i64) {
     let statuses = vec![JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled];
-    let requeue = Requeue(Touch { ids: vec![id], statuses, runs: Vec::new(), patient: false, by: None }).into();
-    let answers = world.server.execute(&requeue).take::<Requeue>().unwrap();
+    let requeue = Requeue::new(Touch { ids: vec![id], statuses, runs: Vec::new(), patient: false, by: None }).into();
+    let answers = world.server.execute(&requeue).take::<Requeue>().unwrap().answers;
     if let [(_, Touched::Outcome(RequeueOutcome::Requeued, Some(kind)))] = &answers[..] {
         world.count("jobs requeued");
         world.announce(kind, Duration::ZERO);

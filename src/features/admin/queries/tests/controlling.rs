@@ -17,7 +17,8 @@ fn cancel(db: &mut Db, ids: &[i64]) -> Vec<Touched<CancelOutcome>> {
 
 fn requeue(db: &mut Db, ids: &[i64]) -> Vec<Touched<RequeueOutcome>> {
     let statuses = ENDS.to_vec();
-    db.ask(Requeue(Touch { ids: ids.to_vec(), statuses, runs: Vec::new(), patient: true, by: None }))
+    db.ask(Requeue::new(Touch { ids: ids.to_vec(), statuses, runs: Vec::new(), patient: true, by: None }))
+        .answers
         .into_iter()
         .map(|(_, answer)| answer)
         .collect()
@@ -26,7 +27,7 @@ fn requeue(db: &mut Db, ids: &[i64]) -> Vec<Touched<RequeueOutcome>> {
 fn run_now(db: &mut Db, ids: &[i64]) -> Vec<Touched<RunNowOutcome>> {
     let touch =
         Touch { ids: ids.to_vec(), statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None };
-    db.ask(RunNow(touch)).into_iter().map(|(_, answer)| answer).collect()
+    db.ask(RunNow::new(touch)).into_iter().map(|(_, answer)| answer).collect()
 }
 
 fn delete(db: &mut Db, ids: &[i64]) -> Vec<Touched<DeleteOutcome>> {
@@ -395,7 +396,7 @@ fn the_journal_names_the_user_who_cancelled_and_requeued_a_job() {
     };
     let by = Some("ada".to_owned());
     db.ask(Cancel(Touch { by: by.clone(), ..touch(&BOTH) }));
-    db.ask(Requeue(Touch { by, ..touch(&[JobStatus::Cancelled]) }));
+    db.ask(Requeue::new(Touch { by, ..touch(&[JobStatus::Cancelled]) }));
     let notes = db.rows("SELECT note FROM {schema}.journal ORDER BY id");
     let notes: Vec<Option<String>> = notes.iter().map(|row| row.get(0)).collect();
     assert_eq!(notes, vec![Some("by ada".to_owned()); 2]);
@@ -461,8 +462,8 @@ fn a_job_that_has_run_since_it_was_seen_is_neither_made_ready_nor_requeued() {
     for (runs, is_left_alone) in [(0, true), (1, false)] {
         let touch =
             |id| Touch { ids: vec![id], statuses: JobStatus::ALL.to_vec(), runs: vec![runs], patient: true, by: None };
-        assert_eq!(db.ask(EndBackoff(touch(retrying.job)))[0].1 == Touched::OtherStatus, is_left_alone);
-        assert_eq!(db.ask(Requeue(touch(dead.job)))[0].1 == Touched::OtherStatus, is_left_alone);
+        assert_eq!(db.ask(RunNow::end_backoff(touch(retrying.job)))[0].1 == Touched::OtherStatus, is_left_alone);
+        assert_eq!(db.ask(Requeue::new(touch(dead.job))).answers[0].1 == Touched::OtherStatus, is_left_alone);
     }
 }
 
@@ -474,7 +475,7 @@ fn a_retry_undoes_no_cancel_that_has_come_since_it_has_read_the_job() {
         db.settle_one(ME, bare(run, JournalEvent::Dead));
         let touch =
             Touch { ids: vec![run.job], statuses: JobStatus::ALL.into(), runs: vec![1], patient: false, by: None };
-        let retry = BringBack { touch: touch.clone(), uncancelled: Vec::new() };
+        let retry = Requeue::keeping_delays(touch.clone(), Vec::new());
         if colleague_has_retried {
             db.ask(retry.clone());
         }

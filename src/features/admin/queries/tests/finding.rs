@@ -340,13 +340,13 @@ fn inquiries() -> Vec<(&'static str, AnyStatement, i64)> {
             .into(),
             20,
         ),
-        ("requeueing", Requeue(requeue.clone()).into(), 40),
+        ("requeueing", Requeue::new(requeue.clone()).into(), 40),
         ("deleting", Delete(requeue).into(), 40),
         ("deleting completed jobs", old(JobStatus::Completed).into(), 700),
         ("deleting dead jobs", old(JobStatus::Dead).into(), 700),
         ("deleting jobs of a rare kind", CleanupKind(rare.clone()).into(), 20_100),
         ("counting old jobs of a rare kind", CleanupKindCount(rare).into(), 20_100),
-        ("running jobs now", RunNow(waiting).into(), 20),
+        ("running jobs now", RunNow::new(waiting).into(), 20),
     ]
 }
 

@@ -1,4 +1,4 @@
-//! The released statements of workers of schema 10 and 11, beside new workers.
+//! The released statements of workers of schema 10, beside new workers.
 
 use super::*;
 use crate::features::lanes::queries::limit_columns;
@@ -6,13 +6,10 @@ use crate::sql::param::{param, typed};
 
 const CLAIM: &str = "SELECT {schema}.older_worker_claims('{a,other}')";
 
-fn declare(db: &mut Db, version: i32, kinds: &[&str], limits: &Limits) {
+fn declare(db: &mut Db, kinds: &[&str], limits: &Limits) {
     let mut params = vec![param(kinds.to_vec())];
     params.extend(limit_columns(&vec![limits; kinds.len()]));
-    if version == 11 {
-        params.extend([param(3_600.0), param(true)]);
-    }
-    let sql = db.render(if version == 11 { include_str!("schema_11.sql") } else { include_str!("schema_10.sql") });
+    let sql = db.render(include_str!("schema_10.sql"));
     db.client.query_typed(&sql, &typed(&params)).unwrap();
 }
 
@@ -25,41 +22,26 @@ fn expire_others(db: &mut Db) {
 #[test]
 fn the_stricter_limit_holds_until_the_older_worker_has_expired() {
     test_support::not_on_citus!("it changes rows in a way that only the node could");
-    for version in [10, 11] {
-        let mut db = Db::new();
-        db.ask(declaration(ME, &["b", "a"], per_lane(2)));
-        for (older, holds) in [(Limits::none(), 2), (per_lane(3), 2), (per_lane(1), 1)] {
-            declare(&mut db, version, &["a"], &older);
-            assert_eq!(limits(&mut db), [holds; 2].map(per_lane), "{version}: {older}");
-        }
-        expire_others(&mut db);
-        assert_eq!((limits(&mut db), db.ask(ListLiveWorkers).len()), (vec![per_lane(2); 2], 1), "{version}");
+    let mut db = Db::new();
+    db.ask(declaration(ME, &["b", "a"], per_lane(2)));
+    for (older, holds) in [(Limits::none(), 2), (per_lane(3), 2), (per_lane(1), 1)] {
+        declare(&mut db, &["a"], &older);
+        assert_eq!(limits(&mut db), [holds; 2].map(per_lane), "{older}");
     }
+    expire_others(&mut db);
+    assert_eq!((limits(&mut db), db.ask(ListLiveWorkers).len()), (vec![per_lane(2); 2], 1));
 }
 
 #[test]
 fn the_limits_of_the_older_worker_hold_after_a_rollback() {
     test_support::not_on_citus!("it changes rows in a way that only the node could");
-    for version in [10, 11] {
-        for (older, holds) in [(Limits::none(), vec![]), (per_lane(3), vec![per_lane(3); 2])] {
-            let mut db = Db::new();
-            db.ask(declaration(ME, &["b", "a"], per_lane(2)));
-            declare(&mut db, version, &["a", "b"], &older);
-            db.ask(Leave(ME.into()));
-            assert_eq!(limits(&mut db), holds, "{version}");
-        }
+    for (older, holds) in [(Limits::none(), vec![]), (per_lane(3), vec![per_lane(3); 2])] {
+        let mut db = Db::new();
+        db.ask(declaration(ME, &["b", "a"], per_lane(2)));
+        declare(&mut db, &["a", "b"], &older);
+        db.ask(Leave(ME.into()));
+        assert_eq!(limits(&mut db), holds);
     }
-}
-
-#[test]
-fn versions_of_schema_11_do_not_replace_each_other() {
-    test_support::not_on_citus!("it changes rows in a way that only the node could");
-    let mut db = Db::new();
-    for older in [per_lane(1), per_lane(3), Limits::none(), per_lane(3)] {
-        declare(&mut db, 11, &["a"], &older);
-        assert_eq!(limits(&mut db), [per_lane(1)], "{older}");
-    }
-    assert_eq!(db.ask(ListLiveWorkers).len(), 3);
 }
 
 #[test]
@@ -67,7 +49,7 @@ fn a_claim_of_schema_10_revives_its_limits_and_waits_for_no_lock() {
     test_support::not_on_citus!("it changes rows in a way that only the node could");
     let mut db = Db::new();
     db.ask(declaration(ME, &["a"], per_lane(2)));
-    declare(&mut db, 10, &["a"], &per_lane(1));
+    declare(&mut db, &["a"], &per_lane(1));
     expire_others(&mut db);
     let mut holder = lock_limits(&db);
     db.run("SET lock_timeout = 0");
@@ -85,7 +67,7 @@ fn the_limits_of_schema_10_hold_while_its_job_runs() {
     let run = db.claimed_one(OTHER);
     db.run("UPDATE {schema}.live SET claim_expires_at = now() + interval '1 h'");
     db.ask(declaration(ME, &["a"], Limits::none()));
-    declare(&mut db, 10, &["a"], &per_lane(1));
+    declare(&mut db, &["a"], &per_lane(1));
     expire_others(&mut db);
     assert_eq!(limits(&mut db), [per_lane(1)]);
     db.settle_one(OTHER, bare(run, JournalEvent::Completed));

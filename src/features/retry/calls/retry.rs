@@ -5,17 +5,16 @@ use std::time::SystemTime;
 
 use parking_lot::Mutex;
 
-use super::outcomes::{RetriedAll, RetryOutcome};
+use super::descendants::{Descendants, cancelled_alone, record};
 use crate::error::{Error, ErrorKind};
 use crate::features::admin::calls::bulk::{Bulk, Order};
 use crate::features::admin::calls::scan::Scan;
 use crate::features::admin::calls::{current_job, read_expected};
-use crate::features::admin::outcomes::{RequeueOutcome, RunNowOutcome};
 use crate::features::admin::queries::find::{FoundJobs, ReadJob};
-use crate::features::admin::queries::requeue::BringBack;
-use crate::features::admin::queries::run_now::EndBackoff;
 use crate::features::admin::queries::touch::{Touch, Touched};
-use crate::features::workflow::calls::descendants::{Descendants, cancelled_alone, record};
+use crate::features::retry::outcomes::{RequeueOutcome, RetriedAll, RetryOutcome, RunNowOutcome};
+use crate::features::retry::queries::requeue::Requeue;
+use crate::features::retry::queries::run_now::RunNow;
 use crate::job::filter::JobFilter;
 use crate::job::id::JobId;
 use crate::job::info::{JobInfo, JobStatus};
@@ -29,7 +28,7 @@ const MOST_ALONG: usize = 1_500;
 
 type Answers = Vec<(i64, Touched<RetryOutcome>)>;
 
-pub(super) async fn retry(queue: &impl Runner, id: JobId) -> Result<RetryOutcome, Error> {
+pub(crate) async fn retry(queue: &impl Runner, id: JobId) -> Result<RetryOutcome, Error> {
     let job = if queue.expected().is_some() { read_expected(queue, id).await? } else { current_job(queue, id).await? };
     let Some(job) = job else { return Ok(RetryOutcome::NotFound) };
     if job.status == JobStatus::Completed {
@@ -62,7 +61,7 @@ async fn retry_children(queue: &impl Runner, parent: &JobInfo) -> Result<RetryOu
 
 /// Somebody has chosen to cancel a job. So it comes back only if the filter names its status, and its descendants only with it, or if the
 /// filter names their parent. A job that was cancelled while it was dead needs a retry of its own.
-pub(super) async fn retry_all(queue: &impl Runner, mut filter: JobFilter) -> Result<RetriedAll, Error> {
+pub(crate) async fn retry_all(queue: &impl Runner, mut filter: JobFilter) -> Result<RetriedAll, Error> {
     if filter.statuses.is_empty() {
         filter.statuses = vec![JobStatus::Pending, JobStatus::Dead];
     }
@@ -116,7 +115,7 @@ impl<Q: Runner> Retry<'_, Q> {
         }
         if !retrying.is_empty() {
             let outcome = |it| if it == RunNowOutcome::Ready { RetryOutcome::Ready } else { RetryOutcome::NotNeeded };
-            let ready = self.queue.run(EndBackoff(self.touch(&retrying))).await?;
+            let ready = self.queue.run(RunNow::end_backoff(self.touch(&retrying))).await?;
             answers.extend(ready.into_iter().map(|(id, answer)| (id, answer.map(outcome))));
         }
         Ok(answers)
@@ -152,7 +151,7 @@ impl<Q: Runner> Retry<'_, Q> {
         uncancelled.extend(jobs.iter().filter(|job| job.is_cancelled()).map(|job| job.id.get()));
         let mut touch = self.touch(&jobs);
         touch.ids.extend(&along);
-        let mut batch = BringBack { touch, uncancelled };
+        let mut batch = Requeue::keeping_delays(touch, uncancelled);
         let back = self.queue.run(batch.clone()).await?.answers;
         let (descendants, back): (Vec<_>, Vec<_>) = back.into_iter().partition(|(id, _)| along.contains(id));
         // Their parents are back, so the call waits for them.

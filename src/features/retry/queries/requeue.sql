@@ -11,8 +11,7 @@
 --     that goes for any cancelled job: a colleague may have retried it meanwhile, and its customer cancelled it)
 -- A bulk call passes over a failed unique job that has lost its key, and over its descendants, because another job has taken over its work.
 -- Of several jobs with one dedup key, the one with the newest task comes back. Another part of the call, or a later call, may find
--- only an older job. So `once` remembers it, under its dedup key behind a control character, which no once key has. That row expires two
--- years after the task, so its time also says how new the task is.
+-- only an older job. So `requeue_marker` remembers it.
 -- A job keeps its id, age, runs and priority. Its failures are forgiven. It keeps its carry only if it did not complete.
 -- Rows: one per id: job, kind, due_in float8 (NULL: no delay is kept), answer
 --   0 requeued   1 not finished   2 not there
@@ -20,13 +19,14 @@
 --     comes back with this call. It is 0 if the job that took the key is forgotten
 --   4 busy: another transaction holds the row or its key, or has just changed it; try again later
 --   5 not touched, because of its status, its runs or its cancel
--- Locks: FOR UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: finished_pkey, live_pkey, live_dedup, once_pkey, journal_pkey, journal_run.
--- Writes live, once, and journal: the entry of the last run, and event 11.
+-- Locks: FOR UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: finished_pkey, live_pkey, live_dedup, once_pkey, requeue_marker_pkey,
+--   journal_pkey, journal_run.
+-- Writes live, once, requeue_marker, and journal: the entry of the last run, and event 11.
 WITH asked AS MATERIALIZED (SELECT DISTINCT i.id, i.runs FROM unnest($1::bigint[], $4::int[]) i (id, runs) ORDER BY i.id),
 held AS MATERIALIZED (
-  SELECT f.id, f.kind, f.lane, f.dedup_key, f.unique_key, f.parent, f.status, interval '17520 hours' + greatest(f.created_at, (
+  SELECT f.id, f.kind, f.lane, f.dedup_key, f.unique_key, f.parent, f.status, greatest(f.created_at, (
     SELECT max(e.at) FROM {schema}.journal e
-    WHERE f.dedup_key IS NOT NULL AND e.job_id = f.id AND e.event = {event.merged} AND e.note <> 'kept')) AS remembered_until
+    WHERE f.dedup_key IS NOT NULL AND e.job_id = f.id AND e.event = {event.merged} AND e.note <> 'kept')) AS task_at
   FROM asked a
   CROSS JOIN LATERAL (
     SELECT f.* FROM {schema}.finished f
@@ -54,9 +54,19 @@ rivals AS MATERIALIZED (
        -- As in enqueue_keyed, the key doesn't find a job that has steps or signals.
        AND NOT EXISTS (SELECT 1 FROM {schema}.journal s WHERE s.job_id = l.id AND s.event > {event.before_steps} OFFSET 0)
      ORDER BY l.created_at, l.id LIMIT 1),
-    (SELECT o.job_id FROM {schema}.once o
-     WHERE $7::bool AND o.kind = h.kind AND o.key = chr(1) || h.dedup_key AND o.job_id <> h.id
-       AND ((o.expires_at, o.job_id) > (h.remembered_until, h.id)) IS TRUE)) AS rival
+    CASE WHEN $7::bool AND h.dedup_key IS NOT NULL THEN (
+      SELECT newer.job_id
+      FROM (
+        SELECT marker.job_id, marker.task_at
+        FROM {schema}.requeue_marker marker
+        WHERE marker.kind = h.kind AND marker.dedup_key = h.dedup_key
+        UNION ALL
+        SELECT older.job_id, older.task_at
+        FROM {schema}.requeue_marker_in_once(h.kind, h.dedup_key) older
+        OFFSET 0) newer
+      WHERE newer.job_id <> h.id AND (newer.task_at, newer.job_id) > (h.task_at, h.id)
+      ORDER BY newer.task_at DESC
+      LIMIT 1) END) AS rival
   FROM held h),
 fit AS MATERIALIZED (
   SELECT r.*, coalesce(
@@ -65,8 +75,8 @@ fit AS MATERIALIZED (
     CASE WHEN r.unique_key IS NOT NULL THEN first_value(r.id) OVER same_unique_key END,
     r.id) AS heir
   FROM rivals r
-  WINDOW same_dedup_key AS (PARTITION BY r.kind, r.dedup_key, r.rival ORDER BY r.remembered_until DESC, r.id DESC),
-    same_unique_key AS (PARTITION BY r.kind, r.unique_key, r.rival ORDER BY r.remembered_until DESC, r.id DESC)),
+  WINDOW same_dedup_key AS (PARTITION BY r.kind, r.dedup_key, r.rival ORDER BY r.task_at DESC, r.id DESC),
+    same_unique_key AS (PARTITION BY r.kind, r.unique_key, r.rival ORDER BY r.task_at DESC, r.id DESC)),
 gone AS (
   DELETE FROM {schema}.finished f WHERE f.id = ANY (ARRAY(SELECT h.id FROM fit h WHERE h.heir = h.id AND NOT $8::bool)) RETURNING f.*),
 delayed AS MATERIALIZED (
@@ -86,10 +96,12 @@ keyed AS (
   WHERE g.unique_key IS NOT NULL AND (kind.name = g.kind OR NOT $7::bool)
   ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id, lane = excluded.lane),
 remembered AS (
-  INSERT INTO {schema}.once (kind, key, job_id, lane, expires_at)
-  SELECT h.kind, chr(1) || h.dedup_key, h.id, h.lane, h.remembered_until FROM fit h
-  WHERE $7::bool AND h.heir = h.id AND h.dedup_key IS NOT NULL
-  ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id, lane = excluded.lane, expires_at = excluded.expires_at, is_over = NULL),
+  INSERT INTO {schema}.requeue_marker (kind, dedup_key, job_id, lane, task_at)
+  SELECT job.kind, job.dedup_key, job.id, job.lane, job.task_at
+  FROM fit job
+  WHERE $7::bool AND job.heir = job.id AND job.dedup_key IS NOT NULL
+  ON CONFLICT (kind, dedup_key) DO UPDATE
+  SET job_id = excluded.job_id, lane = excluded.lane, task_at = excluded.task_at),
 -- A completed job begins again, and any other one goes on at the step that failed.
 forgotten AS (
   DELETE FROM {schema}.journal e WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = {status.completed})) AND e.event > {event.before_steps}),
@@ -100,13 +112,14 @@ cut AS (
   RETURNING e.*),
 -- A pause only loses its waits. Any other entry becomes a part that no handler asks for, with its value under the key "was".
 set_aside AS (
-  INSERT INTO {schema}.journal (id, job_id, run_no, event, at, claimed_by, claimed_at, note, attachment, waits, part_of)
+  INSERT INTO {schema}.journal (id, job_id, run_no, event, at, claimed_by, claimed_at, note, attachment, waits, part_of, copies_children)
   OVERRIDING SYSTEM VALUE
-  SELECT c.id, c.job_id, c.run_no, c.event, c.at, c.claimed_by, c.claimed_at, c.note, c.attachment, '[]'::jsonb, NULL
+  SELECT c.id, c.job_id, c.run_no, c.event, c.at, c.claimed_by, c.claimed_at, c.note, c.attachment, '[]'::jsonb, NULL, NULL
   FROM cut c WHERE c.event = {event.paused}
   UNION ALL
   SELECT c.id, c.job_id, c.run_no, {event.step}, c.at, NULL, c.claimed_at, format('%s (forgotten, entry %s)', c.note, c.id),
-    json_build_object('forgotten', ($6::json[])[array_position($5::bigint[], c.id)] -> 'forgotten', 'was', c.attachment), NULL, c.note
+    json_build_object('forgotten', ($6::json[])[array_position($5::bigint[], c.id)] -> 'forgotten', 'was', c.attachment), NULL, c.note,
+    c.copies_children
   FROM cut c WHERE c.event <> {event.paused}),
 noted AS (
   INSERT INTO {schema}.journal (job_id, run_no, event, at, claimed_by, claimed_at, note, attachment)

@@ -1,20 +1,25 @@
-//! Requeueing all jobs of a filter.
+//! Requeueing finished jobs, whatever their end.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use super::bulk::{Bulk, Order, touch_all};
-use super::scan::Scan;
-use super::{ENDS, FAILED};
 use crate::error::Error;
-use crate::features::admin::outcomes::{RequeueOutcome, RequeuedAll};
+use crate::features::admin::calls::bulk::{Bulk, Order, touch_all};
+use crate::features::admin::calls::scan::Scan;
+use crate::features::admin::calls::{ENDS, FAILED, only_outcome, touch_one};
 use crate::features::admin::queries::find::FoundJobs;
-use crate::features::admin::queries::requeue::Requeue;
 use crate::features::admin::queries::touch::Touched;
+use crate::features::retry::outcomes::{RequeueOutcome, RequeuedAll};
+use crate::features::retry::queries::requeue::Requeue;
 use crate::job::filter::JobFilter;
 use crate::job::id::JobId;
 use crate::job::info::{JobInfo, JobStatus};
 use crate::queue::runner::{BATCH, Runner};
+
+pub(crate) async fn requeue(queue: &impl Runner, id: JobId) -> Result<RequeueOutcome, Error> {
+    let touch = touch_one(queue, id, &ENDS).await?;
+    only_outcome(id, queue.run(Requeue::new(touch)).await?.answers)
+}
 
 /// Without a status in the filter only dead jobs, so that a forgotten status does not run the whole history again.
 pub(crate) async fn requeue_all(queue: &impl Runner, mut filter: JobFilter) -> Result<RequeuedAll, Error> {
@@ -35,7 +40,7 @@ pub(crate) async fn requeue_all(queue: &impl Runner, mut filter: JobFilter) -> R
     let cancelled = &AtomicU64::new(0);
     let requeue = |found: FoundJobs| async move {
         let mut answers = requeue_children(queue, filter, &found.jobs).await?;
-        answers.extend(queue.run(Requeue(touch_all(queue, &found, &filter.statuses))).await?);
+        answers.extend(queue.run(Requeue::new(touch_all(queue, &found, &filter.statuses))).await?.answers);
         let passed_over = found.jobs.iter().filter(|job| job.cancel_requested_at.is_some());
         cancelled.fetch_add(passed_over.count() as u64, Ordering::Relaxed);
         Ok(answers)
@@ -76,7 +81,7 @@ async fn requeue_children(
     while let Some(generation) = generations.pop() {
         for jobs in generation.chunks(usize::try_from(BATCH).unwrap_or(1)) {
             let found = FoundJobs { jobs: jobs.to_vec(), ..FoundJobs::default() };
-            answers.extend(queue.run(Requeue(touch_all(queue, &found, &FAILED))).await?);
+            answers.extend(queue.run(Requeue::new(touch_all(queue, &found, &FAILED))).await?.answers);
         }
     }
     // The others are counted with their own batch.

@@ -7,10 +7,10 @@ use std::time::SystemTime;
 use crate::error::Error;
 use crate::features::admin::calls::FAILED;
 use crate::features::admin::calls::scan::Scan;
-use crate::features::admin::outcomes::RequeueOutcome;
-use crate::features::admin::queries::requeue::{BringBack, RequeueFrom};
 use crate::features::admin::queries::touch::{Touch, Touched};
-use crate::features::workflow::queries::CancelledAlone;
+use crate::features::retry::outcomes::RequeueOutcome;
+use crate::features::retry::queries::CancelledAlone;
+use crate::features::retry::queries::requeue::Requeue;
 use crate::handler::queries::steps::ReadSteps;
 use crate::handler::steps::children::Range;
 use crate::handler::steps::record::Record;
@@ -22,15 +22,15 @@ use crate::queue::runner::{BATCH, Runner};
 const NOT_COMPLETED: [JobStatus; 4] = [JobStatus::Pending, JobStatus::Claimed, JobStatus::Dead, JobStatus::Cancelled];
 
 #[derive(Default)]
-pub(crate) struct Descendants {
+pub(super) struct Descendants {
     /// Those that come back, each generation before the next one.
     returning: Vec<Returning>,
     /// Dead ones whose parents have gone on without them.
-    pub(crate) passed: Vec<JobId>,
+    pub(super) passed: Vec<JobId>,
     /// Those that somebody has cancelled without their parents.
-    pub(crate) cancelled_alone: Vec<JobId>,
+    pub(super) cancelled_alone: Vec<JobId>,
     /// One that was cancelled with its parent and still runs, so that it can't come back yet.
-    pub(crate) ending: Option<JobId>,
+    pub(super) ending: Option<JobId>,
 }
 
 struct Returning {
@@ -41,7 +41,7 @@ struct Returning {
 
 impl Descendants {
     /// It leaves out those that have died after `decided_at`, because they have just had their retry.
-    pub(crate) async fn find(
+    pub(super) async fn find(
         queue: &impl Runner,
         job: &JobInfo,
         journal: &Record,
@@ -84,41 +84,41 @@ impl Descendants {
         Ok(found)
     }
 
-    pub(crate) fn returning(&self) -> impl ExactSizeIterator<Item = JobId> {
+    pub(super) fn returning(&self) -> impl ExactSizeIterator<Item = JobId> {
         self.returning.iter().map(|child| child.id)
     }
 
     /// Those of them that were cancelled with their family.
-    pub(crate) fn uncancelled(&self) -> impl Iterator<Item = i64> {
+    pub(super) fn uncancelled(&self) -> impl Iterator<Item = i64> {
         self.returning.iter().filter(|child| child.was_cancelled).map(|child| child.id.get())
     }
 
     /// False if they have to stay, because `parent` can't come back.
-    pub(crate) async fn may_return(&self, queue: &impl Runner, parent: Touch) -> Result<bool, Error> {
+    pub(super) async fn may_return(&self, queue: &impl Runner, parent: Touch) -> Result<bool, Error> {
         if self.returning.is_empty() {
             return Ok(true);
         }
-        let trial = queue.run(RequeueFrom { touch: parent, forgotten: Vec::new(), is_dry_run: true }).await?.pop();
+        let trial = queue.run(Requeue::dry_run(parent)).await?.answers.pop();
         // A parent that is only locked may be free at its requeue, and must not come back alone.
         Ok(matches!(trial, Some((_, Touched::Outcome(RequeueOutcome::Requeued, _) | Touched::Busy))))
     }
 
     /// The last generation comes first, so that no parent runs before its children are back. Siblings keep their order.
     /// If the call fails meanwhile, repeat it.
-    pub(crate) async fn requeue(&self, queue: &impl Runner) -> Result<(), Error> {
+    pub(super) async fn requeue(&self, queue: &impl Runner) -> Result<(), Error> {
         let mut in_order: Vec<&Returning> = self.returning.iter().collect();
         in_order.sort_by_key(|child| (Reverse(child.generation), child.id));
         for batch in in_order.chunks(usize::try_from(BATCH).unwrap_or(1)) {
             let ids: Vec<i64> = batch.iter().map(|child| child.id.get()).collect();
             let uncancelled = batch.iter().filter(|child| child.was_cancelled).map(|child| child.id.get()).collect();
-            queue.run(BringBack { touch: touch(queue, &ids), uncancelled }).await?;
+            queue.run(Requeue::keeping_delays(touch(queue, &ids), uncancelled)).await?;
         }
         Ok(())
     }
 }
 
 /// Those of these children that were cancelled without their parents.
-pub(crate) async fn cancelled_alone(queue: &impl Runner, children: &[JobInfo]) -> Result<BTreeSet<JobId>, Error> {
+pub(super) async fn cancelled_alone(queue: &impl Runner, children: &[JobInfo]) -> Result<BTreeSet<JobId>, Error> {
     let ids: Vec<i64> = children.iter().filter(|child| child.is_cancelled()).map(|child| child.id.get()).collect();
     if ids.is_empty() {
         return Ok(BTreeSet::new());
@@ -130,7 +130,7 @@ pub(super) fn touch(queue: &impl Runner, ids: &[i64]) -> Touch {
     Touch { ids: ids.to_vec(), statuses: FAILED.to_vec(), runs: Vec::new(), patient: true, by: queue.user() }
 }
 
-pub(crate) async fn record(queue: &impl Runner, id: JobId) -> Result<Record, Error> {
+pub(super) async fn record(queue: &impl Runner, id: JobId) -> Result<Record, Error> {
     let mut entries = Vec::new();
     let mut next = Some(0);
     while let Some(after) = next {

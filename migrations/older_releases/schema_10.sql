@@ -1,6 +1,6 @@
--- The functions of earlier versions. Their workers claim through the same turns, so limits hold among old and new ones.
+-- For workers of schema 10. They claim through the same turns as later ones, so limits hold among all.
 
--- The choice of versions 10 and 11.
+-- Their claim.
 -- Returns a row without a tid, and then one for each job that is chosen and locked. `after` and `hints` have no effect.
 CREATE OR REPLACE FUNCTION {schema}.choose_jobs(
   kinds text[], room int[], after text[], floor int, want int, skip bigint[], suspect boolean, hints jsonb)
@@ -52,46 +52,20 @@ BEGIN
 END
 $venturi_room_in_kind$;
 
--- Tells the statement `limits_for` of version 31 that each stored rule applies.
-CREATE OR REPLACE FUNCTION {schema}.is_undone_copy(kind text, lane text, changed_at timestamptz, cools_until timestamptz) RETURNS boolean
-LANGUAGE sql STABLE
-AS $venturi_is_undone_copy$ SELECT false $venturi_is_undone_copy$;
-
--- Does nothing. A reset or a lift that waits for the upgrade from version 31 goes on with its old body, which calls this.
-CREATE OR REPLACE FUNCTION {schema}.mark_undone(of_kind text, of_lane text, is_limit boolean) RETURNS void
-LANGUAGE plpgsql
-AS $venturi_mark_undone$ BEGIN END $venturi_mark_undone$;
-
--- Does nothing, and exists for the same reason as mark_undone.
-CREATE OR REPLACE FUNCTION {schema}.lock_cooldowns(all_names text[]) RETURNS void
-LANGUAGE plpgsql
-AS $venturi_lock_cooldowns$ BEGIN END $venturi_lock_cooldowns$;
-
--- Workers of schema 37 ask this way.
-CREATE OR REPLACE FUNCTION {schema}.batch_due(kinds text[], size int, linger double precision, OUT due timestamptz, OUT has_rate boolean)
+-- The wait that these workers write into the note of a pause. The trigger `entry_added` stores it.
+-- `seconds` is the length of that pause, if it is known. A wait with "old" takes its length from the handler.
+CREATE OR REPLACE FUNCTION {schema}.waits_in_note(note text, seconds numeric) RETURNS jsonb
 LANGUAGE plpgsql STABLE
-SET search_path = pg_catalog, {schema}, pg_temp
-AS $venturi_batch_due$
+AS $venturi_waits_in_note$
+DECLARE
+  wait CONSTANT jsonb := CASE left(note, greatest(strpos(note, ': ') - 1, 0))
+    WHEN 'sleeps' THEN CASE WHEN seconds IS NULL THEN '{"for": "sleep", "old": true}'
+      ELSE jsonb_build_object('for', 'sleep', 'seconds', least(greatest(seconds, 0), 3153600000)) END
+    -- Such a pause lasts an hour at most, so only the handler knows the timeout.
+    WHEN 'waits for signal' THEN '{"for": "signal", "old": true}'
+    WHEN 'waits for children' THEN '{"for": "children"}'
+    WHEN 'waits for children or a dead one' THEN '{"for": "children", "or_dead": true}' END;
 BEGIN
-  SELECT b.due, b.has_rate INTO due, has_rate FROM next_batch(kinds, size, linger, NULL) b;
+  RETURN CASE WHEN wait IS NOT NULL THEN jsonb_build_array(wait || jsonb_build_object('name', substr(note, strpos(note, ': ') + 2))) END;
 END
-$venturi_batch_due$;
-
--- For workers of schema 42. They get no job in a lane, because only a search tells them that
--- another job may wait for its end.
-CREATE OR REPLACE FUNCTION {schema}.claim_named(
-  worker text, leases double precision[], kinds text[], room int[], want int, ids bigint[],
-  skip bigint[], is_beat boolean, unblocked text[])
-RETURNS TABLE (
-  id bigint, run_count int, kind text, priority smallint, created_at timestamptz,
-  visible_at timestamptz, claimed_at timestamptz, too_late boolean, batch_limit int,
-  failure_count int, carry json, trace text, lane text, parent bigint, suspect boolean,
-  payload json, left_as int, is_untold boolean, outbox_state text)
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, {schema}, pg_temp
-AS $venturi_claim_named$
-BEGIN
-  RETURN QUERY
-  SELECT * FROM claim_named(worker, leases, kinds, room, want, ids, skip, is_beat, unblocked, NULL);
-END
-$venturi_claim_named$;
+$venturi_waits_in_note$;

@@ -1,18 +1,19 @@
--- Turns the limits that older workers write into declarations.
+-- Turns the limits that workers of schema 10 write into declarations.
 --
--- Workers of versions 10 and 11 have no rows. Placeholders stand for them:
---   schema 11: KIND HASH   one for each set of limits. These workers write their limits every 30 seconds, which renews it
---   schema 10: KIND        the last other write. Claims renew it. Its declaration stays after it has expired, so a claim can revive it
+-- These workers have no rows in `worker`. For each kind, a placeholder named "schema 10: KIND" stands
+-- for them, with the limits that were written last. Their claims renew it. Its declaration stays after
+-- it has expired, so that a claim can revive it.
 
--- Stores or renews a placeholder. Only workers of version 11 give `held_until`. The others get as much time as those.
-CREATE OR REPLACE FUNCTION {schema}.renew_older_worker(who text, kind text, held_until timestamptz) RETURNS void
+-- Stores or renews a placeholder. Without `held_until`, it lasts as long as a heartbeat does.
+CREATE OR REPLACE FUNCTION {schema}.renew_older_worker(who text, kind text, held_until timestamptz)
+RETURNS void
 LANGUAGE plpgsql
 AS $venturi_renew_older_worker$
 BEGIN
   INSERT INTO worker (name, version, kinds, expires_at)
-  VALUES (who, CASE WHEN held_until IS NULL THEN 'schema 10' ELSE 'schema 11' END, ARRAY[kind],
-          coalesce(held_until, now() + interval '90 seconds'))
-  ON CONFLICT (name) DO UPDATE SET seen_at = now(), expires_at = excluded.expires_at, remove_at = NULL;
+  VALUES (who, 'schema 10', ARRAY[kind], coalesce(held_until, now() + interval '90 seconds'))
+  ON CONFLICT (name) DO UPDATE
+  SET seen_at = now(), expires_at = excluded.expires_at, remove_at = NULL;
 END
 $venturi_renew_older_worker$;
 
@@ -24,15 +25,13 @@ SET enable_seqscan = off
 AS $venturi_older_worker_declares$
 DECLARE
   of_kind CONSTANT text := coalesce(NEW.kind, OLD.kind);
-  who     text;
+  who     CONSTANT text := 'schema 10: ' || of_kind;
 BEGIN
   IF NOT coalesce(NEW.declared, OLD.declared) OR NEW.lane <> '' OR current_setting('venturi.declaring', true) = 'derived'
       OR is_restored(NEW.changed_at) THEN
     RETURN coalesce(NEW, OLD);
   END IF;
-  who := CASE WHEN NEW.held_until IS NULL THEN 'schema 10: ' || of_kind
-              ELSE format('schema 11: %s %s', of_kind, to_hex(jsonb_hash(to_jsonb(NEW) - '{changed_at,held_until,lane_windows,kind_windows}'::text[]))) END;
-  PERFORM renew_older_worker(who, of_kind, NEW.held_until);
+  PERFORM renew_older_worker(who, of_kind, held_until => NULL);
   DELETE FROM declaration d WHERE d.kind = of_kind AND d.worker = who;
   INSERT INTO declaration VALUES (
     of_kind, who, ARRAY[of_kind], NEW.per_lane, NEW.in_all, NEW.lane_starts, NEW.lane_period, coalesce(NEW.lane_burst, 1),

@@ -1,6 +1,6 @@
 //! The options and the result of `requeue_workflow`.
 
-use crate::features::admin::outcomes::RequeueOutcome;
+use super::outcomes::RequeueOutcome;
 use crate::job::id::JobId;
 
 /// How [`requeue_workflow`](crate::blocking::Queue::requeue_workflow) repairs a dead or cancelled job.

@@ -1,0 +1,90 @@
+-- Keys, with which a call that comes twice has its effect once.
+--
+--   dedup key  merges a task into the pending job that has the same key. It is only a column of
+--              `live`, and is free again as soon as that job starts.
+--   once key   lets repeated calls return the first one's job, for a period or until that job has
+--              ended. Signals find a workflow by it. It has a row in `once`.
+--
+-- An enqueue takes an advisory lock on its key, and then looks for the job.
+
+-- Finds the pending job of a dedup key. It is not unique, because a job that is retried may meet a
+-- newer one with its key. A task that coalesces uses a hash of itself as the key. With the time, it
+-- steps over the entries of ended jobs that an old snapshot keeps.
+CREATE INDEX live_dedup ON {schema}.live (kind, dedup_key, created_at)
+  WHERE state < 2 AND dedup_key IS NOT NULL;
+
+-- Once keys. A row may outlast its job, and the end of a job writes nothing here.
+CREATE TABLE {schema}.once (
+  kind       text        COLLATE "C" NOT NULL,
+  key        text        COLLATE "C" NOT NULL,
+  job_id     bigint      NOT NULL,
+  -- Workers delete the row then, unless its job is unfinished or may still be retried. In that
+  -- case they set `is_over`, and move this time to their next check.
+  expires_at timestamptz NOT NULL,
+  -- True: the period is over. The row stays only so that signals find its job.
+  is_over    boolean,
+  -- The lane of the job, because its erasure may come when the job is gone.
+  lane       text        COLLATE "C",
+  CONSTRAINT once_pkey PRIMARY KEY (kind, key)
+);
+
+COMMENT ON TABLE {schema}.once IS
+  'Jobs that stand for repeated calls until expires_at, even after their end. Deleting a row lets the next call enqueue again.';
+
+-- For retention.
+CREATE INDEX once_age ON {schema}.once (expires_at);
+
+-- The keys of a job, for the view `jobs`, for its successor and for its erasure.
+CREATE INDEX once_job ON {schema}.once (job_id);
+
+-- An enqueue locks the pending job of its key until it commits, and claims skip locked rows. So a
+-- key that all requests share could keep its job from ever starting. A claim that finds the job
+-- locked notes it here, and later enqueues pass over it. Workers delete the row after its start.
+CREATE TABLE {schema}.wanted_job (
+  job_id bigint NOT NULL,
+  -- The transaction of the claim, so that no two claims wait for each other.
+  xid    bigint NOT NULL,
+  -- The row counts while the job has this `run_count`.
+  run_no int    NOT NULL,
+  CONSTRAINT wanted_job_pkey PRIMARY KEY (job_id, xid)
+);
+
+COMMENT ON TABLE {schema}.wanted_job IS
+  'Pending jobs that a worker could not claim, because an enqueue held them. They take no further task.';
+
+-- What a bulk requeue has brought back, for each dedup key. Of several dead jobs with one key, only
+-- the one with the newest task may return. A later batch or call may find only an older one, and
+-- learns here that it has to stay. Workers delete a row two years after its task.
+CREATE TABLE {schema}.requeue_marker (
+  job_id    bigint      NOT NULL,
+  -- When the job was enqueued, or a task was last merged into it.
+  task_at   timestamptz NOT NULL,
+  kind      text        COLLATE "C" NOT NULL,
+  dedup_key text        COLLATE "C" NOT NULL,
+  -- The lane of the job, because its erasure may come when the job is gone.
+  lane      text        COLLATE "C",
+  CONSTRAINT requeue_marker_pkey PRIMARY KEY (kind, dedup_key)
+);
+
+COMMENT ON TABLE {schema}.requeue_marker IS
+  'The newest job of each dedup key that a bulk requeue has brought back. No older one follows it.';
+
+-- For retention.
+CREATE INDEX requeue_marker_age ON {schema}.requeue_marker (task_at);
+
+-- For the erasure of a job.
+CREATE INDEX requeue_marker_job ON {schema}.requeue_marker (job_id);
+
+-- The forms that the dashboard has got, so that a reload or a double click enqueues no second job.
+CREATE TABLE {schema}.form_token (
+  -- A week after its use. Workers delete the row then.
+  expires_at timestamptz NOT NULL,
+  token      text        COLLATE "C" NOT NULL,
+  CONSTRAINT form_token_pkey PRIMARY KEY (token)
+);
+
+COMMENT ON TABLE {schema}.form_token IS
+  'The forms that the dashboard has got, so that none has its effect twice.';
+
+-- For retention.
+CREATE INDEX form_token_age ON {schema}.form_token (expires_at);

@@ -1,0 +1,66 @@
+-- Schedules. There is no leader: the worker that locks a due row enqueues its job, and moves
+-- `next_at` in the same transaction.
+
+CREATE TABLE {schema}.schedule (
+  name         text             COLLATE "C" NOT NULL,
+  -- Its job, as in `live`.
+  kind         text             COLLATE "C" NOT NULL,
+  payload      json             NOT NULL DEFAULT 'null',
+  priority     smallint         NOT NULL DEFAULT 1,
+  dedup_key    text             COLLATE "C",
+  trace        text             COLLATE "C",
+  -- The seconds within which the job has to start.
+  start_within double precision,
+  -- A cron expression such as "0 7 * * mon-fri", or an interval such as "every 15m".
+  times        text             NOT NULL,
+  zone         text             NOT NULL DEFAULT 'UTC',
+  -- What happens to the times at which no worker ran: "once", "skip", or for example "each 4".
+  missed       text             NOT NULL DEFAULT 'once',
+  -- False: there is no job while the last one has not ended.
+  overlap      boolean          NOT NULL DEFAULT true,
+  paused_at    timestamptz,
+  -- Only later times have jobs.
+  counts_from  timestamptz      NOT NULL DEFAULT now(),
+  -- The next time that has a job. NULL: a worker has to calculate it. Infinity: there is none.
+  next_at      timestamptz,
+  last_at      timestamptz,
+  last_job     bigint,
+  -- Why workers can't use the row, or could not store its job.
+  problem      text,
+  -- Of a schedule in the workers' code: its revision, its definition, when it was last declared,
+  -- and when two workers declared it differently with the same revision.
+  revision     int,
+  declared     text,
+  declared_at  timestamptz,
+  conflict_at  timestamptz,
+  -- The lane of its job.
+  lane         text             COLLATE "C",
+  -- Jobs that may have been unfinished when one that an operator has started became `last_job`.
+  earlier_jobs bigint[],
+  -- The next time of a schedule that a worker of schema 10 has stopped, because it could not read
+  -- the expression. Newer workers go on from there.
+  resume_at    timestamptz,
+  CONSTRAINT schedule_pkey PRIMARY KEY (name),
+  CONSTRAINT schedule_valid CHECK (
+    octet_length(name) BETWEEN 1 AND 100
+    AND octet_length(kind) BETWEEN 1 AND 100
+    AND priority BETWEEN 0 AND 2
+    AND coalesce(octet_length(dedup_key) BETWEEN 1 AND 200, true)
+    AND coalesce(start_within >= 0, true))
+);
+
+COMMENT ON TABLE {schema}.schedule IS
+  'Jobs that are stored again and again. You may change the columns from kind to paused_at. Workers follow at once.';
+
+-- Finds the schedules that are due.
+CREATE INDEX schedule_due ON {schema}.schedule (coalesce(resume_at, next_at, '-infinity'))
+  WHERE num_nonnulls(paused_at) = 0;
+
+-- Finds the schedule of a job that hands over, so that its successor counts as an overlap.
+CREATE INDEX schedule_jobs ON {schema}.schedule USING gin ((earlier_jobs || last_job))
+  WITH (fastupdate = off);
+
+-- Lets a changed schedule count from now, and notifies the workers. So you may edit rows by hand.
+CREATE TRIGGER schedule_changed BEFORE INSERT OR UPDATE ON {schema}.schedule
+  FOR EACH ROW
+  EXECUTE FUNCTION {schema}.schedule_changed();

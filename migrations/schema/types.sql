@@ -1,0 +1,207 @@
+-- The values that the functions pass to each other. No table stores any of them.
+
+-- What an enqueue with a key wants to store. The function `store_keyed` explains the fields.
+CREATE TYPE {schema}.new_task AS (
+  kind             text COLLATE "C",
+  payload          json,
+  priority         int,
+  delay            double precision,
+  due_at           timestamptz,
+  dedup_key        text COLLATE "C",
+  carry            json,
+  trace            text,
+  start_within     double precision,
+  once_key         text COLLATE "C",
+  once_for         double precision,
+  lane             text COLLATE "C",
+  debounce_at_most double precision,
+  until_ended      boolean
+);
+
+-- The pending job that such a task meets.
+CREATE TYPE {schema}.merge_candidate AS (
+  id            bigint,
+  version       text,       -- changes with each write
+  state         smallint,
+  priority      smallint,
+  lane          text COLLATE "C",
+  payload       json,
+  is_large      boolean,    -- its payload is in the table `payload`
+  carry         json,
+  created_at    timestamptz,
+  visible_at    timestamptz,
+  start_by      timestamptz,
+  run_count     int,
+  failure_count int,
+  is_deferred   boolean     -- an error has named its due time
+);
+
+-- What has become of the task.
+CREATE TYPE {schema}.stored_task AS (
+  answer text,
+  id     bigint,
+  due    timestamptz,
+  wakes  boolean
+);
+
+-- A ready job that a claim by ID has been told of.
+CREATE TYPE {schema}.named_job AS (
+  id           bigint,
+  kind         text COLLATE "C",
+  priority     smallint,
+  lane         text COLLATE "C",  -- NULL: it is in none
+  created_at   timestamptz,
+  visible_at   timestamptz,
+  is_limited   boolean,           -- its kind has limits, or cools down
+  needs_search boolean            -- whatever room there is
+);
+
+-- A rate, as in the table `limits`.
+CREATE TYPE {schema}.rate AS (
+  starts  int,
+  period  double precision,
+  burst   int,
+  windows double precision[]
+);
+
+-- The room in a whole kind. NULL means any number.
+CREATE TYPE {schema}.held_kind AS (
+  names   text[] COLLATE "C",
+  key     bigint,       -- of its lock. NULL: it needs none
+  places  int,
+  starts  int,
+  free_at timestamptz,  -- when to try again
+  rate    {schema}.rate
+);
+
+-- The other types belong to a search through lanes. A queue is the jobs of one kind and priority.
+
+-- What the worker asks for.
+CREATE TYPE {schema}.claim_request AS (
+  kinds   text[],
+  room    int[],     -- how many more of each kind the worker may take
+  floor   int,       -- 0 any priority, 1 normal or lower, 2 only low
+  want    int,       -- free slots
+  spare   int,       -- how much further to search, because the last claims came back short
+  skip    bigint[],  -- jobs to leave alone
+  suspect boolean    -- take one job that was lost with its worker twice in a row
+);
+
+-- The jobs that a claim takes before more urgent ones: those of the priority `floor` or a lower one
+-- that are older than `passed_at`. A floor of 0 or NULL favours none.
+CREATE TYPE {schema}.claim_favour AS (
+  floor     int,
+  passed_at timestamptz
+);
+
+-- Where the next claim of the worker can begin to read. Times are seconds since 1970. All arrays
+-- but `open` have one element for each queue.
+CREATE TYPE {schema}.claim_cursor AS (
+  changes   bigint[],            -- all changes of earlier transactions are gone,
+  open      bigint[],            -- except for those of these transactions
+  turns     double precision[],
+  jobs      double precision[],  -- the jobs without a lane
+  laneless  double precision[],  -- when those were last served
+  old_ages  double precision[],  -- the age of the oldest lane, if it waits behind younger ones
+  old_turns double precision[],  -- its turn
+  unpaid    int                  -- the turns read to find those, less what slots have paid since
+);
+
+-- The queues of the nth kind have the places from 3n - 2 to 3n.
+CREATE TYPE {schema}.claim_queue AS (
+  place        int,
+  kind         text COLLATE "C",
+  priority     smallint,
+  names        text[] COLLATE "C",  -- NULL: the kind has one name
+  limited      boolean,
+  first_change bigint,
+  first_turn   timestamptz,
+  first_job    timestamptz,         -- of those without a lane
+  age          timestamptz          -- of the job that is next. NULL: this claim can take none
+);
+
+-- A backlog in the lanes of one queue, which claims serve without a look at the other queues. Times
+-- are seconds since 1970.
+CREATE TYPE {schema}.lane_backlog AS (
+  place       int,               -- of its queue
+  limited     boolean,           -- some of the worker's kinds have limits
+  surveyed_at double precision,
+  first_turn  double precision,
+  served_at   double precision   -- the turns of the last claim are due just before this time
+);
+
+-- A lane that the claim has locked.
+CREATE TYPE {schema}.held_lane AS (
+  kind     text COLLATE "C",
+  names    text[] COLLATE "C",
+  lane     text COLLATE "C",
+  priority smallint,
+  since    timestamptz,  -- as in `lane_change`
+  at       timestamptz   -- when it has changed. NULL: it has its turn
+);
+
+-- A turn, and the room in its lane.
+CREATE TYPE {schema}.lane_visit AS (
+  scope         bigint,       -- the same for all turns that share this room. NULL: not locked
+  was_due       timestamptz,
+  due           timestamptz,
+  since         timestamptz,
+  running_since timestamptz,
+  first_at      timestamptz,  -- in an ordered lane, the only job that may start
+  first_id      bigint,
+  place         int,          -- of its queue. NULL: the worker does not have the kind
+  places        int,          -- how many more jobs may run
+  starts        int,          -- how many may start under the rate. NULL: there is none
+  tid           tid,
+  priority      smallint,
+  misses        smallint,
+  kind          text COLLATE "C",
+  lane          text COLLATE "C",
+  names         text[] COLLATE "C",
+  rate          {schema}.rate,
+  rules_hash    bigint
+);
+
+-- A job that the claim has locked, and may take.
+CREATE TYPE {schema}.claim_offer AS (
+  id         bigint,
+  created_at timestamptz,
+  scope      bigint,
+  visit      int,
+  place      int,
+  places     int,
+  starts     int,
+  tid        tid,
+  is_suspect boolean,
+  is_late    boolean,  -- it is only claimed to be cancelled
+  is_cut     boolean,  -- its lane may have more
+  is_last    boolean   -- of its queue
+);
+
+-- A row of the reply of `claim_by_turns`: a claimed job, or in the first row what else it has found.
+CREATE TYPE {schema}.claim_row AS (
+  id            bigint,
+  run_count     int,
+  kind          text,
+  priority      smallint,
+  created_at    timestamptz,
+  visible_at    timestamptz,
+  claimed_at    timestamptz,
+  too_late      boolean,
+  start_by      timestamptz,
+  failure_count int,
+  carry         json,
+  trace         text,
+  lane          text,
+  parent        bigint,
+  suspect       boolean,
+  payload       json,
+  more          boolean,
+  busy          boolean,
+  free_in       double precision,
+  limited       boolean,
+  served        boolean,
+  wakes         text[],
+  took          double precision,
+  reached       text
+);

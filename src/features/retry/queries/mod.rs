@@ -1,0 +1,25 @@
+//! The statements that let a job run again.
+
+pub(crate) mod requeue;
+pub(crate) mod run_now;
+
+use crate::job::id::JobId;
+use crate::sql::prelude::*;
+
+/// Those of these children that don't come back with their parent.
+#[derive(Clone, Debug)]
+pub(crate) struct CancelledAlone(pub(crate) Vec<i64>);
+
+impl Operation for CancelledAlone {
+    type Output = Vec<JobId>;
+    const TEXT: Text = sql!("cancelled_alone");
+    const DOING: &'static str = "looking up how children were cancelled";
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&self.0)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| get(row, "id"))
+    }
+}
