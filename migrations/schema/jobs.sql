@@ -2,8 +2,13 @@
 --
 -- A job is one row. It is in `live` until it ends, and in `finished` afterwards, with the same ID.
 -- So claims and their vacuum read only the work that is left, however long the history is.
+-- A worker with `discard_completed()` keeps no history: it deletes a completed job with all its rows.
 --
--- Each table has one CHECK, because the server parses every CHECK again at each INSERT and UPDATE.
+-- A task is what an application enqueues. It becomes a job, unless a key merges it into one.
+-- A retry is the next run after a failure. A requeue brings a job back after it has ended.
+-- An erasure deletes all that belongs to one customer.
+--
+-- A table's rules stand in one CHECK, because the server parses each one again at every write.
 -- There are no foreign keys: a job moves between two tables, and is deleted with its other rows.
 -- Names have the collation "C", so that no update of the system's locales changes an index.
 
@@ -188,8 +193,8 @@ CREATE TRIGGER job_given_up AFTER INSERT ON {schema}.finished
   WHEN (NEW.status > 3)
   EXECUTE FUNCTION {schema}.job_given_up();
 
--- The payloads of more than 1024 bytes. They are written once, so neither a claim nor the end of
--- the job copies them.
+-- The payloads of more than 1024 bytes. They stand apart, so that neither a claim nor the end of
+-- the job copies them. A row changes or goes early only if a dedup key replaces the job's payload.
 CREATE TABLE {schema}.payload (
   job_id bigint NOT NULL,
   body   json   NOT NULL,
@@ -197,7 +202,7 @@ CREATE TABLE {schema}.payload (
 ) WITH (fillfactor = 100, autovacuum_vacuum_insert_scale_factor = 0.1);
 
 COMMENT ON TABLE {schema}.payload IS
-  'Payloads over 1024 bytes of live and finished jobs, written once. Delete a row only together with its job.';
+  'Payloads over 1024 bytes of live and finished jobs. Delete a row only together with its job.';
 
 -- What has happened to a job before its end: its earlier runs, and the steps and signals of a
 -- workflow. The last run is the row in `finished`, so a job that succeeds at once has no entry.
@@ -210,7 +215,8 @@ CREATE TABLE {schema}.journal (
   -- The end of a run: 3 completed, 4 dead, 5 cancelled, 6 retried, 7 paused, 8 released by a
   --   worker that stops, 9 its lease has expired. A job has the first three only after a requeue.
   -- What others did: 10 a task was merged into the job, 11 requeued, 12 cancel requested.
-  -- Of a workflow: 13 step, 14 signal, 15 children.
+  -- Of a workflow: 13 step, 14 signal, 15 children. A signal with an ID has a second entry, as a
+  --   step whose name has that ID. So the same ID is stored only once.
   event           smallint    NOT NULL,
   at              timestamptz NOT NULL DEFAULT now(),
   -- The worker whose run this entry ends. NULL: it ends no run.
@@ -223,7 +229,7 @@ CREATE TABLE {schema}.journal (
   -- Of a pause: the sleeps, signals and children that the job waits for.
   waits           jsonb,
   -- The step or wait that this entry belongs to, if venturi has written it for its own use. Of a
-  -- signal: the name of its series.
+  -- signal that was pushed: the name under which the workflow reads these, one after the other.
   part_of         text,
   -- When the run or the step began.
   claimed_at      timestamptz,

@@ -2,21 +2,27 @@
 --
 -- A lane is the customer or account that a job belongs to: the column `live.lane`. Lanes take turns,
 -- and each can have limits. Each kind has its own lanes, unless the name begins with a slash: all
--- kinds share such a lane. Nothing has to create a lane, and a quiet one has no row in any table.
+-- kinds share such a lane. Nothing has to create a lane. When one has been quiet for a while,
+-- workers delete its rows.
 --
 -- Why no limit is exceeded, with `per_lane` as the example:
 --
 --   1. A claim takes an advisory lock on the lane, which it holds until its commit. If another
 --      claim has the lock, it does not wait, and starts no job of that lane.
---   2. In a later statement, it counts the rows of the lane that are claimed in `live`. Claims run
---      in READ COMMITTED, so this count sees all that the last holder of the lock has committed.
+--   2. In a later statement, it counts the rows of the lane that are claimed in `live`. Workers
+--      set READ COMMITTED for their own sessions, whatever the default is. So this count sees all
+--      that the last holder of the lock has committed.
 --   3. It marks only as many jobs as claimed as the limit leaves room for, in the same transaction.
 --
--- No table has a counter that could become wrong. The jobs of a dead worker count until another
--- worker takes them back. `in_all` works in the same way, with a lock on the kind.
+-- No table has a counter that a crash could leave wrong. The jobs of a dead worker count until
+-- another worker takes them back. `in_all` is counted under a lock on the kind. A search waits for
+-- that lock, because it could start nothing without it.
+--
+-- Two stored values let a count skip the ended runs that an old snapshot keeps: the time
+-- `turn.running_since`, and the list in `run_list`. Only the holder of the lock writes them, from
+-- what it has counted. Never change them by hand, because a count would then miss running jobs.
 --
 -- Why no job is forgotten: each ready job in a lane is covered by a row of `lane_change` or `turn`.
--- These two only say where to look. No limit relies on them for its count.
 
 -- The ready jobs of each lane, in the order in which they start.
 CREATE INDEX live_lanes ON {schema}.live (kind, priority, lane, created_at, id)
@@ -41,13 +47,14 @@ CREATE INDEX live_delayed ON {schema}.live (kind, lane, visible_at, id)
 CREATE INDEX finished_stops ON {schema}.finished (kind, lane, finished_at)
   WHERE status = 4 AND lane > '';
 
--- The limits that claims obey. NULL means no limit.
+-- The limits that claims obey. NULL means no limit. A declared row stays when no worker runs, and
+-- changes when workers declare other limits. A job without a lane has only those of its kind.
 CREATE TABLE {schema}.limits (
   kind         text             COLLATE "C" NOT NULL,
   -- Empty: the limits of the kind. Otherwise this lane has its own `per_lane` and rate.
   lane         text             COLLATE "C" NOT NULL DEFAULT '',
   -- True: the strictest limits in `declaration`, which a function derives. False: those of an
-  -- operator, which take precedence.
+  -- operator. That row replaces the declared one as a whole, so a NULL in it lifts a limit.
   declared     boolean          NOT NULL DEFAULT false,
   -- So many jobs may run at once in each lane.
   per_lane     int,
@@ -90,6 +97,7 @@ COMMENT ON TABLE {schema}.limits IS
   'How many jobs of a kind may run or start. You may change the rows with declared = false. Workers follow at once.';
 
 -- What claims have to know about a whole kind. A kind that uses none of this needs no row.
+-- Nothing deletes the row of a kind that is no longer used.
 CREATE TABLE {schema}.kind_state (
   kind         text        COLLATE "C" NOT NULL,
   -- An operator has paused the kind, so its jobs stay pending.
@@ -143,6 +151,7 @@ CREATE INDEX lane_cooling ON {schema}.lane (kind, cools_until)
 
 -- A change is a note that a lane may have a new job, or more room. Writers only insert these, so
 -- they never wait for a claim or for each other. A claim deletes them under the lock of the lane.
+-- The writers are the triggers below, the end of a job, and claims that leave work for the next one.
 CREATE TABLE {schema}.lane_change (
   -- The writer's transaction. It has one change for each lane, however many jobs it writes.
   xid      bigint      NOT NULL,
@@ -218,6 +227,7 @@ CREATE INDEX turn_idle ON {schema}.turn (checked_at)
   WHERE since IS NULL;
 
 -- The recent starts under a rate. A claim writes them under the lock of the lane or the kind.
+-- Older releases keep theirs in columns of `lane`, which ../older_releases/tables.sql adds.
 CREATE TABLE {schema}.rate_state (
   -- It grows, so that a scan from the end finds the current row before the versions that an old
   -- snapshot keeps.
@@ -252,7 +262,7 @@ CREATE INDEX rate_state_age ON {schema}.rate_state (expires_at);
 
 -- While an old snapshot is open, such as that of pg_dump, `live_begun` keeps an entry for each job
 -- that has ended. To count for `in_all`, claims then list the jobs that may be running, and check
--- only those in `live`. The list is dropped when the snapshot has ended.
+-- only those in `live`. When the snapshot has ended, the kind's row stays, with an empty list.
 CREATE TABLE {schema}.run_list (
   -- As in `rate_state`.
   version       bigint NOT NULL,
@@ -284,7 +294,7 @@ CREATE TRIGGER job_moved AFTER UPDATE OF state, lane, kind, priority, created_at
   WHEN (NEW.state < 2 AND greatest(OLD.lane, NEW.lane) > '')
   EXECUTE FUNCTION {schema}.job_changed();
 
--- A job has left its lane. A worker that stores outcomes switches this off with the setting. It
+-- A job has left its lane. A worker that stores outcomes sets `venturi.exchange` to skip this. It
 -- calls `leave_lanes` instead, which stores a change only if a job may wait for the room.
 CREATE TRIGGER job_removed AFTER DELETE ON {schema}.live
   FOR EACH ROW

@@ -88,7 +88,8 @@ CREATE INDEX chain_link_check ON {schema}.chain_link (check_at);
 
 -- The IDs that senders gave to the signals of earlier jobs, so that a webhook that comes again is
 -- recognised. While a job takes signals, their IDs are in its journal. They come here when it hands
--- over, completes or is deleted, and stay for 30 days.
+-- over, completes or is deleted, and stay for 30 days. That needs a once key or a chain, because
+-- a signal can't reach another job otherwise.
 CREATE TABLE {schema}.kept_signal_id (
   expires_at     timestamptz NOT NULL,
   -- True: the ID also counts for the next job with the key. False: that job may use it again.
