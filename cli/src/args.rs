@@ -26,8 +26,9 @@ const GLOBAL: &str = "Global options";
 #[command(name = "venturi", version, after_help = CODES)]
 pub(crate) struct Arguments {
     /// The server, as a URL or as key=value pairs. PGHOST, PGPASSWORD, ~/.pgpass and the like fill its gaps, as for psql.
+    /// Repeat it to see several servers together.
     #[arg(long, env = "DATABASE_URL", hide_env_values = true, global = true, help_heading = GLOBAL)]
-    pub(crate) database_url: Option<String>,
+    pub(crate) database_url: Vec<String>,
     /// The schema of the queue's tables. Name several to see them together, such as north,south.
     #[arg(long, default_value = "venturi", global = true, help_heading = GLOBAL)]
     pub(crate) schema: Vec<String>,

@@ -6,10 +6,15 @@ use venturi::blocking::Queue;
 use crate::args::{Arguments, Command};
 use crate::failure::Failure;
 use crate::schemas::Schemas;
+use crate::targets::{Target, targets};
 
-/// The database with each schema.
+/// The database of each queue.
 pub(crate) fn databases(arguments: &Arguments) -> Result<Schemas<Database>, Failure> {
-    let database = match arguments.database_url.as_deref() {
+    with_schemas(arguments, |url| server(url, arguments))
+}
+
+fn server(url: Option<&str>, arguments: &Arguments) -> Result<Database, Failure> {
+    let database = match url {
         // It is mostly a variable that was not set, so PGHOST must not take over.
         Some(url) if url.trim().is_empty() => {
             return Err(Failure::Usage("--database-url or DATABASE_URL is empty".to_owned()));
@@ -19,25 +24,33 @@ pub(crate) fn databases(arguments: &Arguments) -> Result<Schemas<Database>, Fail
     };
     let mut database = database.pooled(arguments.pooled);
     if let Command::Doctor { listen_on: Some(url) } = &arguments.command {
+        if arguments.database_url.len() > 1 {
+            return Err(Failure::Usage("--listen-on is for one server; give one --database-url".to_owned()));
+        }
         database = database.listen_on(url)?;
     }
-    let database = match &arguments.ca_file {
+    Ok(match &arguments.ca_file {
         Some(file) => database.tls_root_file(file)?.require_tls(),
         None if arguments.tls_no_verify => database.tls_no_verify(),
         None if arguments.tls => database.require_tls(),
         None => database,
-    };
-    with_schemas(&database, arguments)
+    })
 }
 
 /// For commands that print SQL and connect to nothing.
 pub(crate) fn nowhere(arguments: &Arguments) -> Result<Schemas<Database>, Failure> {
-    with_schemas(&Database::new("host=localhost")?, arguments)
+    if arguments.database_url.len() > 1 {
+        return Err(Failure::Usage("this command connects to no server; remove --database-url".to_owned()));
+    }
+    with_schemas(arguments, |_| Ok(Database::new("host=localhost")?))
 }
 
-fn with_schemas(database: &Database, arguments: &Arguments) -> Result<Schemas<Database>, Failure> {
-    let with = |schema: &String| Ok((schema.clone(), database.clone().schema(schema)?));
-    arguments.schema.iter().map(with).collect::<Result<_, Failure>>().map(Schemas::new)
+fn with_schemas(
+    arguments: &Arguments,
+    server: impl Fn(Option<&str>) -> Result<Database, Failure>,
+) -> Result<Schemas<Database>, Failure> {
+    let database = |target: Target<'_>| Ok((target.name, server(target.url)?.schema(&target.schema)?));
+    targets(arguments)?.into_iter().map(database).collect::<Result<_, Failure>>().map(Schemas::new)
 }
 
 /// A single queue connects at once. Several connect when they are used, so that one that fails does not stop the others.

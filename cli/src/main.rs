@@ -33,6 +33,7 @@ mod schemas;
 mod screen;
 mod show;
 mod status;
+mod targets;
 mod time;
 mod timeline;
 mod times;
@@ -48,14 +49,13 @@ use self::args::Arguments;
 use self::failure::complain;
 
 fn main() -> ExitCode {
-    let mut arguments = match Arguments::try_parse() {
+    let arguments = match Arguments::try_parse() {
         Ok(arguments) => arguments,
         Err(error) => return failure::of_usage(&error),
     };
     when::choose(arguments.exact_times);
     logging::start(&arguments.command);
-    schemas::warn_of_lost_ones(&arguments.schema);
-    arguments.schema = schemas::names(&arguments.schema);
+    targets::warn_of_lost_ones(&arguments);
     let code = run::run(&arguments).unwrap_or_else(|failure| {
         complain(&failure);
         failure.code()

@@ -10,6 +10,7 @@ use crate::args::{Arguments, Command};
 use crate::connect::{databases, nowhere, queues};
 use crate::failure::Failure;
 use crate::out::raw;
+use crate::targets::targets;
 use crate::{
     cleanup, cooldowns, enqueue, inspection, jobs, kinds, lanes, limits, lines, live_workers, schedules, show, status,
     times, ui,
@@ -75,7 +76,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<u8, Failure> {
 
 /// Refuses arguments that make no sense together.
 fn check(arguments: &Arguments) -> Result<(), Failure> {
-    let (command, schemas) = (&arguments.command, &arguments.schema);
+    let command = &arguments.command;
     let is_for_programs = matches!(
         command,
         Command::Completions { .. } | Command::Man | Command::Migrate { sql: true, .. } | Command::Ui(_)
@@ -83,13 +84,14 @@ fn check(arguments: &Arguments) -> Result<(), Failure> {
     if is_for_programs && arguments.json {
         return Err(Failure::Usage("this command has no JSON output; remove --json".to_owned()));
     }
-    let is_repeated = |(nth, schema): &(usize, &String)| schemas.iter().take(*nth).any(|it| it == *schema);
-    if let Some((_, schema)) = schemas.iter().enumerate().find(is_repeated) {
-        return Err(Failure::Usage(format!("the schema {schema:?} is given twice; remove one")));
-    }
-    match schemas.as_slice() {
-        [first, _, ..] if command.is_about_one() => Err(Failure::Usage(format!(
-            "this command needs exactly one schema; choose the one that you mean, such as --schema {first}"
+    let is_for_one = command.is_about_one();
+    match targets(arguments)?.as_slice() {
+        [_, _, ..] if is_for_one && arguments.database_url.len() > 1 => Err(Failure::Usage(
+            "this command needs exactly one queue; give one --database-url, and one schema".to_owned(),
+        )),
+        [first, _, ..] if is_for_one => Err(Failure::Usage(format!(
+            "this command needs exactly one schema; choose the one that you mean, such as --schema {}",
+            first.schema
         ))),
         _ => Ok(()),
     }

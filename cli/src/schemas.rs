@@ -4,33 +4,10 @@ use serde_json::Value;
 
 use crate::answer::{Answer, Table, print};
 use crate::args::Consent;
-use crate::failure::{Failure, code_of, remark};
+use crate::failure::{Failure, code_of};
 use crate::json::Json;
 use crate::out::{confirm, say};
 use crate::plain::plain;
-
-/// Splits the values of `--schema` at commas. Two commas stand for one in a name. Spaces beside a comma don't count.
-pub(crate) fn names(values: &[String]) -> Vec<String> {
-    // No argument of a program can hold a NUL.
-    let marked: Vec<String> = values.iter().map(|value| value.replace(",,", "\0")).collect();
-    let names = marked
-        .iter()
-        .flat_map(|value| value.split(',').map(|name| if value.contains(',') { name.trim() } else { name }));
-    names.map(|name| name.replace('\0', ",")).collect()
-}
-
-/// A `--schema` behind a command replaces those before it. Adding them up would widen the changes of a script that
-/// overrides its default in this way.
-pub(crate) fn warn_of_lost_ones(values: &[String]) {
-    let words = std::env::args_os().take_while(|word| word != "--");
-    let given = words.filter(|word| word == "--schema" || word.as_encoded_bytes().starts_with(b"--schema="));
-    if given.count() > values.len() {
-        let used = values.join(",");
-        remark(&format!(
-            "only --schema {used} counts, because it is behind the command; for several, write --schema a,b"
-        ));
-    }
-}
 
 /// The database or the queue of each schema that was given.
 pub(crate) struct Schemas<T>(Vec<(String, T)>);

@@ -84,8 +84,8 @@ fn migrations_and_changes_are_reported_for_each_schema() {
     let script = |place: &Place| place.venturi(&["migrate", "--sql"]).out;
     assert_eq!(script(&both), script(&north) + &script(&south));
     let made = both.venturi(&["migrate"]).out;
-    assert!(made.starts_with(&format!("{}:\n  the tables are made", north.schema)), "{made}");
-    assert!(made.contains(&format!("\n{}:\n  the tables are made", south.schema)), "{made}");
+    assert!(made.starts_with(&format!("{}: the tables are made", north.schema)), "{made}");
+    assert!(made.contains(&format!("\n{}: the tables are made", south.schema)), "{made}");
     assert_eq!(both.venturi(&["migrate", "--json"]).json()[1]["applied"], json!([]));
     south.add_dead();
     let said = both.venturi(&["jobs", "requeue", "--all", "--yes"]).out;
@@ -128,4 +128,34 @@ fn a_schema_behind_the_command_replaces_one_before_it_with_a_warning() {
     let done = north.venturi(&["status", "--schema", &south.schema]);
     assert!(done.code == 0 && done.err.contains(&format!("only --schema {} counts", south.schema)), "{}", done.err);
     assert_eq!(south.venturi(&["status"]).err, "");
+}
+
+#[test]
+fn several_servers_have_one_view() {
+    let server = test_support::cluster::Cluster::start().expect("a second server");
+    let (east, west, coast) = (Place::new("same"), Place::at("same", server.url()), Place::at("coast", server.url()));
+    let on_both =
+        |words: &[&str]| east.venturi(&[&["--database-url", &east.url, "--database-url", &west.url], words].concat());
+    assert_eq!((on_both(&["migrate"]).code, coast.venturi(&["migrate"]).code), (0, 0));
+    for (place, kind) in [(&east, "mail"), (&west, "report"), (&coast, "refund")] {
+        assert_eq!(place.venturi(&["enqueue", kind]).code, 0);
+    }
+    let listed = |words: &[&str]| {
+        let jobs = on_both(&[words, &["jobs", "list", "--json"]].concat()).json();
+        Vec::from_iter(jobs.as_array().expect("a list").iter().map(|job| json!([job["schema"], job["kind"]])))
+    };
+    let name = &east.schema;
+    assert_eq!(listed(&[]), [json!([format!("{name}@1"), "mail"]), json!([format!("{name}@2"), "report"])]);
+    assert_eq!(listed(&["--schema", &coast.schema]), [json!([name, "mail"]), json!([coast.schema, "refund"])]);
+
+    for (words, advice) in [
+        (["jobs", "cancel", "1"].as_slice(), "give one --database-url"),
+        (&["--schema", "a", "--schema", "b", "status"], "one for each"),
+        (&["--database-url", &west.url, "status"], "given twice"),
+    ] {
+        let refused = on_both(words);
+        assert!(refused.code == 2 && refused.err.contains(advice), "{words:?}: {}", refused.err);
+    }
+    let replaced = on_both(&["status", "--database-url", &west.url]);
+    assert!(replaced.err.contains("behind the command") && !replaced.out.contains("mail"), "{}", replaced.err);
 }

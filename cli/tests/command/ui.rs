@@ -79,6 +79,18 @@ fn the_dashboard_shows_several_schemas() {
 }
 
 #[test]
+fn the_dashboard_shows_several_servers() {
+    let server = Cluster::start().expect("a second server");
+    let (east, west) = (Place::new("ui_servers"), Place::at("ui_servers", server.url()));
+    assert_eq!(west.venturi(&["migrate"]).code, 0);
+    let dashboard = Dashboard::start(&east, "127.0.0.1:0", &["--database-url", &east.url, "--database-url", &west.url]);
+    let (status, _) = dashboard.ask(&format!("POST /{}%402/kind", west.schema), "host: localhost");
+    assert!(status.contains("303"), "{status}");
+    assert_eq!(west.venturi(&["status", "--json"]).json()["kinds"][0]["paused"], true);
+    assert_eq!(east.venturi(&["status", "--json"]).json()["kinds"], serde_json::json!([]));
+}
+
+#[test]
 fn on_other_addresses_changes_need_a_password_or_a_proxy() {
     let place = Place::new("ui_open");
     let host = "host: jobs.example";
