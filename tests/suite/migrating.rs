@@ -108,9 +108,9 @@ pub(crate) fn a_migration_waits_for_a_table_and_lets_others_through(front: &dyn 
     let stage = Stage::bare(front, place::url());
     let (place, database) = (&stage.place, stage.place.database());
     let script = database.migration_script(0).expect("version 0 is known");
-    let (head, _steps) = script.split_once("\n-- Safe before").expect("the first step");
+    let (head, _steps) = script.split_once("-- Jobs, from their enqueue").expect("the first table");
     place.run(&format!("{head}\nCOMMIT"));
-    // Every step writes to this table.
+    // The migration writes to this table.
     let use_table = "LOCK TABLE migration IN SHARE MODE";
     let mut session = place.session();
     let mut report = session.transaction().expect("a transaction");

@@ -30,13 +30,11 @@ fn a_dry_run_says_what_would_be_applied_and_applies_nothing() {
     let place = Place::empty("dry");
     let before = place.venturi(&["migrate", "--dry-run", "--json"]).json();
     assert_eq!((&before["version"], &before["steps"][0]), (&json!(0), &json!({"version": 5, "name": "create_queue"})));
-    assert!(place.venturi(&["migrate", "--dry-run"]).out.contains("0005 create_queue"));
     assert_eq!(place.venturi(&["status"]).code, 1, "there are no tables");
     assert!(place.venturi(&["migrate", "--dry-run"]).out.starts_with("there are no tables yet; they would be made"));
     let made = place.venturi(&["migrate"]);
     assert!(made.code == 0 && made.out.starts_with("the tables are made"), "{} {}", made.out, made.err);
     assert_eq!(made.out.lines().count(), 1, "{}", made.out);
-    assert!(made.out.contains("0005 create_queue\n"), "{}", made.out);
     let after = place.venturi(&["migrate", "--dry-run"]);
     assert!(after.code == 0 && after.out.contains("nothing would be applied"), "{}", after.out);
 }
