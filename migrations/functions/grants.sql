@@ -10,10 +10,14 @@ BEGIN
         pg_catalog.has_function_privilege('public', p.oid, 'EXECUTE') AS is_public
       FROM pg_catalog.pg_proc p
       -- The schema may hold functions of others.
-      WHERE p.pronamespace = home AND format('%s(%s)', replace(p.proname, '_on_node', ''),
-        replace(pg_catalog.oidvectortypes(p.proargtypes), home || '.', '')) = ANY (ARRAY[{functions}]))
+      WHERE p.pronamespace = home AND (
+        format('%s(%s)', replace(p.proname, '_on_node', ''),
+          replace(pg_catalog.oidvectortypes(p.proargtypes), home || '.', '')) = ANY (ARRAY[{functions}])
+        OR p.proname = ANY (ARRAY[{cluster_functions}]) AND EXISTS (SELECT FROM {schema}.list_shards())))
     -- Some triggers have the rights of their owner. No role may attach them to a table of its own.
     SELECT format('REVOKE EXECUTE ON FUNCTION %s FROM PUBLIC', o.function) FROM ours o WHERE o.is_guarded
+      -- Citus sends this command to its nodes without the quotes of the schema's name.
+      AND NOT (starts_with(home::text, '"') AND EXISTS (SELECT FROM {schema}.list_shards()))
     UNION
     -- Default privileges may keep new functions from PUBLIC. Workers and the view `jobs` call them.
     SELECT format('GRANT EXECUTE ON FUNCTION %s TO %s', o.function, coalesce(nullif(a.grantee, 0)::regrole::text, 'PUBLIC'))

@@ -164,15 +164,16 @@ BEGIN
   END IF;
   PERFORM refuse_if_misplaced();
   LOCK live IN EXCLUSIVE MODE;
-  highest := greatest(highest, highest_job(0));
   IF to_regproc('repair_from_coordinator') IS NOT NULL THEN
+    -- citus/passing_on.sql makes these, because on Citus the tables are on another server.
+    PERFORM lock_from_coordinator('live', 'EXCLUSIVE');
+    highest := greatest(highest, highest_job(0));
     PERFORM skip_ids(greatest(highest, highest_entry), 1);
-    -- citus/passing_on.sql makes it, because on Citus the tables are on another server.
     RETURN QUERY SELECT * FROM repair_from_coordinator();
     RETURN;
   END IF;
   -- A schema that comes from Citus may have used all of its last range.
-  highest := greatest(highest, (SELECT max(r.first) + id_range_size() FROM id_range r));
+  highest := greatest(highest, highest_job(0), (SELECT max(r.first) + id_range_size() FROM id_range r));
   PERFORM setval('job_id', highest) WHERE highest >= next_id('job_id');
   PERFORM setval(entry_ids, highest_entry) WHERE highest_entry >= next_id(entry_ids);
   RETURN QUERY SELECT * FROM renumber_jobs();

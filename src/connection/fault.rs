@@ -168,6 +168,11 @@ impl Fault {
         Self { code: Some(SqlState::READ_ONLY_SQL_TRANSACTION), ..fault }
     }
 
+    /// Citus has the schema on another server. A new connection finds it.
+    pub(crate) fn moved() -> Self {
+        Self::link("the schema is on another node now").not_sent()
+    }
+
     pub(crate) fn is_lock_timeout(&self) -> bool {
         self.code == Some(SqlState::LOCK_NOT_AVAILABLE)
     }
@@ -291,6 +296,8 @@ pub(crate) fn kind_of(code: &SqlState) -> FaultKind {
         "42501" => return FaultKind::Fatal(ErrorKind::Permission),
         // The statement was prepared on another connection, or a pooler has mixed up its clients.
         "26000" | "42P05" => return FaultKind::Link,
+        // Citus has moved the schema to another node.
+        "VT002" => return FaultKind::Link,
         // A person or `statement_timeout` has cancelled it.
         "57014" | "55P03" | "55006" => return FaultKind::Transient,
         _ => {}

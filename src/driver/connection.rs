@@ -72,7 +72,7 @@ impl Connection {
 
 /// Connects to one host.
 #[derive(Clone)]
-struct HostConnector<'a> {
+pub(super) struct HostConnector<'a> {
     host: &'a Host,
     config: Config,
     encryption: Encryption,
@@ -83,14 +83,23 @@ struct HostConnector<'a> {
 }
 
 impl<'a> HostConnector<'a> {
-    async fn open(host: &'a Host, database: &'a Database, reading: bool, listening: bool) -> Result<Connection, Fault> {
+    /// Also returns the host's addresses, and a remark for a login that fails.
+    pub(super) async fn new(
+        host: &'a Host,
+        database: &'a Database,
+        reading: bool,
+    ) -> Result<(Self, Vec<Address>, Option<String>), Fault> {
         let mut config = database.config().clone();
         let patience = config.get_connect_timeout().copied().unwrap_or(PATIENCE);
         let addresses = host.addresses(patience).await.map_err(|error| unreachable(&error))?;
         let password = credentials::password(database, host, patience).await?;
         password.value.map(|password| config.password(password));
         let (encryption, has_logged_in) = Default::default();
-        let connector = Self { host, config, encryption, database, reading, patience, has_logged_in };
+        Ok((Self { host, config, encryption, database, reading, patience, has_logged_in }, addresses, password.remark))
+    }
+
+    async fn open(host: &'a Host, database: &'a Database, reading: bool, listening: bool) -> Result<Connection, Fault> {
+        let (connector, addresses, remark) = Self::new(host, database, reading).await?;
         let several = addresses.len() > 1;
         let mut faults = Vec::new();
         for address in addresses {
@@ -107,13 +116,13 @@ impl<'a> HostConnector<'a> {
             fault = fault.without(dbname);
         }
         if fault.kind == FaultKind::Fatal(ErrorKind::Authentication) || fault.message.contains("password missing") {
-            fault.message.extend(password.remark.map(|remark| format!("; {remark}")));
+            fault.message.extend(remark.map(|remark| format!("; {remark}")));
         }
         Err(fault)
     }
 
     /// `sslmode=prefer` and `allow` try the other way if the first is refused.
-    async fn open_in_any_mode(&self, address: &Address, listening: bool) -> Result<Connection, Fault> {
+    pub(super) async fn open_in_any_mode(&self, address: &Address, listening: bool) -> Result<Connection, Fault> {
         let (first, second) = self.host.ssl_modes;
         let (fault, was_in_mode) = match self.in_mode(first).await {
             Ok(it) => match it.open_address(address, listening).await {

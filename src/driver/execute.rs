@@ -9,12 +9,13 @@ use std::sync::Arc;
 use futures_util::future::{join_all, join4, try_join_all};
 use futures_util::{FutureExt, SinkExt};
 use tokio_postgres::error::{DbError, Severity};
+use tokio_postgres::types::Type;
 use tokio_postgres::{Client, Error, Row, Statement as Prepared, ToStatement};
 
 use crate::connection::database::Database;
 use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
 use crate::connection::pooler::Route;
-use crate::sql::citus::{FIND_HOME, SESSION_ON_CITUS};
+use crate::sql::citus::{IS_DISTRIBUTED, MAY_WORK_HERE, SESSION_ON_CITUS, TEXT_ON_NODE};
 use crate::sql::param::typed;
 use crate::sql::session::{LONG_LOCK_WAIT, LockWait};
 use crate::sql::statement::{AnyStatement, Reply};
@@ -27,14 +28,16 @@ pub(super) struct StatementClient {
     texts: Texts,
     /// There is a pooler, which may give the server's connection to another client after each transaction.
     pooled: bool,
+    /// This is the node on which Citus has the schema, and statements use its tables directly.
+    is_home: bool,
     begin: &'static str,
     prepared: RefCell<HashMap<Text, Prepared>>,
 }
 
 impl StatementClient {
-    pub(super) fn new(client: Client, texts: Texts, database: &Database, route: Route) -> Self {
+    pub(super) fn new(client: Client, texts: Texts, database: &Database, route: Route, is_home: bool) -> Self {
         let (pooled, begin) = (route.is_pooled(), database.begin(route));
-        Self { client, texts, pooled, begin, prepared: RefCell::default() }
+        Self { client, texts, pooled, is_home, begin, prepared: RefCell::default() }
     }
 
     /// Runs the statement's commands and reads their rows. Several commands share a transaction.
@@ -55,7 +58,21 @@ impl StatementClient {
         } else {
             self.own(&commands, writes, wait, is_sent).await
         };
-        Ok(statement.read(&rows?.into_iter().map(rows::Row::all).collect::<Vec<_>>())?)
+        match rows {
+            Ok(rows) => Ok(statement.read(&rows.into_iter().map(rows::Row::all).collect::<Vec<_>>())?),
+            Err(fault) if self.has_lost_home(&fault).await => Err(Fault::moved()),
+            Err(fault) => Err(fault),
+        }
+    }
+
+    /// After a move, a statement can fail before its guard runs. Its tables are gone, or are being copied back and lack their
+    /// grants and indexes. The guard itself may be withdrawn, too.
+    async fn has_lost_home(&self, fault: &Fault) -> bool {
+        if !self.is_home || !matches!(fault.kind, FaultKind::Fatal(_) | FaultKind::Statement) {
+            return false;
+        }
+        let answer = self.client.query_typed(&self.texts.sql(MAY_WORK_HERE), &[]).await;
+        !answer.is_ok_and(|rows| rows.iter().any(|row| matches!(row.try_get(0), Ok(true))))
     }
 
     /// Without a pooler, statements stay prepared.
@@ -75,8 +92,10 @@ impl StatementClient {
                 is_sent.set(command.data.is_none());
                 Ok(vec![self.query(prepared, command).await.map_err(Fault::from_postgres)?])
             }
-            // On Citus, the coordinator takes locks before the function begins.
-            [(prepared, command)] if command.text.waits_briefly && self.texts.is_distributed() == Some(false) => {
+            // Citus takes locks before the function begins, if it passes the statement on.
+            [(prepared, command)]
+                if command.text.waits_briefly && (self.is_home || self.texts.is_distributed() == Some(false)) =>
+            {
                 Ok(vec![self.query(prepared, command).await.map_err(Fault::from_postgres)?])
             }
             ready => {
@@ -106,11 +125,14 @@ impl StatementClient {
     /// The SQL to send for this text. It is another one if Citus has distributed the schema.
     async fn sql(&self, text: Text, writes: bool) -> Result<Arc<str>, Error> {
         if self.texts.is_distributed().is_none() {
-            let found = self.client.query_typed(&self.texts.sql(FIND_HOME), &[]).await?;
-            self.texts.learn_home(found.first().map(|row| row.try_get(0)).transpose()?);
+            let found = self.client.query_typed(&self.texts.sql(IS_DISTRIBUTED), &[]).await?;
+            self.texts.learn_distribution(found.first().map(|row| row.try_get(0)).transpose()?);
         }
         if self.texts.is_distributed() != Some(true) {
             return Ok(self.texts.sql(text));
+        }
+        if self.is_home {
+            return self.sql_at_home(text).await;
         }
         // Over a pooler, only a transaction makes sure that the statement is closed in the session that has prepared it.
         self.client.batch_execute(if self.pooled { "BEGIN" } else { SESSION_ON_CITUS }).await?;
@@ -123,6 +145,15 @@ impl StatementClient {
             self.client.batch_execute("ROLLBACK").await?;
         }
         sql
+    }
+
+    async fn sql_at_home(&self, text: Text) -> Result<Arc<str>, Error> {
+        if let Some(sql) = self.texts.for_any_server(text) {
+            return Ok(sql);
+        }
+        let guarded = self.texts.guarded(text);
+        let rows = self.client.query_typed(&self.texts.sql(TEXT_ON_NODE), &[(&guarded, Type::TEXT)]).await?;
+        Ok(rows.iter().map(|row| row.try_get::<_, &str>(0)).collect::<Result<String, _>>()?.into())
     }
 
     /// The client prepares a COPY before it sends the rows, so this takes several round trips.

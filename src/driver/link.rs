@@ -22,6 +22,7 @@ use crate::sql::text::Texts;
 use super::cancel::CancelOnDrop;
 use super::connection::{Connection, Traffic};
 use super::execute::StatementClient;
+use super::home::{self, Place};
 
 #[derive(Debug)]
 pub(super) enum LinkNews {
@@ -42,7 +43,7 @@ pub(super) struct LinkDriver {
 
 enum ConnectionState {
     Down,
-    Connecting(LocalBoxFuture<'static, Result<Connection, Fault>>),
+    Connecting(LocalBoxFuture<'static, Result<(Connection, Place), Fault>>),
     Up(Box<Up>),
 }
 
@@ -50,6 +51,8 @@ struct Up {
     client: Rc<StatementClient>,
     /// Their answers come in this order.
     in_flight: VecDeque<Execution>,
+    /// If Citus has the schema on another server, this ends when a new connection could get there.
+    home_in_reach: Option<MaybeDone<LocalBoxFuture<'static, ()>>>,
     /// Dropped last, so that the statement in flight is dropped before its connection ends.
     traffic: Traffic,
 }
@@ -80,8 +83,7 @@ impl LinkDriver {
         self.state = ConnectionState::Down;
         self.epoch = epoch;
         let (database, listens) = (self.database.clone(), self.listens);
-        self.state =
-            ConnectionState::Connecting(Box::pin(async move { Connection::open_for(&database, listens).await }));
+        self.state = ConnectionState::Connecting(Box::pin(async move { home::open(&database, listens).await }));
     }
 
     /// As [`connect`](Self::connect). From now on, a standby will do if there is no primary.
@@ -119,11 +121,14 @@ impl LinkDriver {
     pub(super) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<LinkNews> {
         let news = match &mut self.state {
             ConnectionState::Down => return Poll::Pending,
-            ConnectionState::Connecting(connecting) => ready!(connecting.as_mut().poll(cx)).map(|connection| {
-                let route = connection.route;
-                self.state = ConnectionState::Up(Box::new(Up::new(connection, self.texts.clone(), &self.database)));
-                LinkNews::Connected(self.epoch, route)
-            }),
+            ConnectionState::Connecting(connecting) => {
+                ready!(connecting.as_mut().poll(cx)).map(|(connection, place)| {
+                    let route = connection.route;
+                    let up = Up::new(connection, place, self.texts.clone(), &self.database);
+                    self.state = ConnectionState::Up(Box::new(up));
+                    LinkNews::Connected(self.epoch, route)
+                })
+            }
             ConnectionState::Up(up) => ready!(up.poll(cx)),
         };
         Poll::Ready(news.unwrap_or_else(|fault| {
@@ -134,11 +139,13 @@ impl LinkDriver {
 }
 
 impl Up {
-    fn new(connection: Connection, texts: Texts, database: &Database) -> Self {
+    fn new(connection: Connection, place: Place, texts: Texts, database: &Database) -> Self {
         let Connection { client, traffic, route } = connection;
         Self {
-            client: Rc::new(StatementClient::new(client, texts, database, route)),
+            client: Rc::new(StatementClient::new(client, texts, database, route, place == Place::Home)),
             in_flight: VecDeque::new(),
+            home_in_reach: (place == Place::Away)
+                .then(|| maybe_done(home::comes_in_reach(database.clone()).boxed_local())),
             traffic,
         }
     }
@@ -148,6 +155,9 @@ impl Up {
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Result<LinkNews, Fault>> {
         if let Poll::Ready(reply) = self.poll_answer(cx) {
             return Poll::Ready(Ok(reply));
+        }
+        if self.home_in_reach.as_mut().is_some_and(|it| it.poll_unpin(cx).is_ready()) && self.in_flight.is_empty() {
+            return Poll::Ready(Err(Fault::moved()));
         }
         match self.traffic.poll(cx) {
             Poll::Ready(Ok(payload)) => Poll::Ready(Ok(LinkNews::Notified(payload))),

@@ -2,21 +2,35 @@
 
 use async_io::Timer;
 use futures_util::future::join_all;
+use tokio_postgres::error::SqlState;
 
 use crate::connection::database::{Database, SchemaName};
 use crate::connection::fault::Fault;
-use crate::error::Error;
+use crate::error::{Error, ErrorKind};
 use crate::schema::inventory::{Piece, astray, misplaced};
 use crate::schema::migration::attempts::{BEGIN, Holder, MigrationAttempts, UNDO, holders};
 use crate::schema::migration::commands::commands;
 use crate::schema::migration::{
     PendingMigrations, applied, bootstrap, check_whole, inventory, lock, misplacement, pending, pieces, plan,
 };
+use crate::sql::citus::{HAS_CITUS, IS_COORDINATOR, IS_DISTRIBUTED};
 use crate::sql::param::typed;
 
 use super::connection::Connection;
+use super::search::find;
 
 const DOING: &str = "migrating the schema";
+
+/// The server that `migrate` has reached.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Server {
+    /// It can change the schema.
+    InCharge,
+    /// A node of Citus, which has distributed the schema.
+    Node,
+    /// A node of Citus. It may be set up to make schemas of its own.
+    NodeWithoutSchema,
+}
 
 /// `migrate` and `pending_migrations`, written once for both front-ends.
 macro_rules! migrate_functions {
@@ -41,7 +55,7 @@ macro_rules! migrate_functions {
         ///
         /// After `ALTER SCHEMA … RENAME`, run it on the schema's new name. Until then the function `enqueue` uses the
         /// tables of the schema with the old name. On Citus, also run it after a restore, and after you have distributed
-        /// the schema by hand.
+        /// the schema by hand. It looks for the coordinator there, among the hosts of the settings.
         ///
         /// If the table `migration` is empty, as after a test suite has truncated all tables, it adopts the schema: it
         /// records the version that the tables and functions match, and upgrades from there.
@@ -76,16 +90,23 @@ pub(crate) use migrate_functions;
 
 pub(crate) async fn migrate(database: &Database) -> Result<(), Error> {
     let in_words = |fault: Fault| fault.to_error(DOING);
-    let connection = Connection::open(database).await.map_err(in_words)?;
     let schema = database.schema_name();
-    let mut session = MigrationSession(connection);
+    let mut session = MigrationSession(Connection::open(database).await.map_err(in_words)?);
+    let server = session.prefer_coordinator(database).await?;
     session.run(database.begin(session.0.route)).await.map_err(in_words)?;
     session.run(&lock(schema)).await.map_err(in_words)?;
-    session.run(&bootstrap(schema)).await.map_err(in_words)?;
+    session.run(&bootstrap(schema)).await.map_err(|fault| match server {
+        // Citus refuses with this code.
+        Server::NodeWithoutSchema if fault.code == Some(SqlState::INTERNAL_ERROR) => fault.cause_of(at_node()),
+        _ => in_words(fault),
+    })?;
     let versions = session.versions(&applied(schema)).await.map_err(of_record)?;
     let mut pieces = session.pieces(schema).await?;
     let batches = plan(schema, &versions, &pieces)?;
     if !batches.is_empty() {
+        if server == Server::Node {
+            return Err(at_node());
+        }
         session.apply(&batches, &holders(schema, &versions)).await?;
         pieces = session.pieces(schema).await?;
     }
@@ -105,6 +126,11 @@ pub(crate) async fn pending_migrations(database: &Database) -> Result<PendingMig
     pending(versions, &pieces)
 }
 
+fn at_node() -> Error {
+    let why = "this server is a node of Citus, and only the coordinator can change the schema";
+    Error::new(ErrorKind::Config, format!("{DOING}: {why}; add the coordinator to the hosts of the URL"))
+}
+
 fn of_record(fault: Fault) -> Error {
     fault.of_record().to_error(DOING)
 }
@@ -112,6 +138,22 @@ fn of_record(fault: Fault) -> Error {
 struct MigrationSession(Connection);
 
 impl MigrationSession {
+    /// Changes from a node of Citus to its coordinator, if the settings lead there.
+    async fn prefer_coordinator(&mut self, database: &Database) -> Result<Server, Error> {
+        let schema = database.schema_name();
+        if !self.is_true(&HAS_CITUS.render(schema)).await? || self.is_true(&IS_COORDINATOR.render(schema)).await? {
+            return Ok(Server::InCharge);
+        }
+        let node = match self.truth(&IS_DISTRIBUTED.render(schema)).await? {
+            Some(true) => Server::Node,
+            Some(false) => return Ok(Server::InCharge),
+            None => Server::NodeWithoutSchema,
+        };
+        let Some(coordinator) = find(database, IS_COORDINATOR, false).await else { return Ok(node) };
+        self.0 = coordinator;
+        Ok(Server::InCharge)
+    }
+
     /// Sends all commands at once, and returns the first error. The others fail with it, because they share a transaction.
     async fn run(&mut self, script: &str) -> Result<(), Fault> {
         let Connection { client, traffic, .. } = &mut self.0;
@@ -151,9 +193,14 @@ impl MigrationSession {
     }
 
     async fn is_true(&mut self, query: &str) -> Result<bool, Error> {
+        Ok(self.truth(query).await? == Some(true))
+    }
+
+    /// `None` means that the query has no row.
+    async fn truth(&mut self, query: &str) -> Result<Option<bool>, Error> {
         let Connection { client, traffic, .. } = &mut self.0;
         let rows = traffic.drive(client.query_typed(query, &[])).await.map_err(|fault| fault.to_error(DOING))?;
-        Ok(rows.iter().any(|row| matches!(row.try_get(0), Ok(true))))
+        Ok(rows.first().and_then(|row| row.try_get(0).ok()))
     }
 
     async fn versions(&mut self, query: &str) -> Result<Vec<(i32, i32)>, Fault> {

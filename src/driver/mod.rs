@@ -9,6 +9,7 @@ mod credentials;
 mod execute;
 mod fallback;
 pub(crate) mod health;
+pub(crate) mod home;
 mod host;
 mod inputs;
 mod link;
@@ -16,6 +17,7 @@ pub(crate) mod migrate;
 mod pool_mode;
 mod process_id;
 pub(crate) mod queue;
+mod search;
 pub(crate) mod thread;
 pub(crate) mod worker;
 

@@ -47,6 +47,6 @@ async fn find_schema<C: Client>(mut client: C) -> Result<(Borrowed<C>, String), 
         return Err(Error::new(ErrorKind::SchemaMissing, what));
     };
     let texts = Texts::new(&SchemaName::new(&name)?);
-    texts.learn_home(Some(is_distributed));
+    texts.learn_distribution(Some(is_distributed));
     Ok((Borrowed { client, texts }, name))
 }

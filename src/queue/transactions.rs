@@ -9,7 +9,7 @@ use crate::job::task::Task;
 use crate::queue::call::Request;
 use crate::queue::in_transaction::{EnqueueInTransaction, failed, raw_statement, responses};
 use crate::queue::raw_job::RawJob;
-use crate::sql::citus::{FIND_HOME, TELL};
+use crate::sql::citus::{IS_DISTRIBUTED, TELL};
 use crate::sql::client::{ClientError, Rows, Statement};
 use crate::sql::param::param;
 use crate::sql::rows::{Row, get};
@@ -121,8 +121,8 @@ impl<C: Client> Borrowed<C> {
     async fn results(&mut self, operation: &dyn AnyOperation) -> Result<Vec<Vec<Row>>, ClientError> {
         let Self { client, texts } = self;
         if texts.is_distributed().is_none() {
-            let found = rows(client, Statement::typed(texts, FIND_HOME, Vec::new())).await?;
-            texts.learn_home(found.first().map(|row| get(row, "is_distributed")).transpose()?);
+            let found = rows(client, Statement::typed(texts, IS_DISTRIBUTED, Vec::new())).await?;
+            texts.learn_distribution(found.first().map(|row| get(row, "is_distributed")).transpose()?);
         }
         let mut results = Vec::new();
         for Command { text, params, .. } in operation.commands() {

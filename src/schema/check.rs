@@ -18,7 +18,7 @@ pub(crate) struct Version {
 
 impl Operation for CheckVersion {
     type Output = Version;
-    const TEXT: Text = sql!("check").on_coordinator();
+    const TEXT: Text = sql!("check").on_any_server();
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         let row = only(rows)?;

@@ -133,7 +133,7 @@ pub(crate) struct TakeInventory;
 
 impl Operation for TakeInventory {
     type Output = Vec<Piece>;
-    const TEXT: Text = sql!("inventory").on_coordinator();
+    const TEXT: Text = sql!("inventory").on_any_server();
     const DOING: &'static str = "diagnosing";
 
     fn params(&self) -> Vec<Param<'_>> {

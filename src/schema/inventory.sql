@@ -28,6 +28,13 @@ SELECT CASE r.relkind WHEN 'r' THEN 'table' WHEN 'v' THEN 'view' WHEN 'S' THEN '
     ELSE '-' END AS shape
 FROM r LEFT JOIN pg_catalog.pg_sequence s ON s.seqrelid = r.oid
 UNION ALL
+-- A node of Citus has a sequence in its own range instead, and numbers the jobs without it.
+SELECT 'sequence', '-', 'job_id', 'bigint'
+FROM pg_catalog.pg_class own
+JOIN pg_catalog.pg_sequence range ON range.seqrelid = own.oid
+WHERE own.relnamespace = pg_catalog.to_regnamespace(E'{schema_in_text}') AND own.relname = 'live_id_seq'
+  AND range.seqmin > 1::bigint << 48
+UNION ALL
 SELECT 'unlogged', '-', r.name, '-' FROM r WHERE r.relkind = 'r' AND r.relpersistence <> 'p'
 UNION ALL
 SELECT 'row security', '-', r.name, '-' FROM r WHERE r.relrowsecurity

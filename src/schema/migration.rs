@@ -72,6 +72,7 @@ fn with_signatures(sql: &str, schema: &SchemaName) -> String {
     let sql = sql
         .replace("{functions}", &functions.join(", "))
         .replace("{citus_functions}", &for_citus)
+        .replace("{cluster_functions}", &functions::FOR_CLUSTER.map(literal).join(", "))
         .replace("{relations}", &relations.join(", "));
     render(&sql, schema)
 }

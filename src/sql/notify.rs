@@ -37,8 +37,7 @@ impl Notify {
 impl Operation for Notify {
     /// `false` means that no worker listens for it.
     type Output = bool;
-    /// On Citus the node has numbered the job, so this session can't name it.
-    const TEXT: Text = Text::new("notify", || template("")).on_coordinator_as(|| template(" AND false"));
+    const TEXT: Text = sql!("notify").on_any_server_as(|| include_str!("parts/notify_on_citus.sql").to_owned());
     const DOING: &'static str = "sending a notification";
 
     fn params(&self) -> Vec<Param<'_>> {
@@ -56,10 +55,6 @@ impl Operation for Notify {
     }
 }
 
-fn template(knows_job: &str) -> String {
-    include_str!("notify.sql").replace("{knows_job}", knows_job)
-}
-
 /// Says which kinds this session listens for.
 #[derive(Clone, Debug)]
 pub(crate) struct ShowInterest {
@@ -69,7 +64,7 @@ pub(crate) struct ShowInterest {
 impl Operation for ShowInterest {
     /// The keys of the interests that the server did not lock.
     type Output = Vec<i64>;
-    const TEXT: Text = sql!("interest").on_coordinator();
+    const TEXT: Text = sql!("interest").on_any_server();
 
     fn params(&self) -> Vec<Param<'_>> {
         vec![param(&self.keys)]
@@ -85,7 +80,7 @@ pub(crate) struct Listen;
 
 impl Operation for Listen {
     type Output = ();
-    const TEXT: Text = sql!("listen").on_coordinator();
+    const TEXT: Text = sql!("listen").on_any_server();
 
     fn read(&self, _: &[Row]) -> Result<Self::Output, ReadError> {
         Ok(())

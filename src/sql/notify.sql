@@ -15,7 +15,7 @@
 -- It does not wait until its own commit is on disk. The job is there already, and after a crash no session listens.
 -- OFFSET 0, so that the locks are tried once.
 SELECT set_config('synchronous_commit', 'off', true), t.told,
-       CASE WHEN t.told THEN pg_notify($1::text, concat($2::text, CASE WHEN $4::bool{knows_job} THEN
+       CASE WHEN t.told THEN pg_notify($1::text, concat($2::text, CASE WHEN $4::bool THEN
          ';job=' || CASE WHEN $5::bool THEN current_setting('venturi.new_jobs', true) ELSE lastval()::text END END)) END
 FROM (SELECT (SELECT bool_and(pg_try_advisory_xact_lock(key)) FROM unnest($3::bigint[]) key) IS NOT TRUE AS told
       OFFSET 0) t

@@ -85,8 +85,8 @@ impl Db {
             migrate(&mut db.client, &db.schema).unwrap();
             spare_schemas::register(&mut db.client, db.schema.as_str());
         }
-        db.texts.learn_home(
-            db.client.query(&*db.texts.sql(super::citus::FIND_HOME), &[]).unwrap().first().map(|row| row.get(0)),
+        db.texts.learn_distribution(
+            db.client.query(&*db.texts.sql(super::citus::IS_DISTRIBUTED), &[]).unwrap().first().map(|row| row.get(0)),
         );
         db
     }

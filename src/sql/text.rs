@@ -43,12 +43,22 @@ pub(crate) type ColumnNames = &'static [&'static str];
 pub(crate) struct Text {
     pub(crate) name: &'static str,
     template: fn() -> String,
-    /// The SQL that the coordinator of Citus runs by itself. `None` means that it passes the text on to the node.
-    coordinator: Option<fn() -> String>,
+    pub(super) on_citus: OnCitus,
     /// The columns, if this is a [plain call](Self::plain_call).
     pub(super) call_columns: Option<ColumnNames>,
     /// See [`waiting_briefly`](Self::waiting_briefly).
     pub(crate) waits_briefly: bool,
+}
+
+/// How a text is sent if Citus has distributed the schema.
+#[derive(Clone, Copy)]
+pub(super) enum OnCitus {
+    /// The schema's node runs it. Other servers pass it on.
+    Home,
+    /// The same, but other servers run this instead. It also does all notifying.
+    HomeOr(fn() -> String),
+    /// Each server runs this by itself.
+    AnyServer(fn() -> String),
 }
 
 /// The text of the file with this name, beside the file that names it.
@@ -61,7 +71,7 @@ pub(crate) use sql;
 
 impl Text {
     pub(crate) const fn new(name: &'static str, template: fn() -> String) -> Self {
-        Self { name, template, coordinator: None, call_columns: None, waits_briefly: false }
+        Self { name, template, on_citus: OnCitus::Home, call_columns: None, waits_briefly: false }
     }
 
     /// For a `SELECT * FROM` one function, which returns these columns. Its text form has next to nothing to plan.
@@ -74,17 +84,22 @@ impl Text {
         Self { waits_briefly: true, ..self }
     }
 
-    /// For a text about notifications or catalogues, and for COPY. The coordinator of Citus does not pass these on.
-    pub(crate) const fn on_coordinator(self) -> Self {
-        self.on_coordinator_as(self.template)
+    /// For a text about notifications or catalogues, and for COPY. No server of Citus passes these on.
+    pub(crate) const fn on_any_server(self) -> Self {
+        self.on_any_server_as(self.template)
     }
 
-    pub(super) const fn on_coordinator_as(self, template: fn() -> String) -> Self {
-        Self { coordinator: Some(template), ..self }
+    pub(super) const fn on_any_server_as(self, template: fn() -> String) -> Self {
+        Self { on_citus: OnCitus::AnyServer(template), ..self }
     }
 
-    pub(super) fn for_coordinator(self) -> Option<Self> {
-        self.coordinator.map(|template| Self { template, ..self })
+    /// A server of Citus runs this instead of passing the text on.
+    pub(crate) const fn passed_on_as(self, template: fn() -> String) -> Self {
+        Self { on_citus: OnCitus::HomeOr(template), ..self }
+    }
+
+    pub(super) fn with_template(self, template: fn() -> String) -> Self {
+        Self { template, ..self }
     }
 
     /// As it is sent to one schema.

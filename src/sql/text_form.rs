@@ -17,12 +17,18 @@ use crate::connection::fault::ReadError;
 const ENCODE: &str = "SELECT to_json(names)::text AS value FROM (SELECT r.* FROM (SELECT) one LEFT JOIN result r ON false) names\n\
                       UNION ALL SELECT encode(record_send(r.*), 'hex') FROM result r";
 
-/// A `WITH` that writes can't be nested. So the main query becomes its last part. It is the first command that is not indented.
 pub(super) fn of_query(sql: &str) -> String {
-    let main = ["\nSELECT ", "\nINSERT "].iter().filter_map(|command| sql.find(command)).min().unwrap_or(0);
-    let (head, main) = sql.split_at(main);
-    let joint = if head.lines().any(|line| line.starts_with("WITH ")) { "," } else { "WITH" };
-    format!("{head}\n{joint} result AS MATERIALIZED ({main}\n)\n{ENCODE}")
+    let (head, main) = with_room_for_result(sql);
+    format!("{head} result AS MATERIALIZED ({main}\n)\n{ENCODE}")
+}
+
+/// Splits a statement before its main command, which is the first one that is not indented. The head ends where a further part of a
+/// `WITH` can follow. A `WITH` that writes can't be nested, so the main command has to become that part.
+pub(super) fn with_room_for_result(sql: &str) -> (String, &str) {
+    let commands = ["\nSELECT ", "\nINSERT ", "\nUPDATE ", "\nDELETE "];
+    let (head, main) = sql.split_at(commands.iter().filter_map(|command| sql.find(command)).min().unwrap_or(0));
+    let joint = if head.lines().any(|line| line.starts_with("WITH")) { "," } else { "WITH" };
+    (format!("{head}\n{joint}"), main)
 }
 
 /// A function with one column returns a plain value instead of a row.

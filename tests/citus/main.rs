@@ -9,10 +9,13 @@
     reason = "these are tests: real servers are waited for by the real clock, and what goes wrong shall be loud"
 )]
 
+mod balancer;
 mod features;
+mod home;
 mod ids;
 mod moves;
 mod restores;
 mod roles;
 mod shop;
 mod site;
+mod storm;

@@ -113,7 +113,7 @@ fn no_job_of_an_import_is_lost_or_repeated_while_the_schema_moves() {
     for front in FRONTS {
         let site = Site::new(citus.coordinator(), front);
         let (queue, _worker) = (site.queue("producer"), site.work());
-        let other = citus.nodes().iter().map(|node| node.port()).find(|port| *port != site.node()).unwrap();
+        let other = site.other_node(&citus);
         let mut enqueued = 0;
         thread::scope(|threads| {
             let moving = threads.spawn(|| site.move_to(other));

@@ -50,7 +50,8 @@ impl Backlog {
     fn finish(&self, site: &Site) {
         site.migrate().unwrap();
         assert_eq!(site.session("owner").query("SELECT * FROM repair()", &[]).unwrap().len(), 0);
-        assert_eq!(site.errors_of_doctor(), [""; 0]);
+        // No worker has run since the dump, which may be long ago.
+        assert!(matches!(site.errors_of_doctor()[..], [] | ["kind_unserved"]), "{:?}", site.errors_of_doctor());
         let queue = site.queue("producer");
         assert!(call!(queue.enqueue(Posting { account: 7, cents: 3 })).unwrap().id > self.deleted);
         call!(queue.push_signal(Recipient::key::<Chat>(1), "message", &2, None)).unwrap();

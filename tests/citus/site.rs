@@ -60,12 +60,28 @@ pub(crate) fn single_server() -> Cluster {
     server
 }
 
-/// Runs a test in each front-end, on the cluster that the tests share.
-pub(crate) fn both(test: impl Fn(&Site)) {
+/// The cluster of the tests that change nothing but their schemas.
+pub(crate) fn shared() -> &'static Citus {
     static SHARED: OnceLock<Citus> = OnceLock::new();
+    SHARED.get_or_init(|| cluster(2))
+}
+
+/// The ports of the coordinator and of all nodes.
+pub(crate) fn ports(citus: &Citus) -> Vec<u16> {
+    citus.servers().map(Cluster::port).collect()
+}
+
+/// Runs a test in each front-end on the shared cluster: through the coordinator, and at the schema's node.
+pub(crate) fn both(test: impl Fn(&Site)) {
+    static BALANCER: OnceLock<u16> = OnceLock::new();
+    let balancer = *BALANCER.get_or_init(|| crate::balancer::before(shared()));
+    // A new schema takes seconds there, so all four runs have the same one.
+    let site = Site::new(shared().coordinator(), Front::Threads);
     for front in FRONTS {
-        test(&Site::new(SHARED.get_or_init(|| cluster(2)).coordinator(), front));
+        test(&site.emptied().on(front));
     }
+    test(&site.emptied().through(&ports(shared())));
+    test(&site.emptied().on(Front::Futures).through(&[balancer]));
 }
 
 /// Calls a method of the site's front-end: `call!(queues.cancel(id))`.
@@ -85,11 +101,15 @@ pub(crate) enum Queues {
     Futures(r#async::Queue),
 }
 
+#[derive(Clone)]
 pub(crate) struct Site {
     pub(crate) front: Front,
     pub(crate) schema: String,
     pub(crate) shop: Arc<Shop>,
+    /// The coordinator.
     port: u16,
+    /// The servers that workers and queues know. The application uses the first one.
+    hosts: Vec<u16>,
 }
 
 impl Site {
@@ -114,15 +134,37 @@ impl Site {
         let _ = env_logger::builder().is_test(true).try_init();
         let port = server.port();
         let shop = Shop { url: url(port, "worker"), schema: schema.to_owned(), notes: Mutex::default() };
-        Self { front, schema: schema.to_owned(), shop: Arc::new(shop), port }
+        Self { front, schema: schema.to_owned(), shop: Arc::new(shop), port, hosts: vec![port] }
+    }
+
+    /// The same schema and handlers, for programs that know these servers.
+    pub(crate) fn through(&self, hosts: &[u16]) -> Self {
+        Self { hosts: hosts.to_vec(), ..self.clone() }
+    }
+
+    /// The same schema without its rows, and handlers without notes.
+    fn emptied(&self) -> Self {
+        let deletes = self.value(
+            "SELECT string_agg(format('DELETE FROM %I', table_name), ';' ORDER BY table_name IN ('lane_change', 'kind_state'))
+             FROM list_shards() WHERE table_name NOT IN ('migration', 'id_range')",
+        );
+        self.value(&format!("{deletes}; DELETE FROM public.effect WHERE site = '{}'", self.schema));
+        let shop = Shop { url: self.shop.url.clone(), schema: self.schema.clone(), notes: Mutex::default() };
+        Self { shop: Arc::new(shop), ..self.clone() }
+    }
+
+    pub(crate) fn on(&self, front: Front) -> Self {
+        Self { front, ..self.clone() }
     }
 
     pub(crate) fn url(&self, role: &str) -> String {
-        url(self.port, role)
+        url(self.hosts[0], role)
     }
 
     pub(crate) fn database(&self, role: &str) -> Database {
-        Database::new(&self.url(role)).unwrap().schema(&self.schema).unwrap()
+        let hosts = Vec::from_iter(self.hosts.iter().map(|port| format!("127.0.0.1:{port}"))).join(",");
+        let url = format!("postgres://{role}@{hosts}/{DATABASE}?application_name={}", self.schema);
+        Database::new(&url).unwrap().schema(&self.schema).unwrap()
     }
 
     pub(crate) fn migrate(&self) -> Result<(), Error> {
@@ -148,7 +190,7 @@ impl Site {
 
     /// The one value of a superuser's query, as text.
     pub(crate) fn value(&self, sql: &str) -> String {
-        let messages = self.session("venturi").simple_query(sql).unwrap();
+        let messages = self.through(&[self.port]).session("venturi").simple_query(sql).unwrap();
         let value = messages.iter().find_map(|message| match message {
             postgres::SimpleQueryMessage::Row(row) => row.get(0),
             _ => None,
@@ -161,15 +203,37 @@ impl Site {
         self.value("SELECT nodeport FROM citus_shards WHERE table_name = 'live'::regclass").parse().unwrap()
     }
 
+    /// The port of the node that does not have it.
+    pub(crate) fn other_node(&self, citus: &Citus) -> u16 {
+        let home = self.node();
+        citus.nodes().iter().map(Cluster::port).find(|port| *port != home).unwrap()
+    }
+
+    /// Says if workers and queues have so many connections to this server, and none to another one.
+    pub(crate) fn has_connections(&self, citus: &Citus, port: u16, count: usize) -> bool {
+        let sql = format!("SELECT count(*) FROM pg_stat_activity WHERE application_name = '{}'", self.schema);
+        let is_right =
+            |server: &Cluster| server.psql(&sql).unwrap() == if server.port() == port { count } else { 0 }.to_string();
+        citus.servers().all(is_right)
+    }
+
+    pub(crate) fn await_connections(&self, citus: &Citus, port: u16, count: usize) {
+        until("all connections are at one server", || self.has_connections(citus, port, count));
+    }
+
     /// Moves the schema, unless it is there already.
     pub(crate) fn move_to(&self, node: u16) {
+        self.move_in_mode(node, "auto");
+    }
+
+    pub(crate) fn move_in_mode(&self, node: u16, transfer_mode: &str) {
         if self.node() != node {
             // Citus refuses a move to a node that still has the tables of an earlier one.
             until("the old tables are gone", || {
                 self.value("CALL citus_cleanup_orphaned_resources()");
                 self.value("SELECT count(*) FROM pg_dist_cleanup") == "0"
             });
-            self.value(&format!("SELECT citus_schema_move('{}', '127.0.0.1', {node})", self.schema));
+            self.value(&format!("SELECT citus_schema_move('{}', '127.0.0.1', {node}, '{transfer_mode}')", self.schema));
         }
     }
 

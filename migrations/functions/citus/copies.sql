@@ -1,21 +1,22 @@
 -- Makes a copy of the functions for the node, if Citus has distributed the schema. Their names end in `_on_node`.
 --
 -- Citus puts a schema onto one of its nodes. Each table is an ordinary table there, with a number in its name: live_102008. The copies
--- use these names, and take their IDs from `take_id`. The triggers and the view `jobs` call the copies.
+-- use these names, and take their IDs from `take_id`. The triggers and the view `jobs` call the copies. They notify
+-- as outbox.sql says.
 --
 --   installed_shards  the names that the copies use
 --   number_row        a trigger, because a node does not number the rows by itself
 DO LANGUAGE plpgsql $venturi_citus$
 DECLARE
-  home   CONSTANT regnamespace := to_regnamespace(E'{schema_in_text}');
-  ours   CONSTANT text[] := ARRAY[{relations}];
+  namespace CONSTANT regnamespace := to_regnamespace(E'{schema_in_text}');
+  ours      CONSTANT text[] := ARRAY[{relations}];
   -- The others read no table, or only run on the coordinator.
-  names  CONSTANT text := (
+  names     CONSTANT text := (
     SELECT string_agg(DISTINCT split_part(f, '(', 1), '|') FROM unnest(ARRAY[{functions}]) f
-    WHERE split_part(f, '(', 1) <> ALL ('{add_histograms,check_new_job,check_signal,current_trace,demand,enqueue,gap_of_starts,has_origin,id_range_size,is_loading_dump,is_misplaced,is_once_key,is_restored,list_shards,next_id,place_in_id_range,push_or_start,push_signal,push_signal_key,reads_as_ends,recheck_lanes,refuse_if_misplaced,send_or_start,send_signal,signal,signal_key,waits_in_note,with_origin}'));
-  part   record;
-  piece  record;
-  script text;
+    WHERE split_part(f, '(', 1) <> ALL ('{add_histograms,check_new_job,check_signal,current_trace,demand,enqueue,gap_of_starts,has_origin,id_range_size,is_loading_dump,is_misplaced,is_once_key,is_restored,is_visitor,list_shards,news_of_all,next_id,place_in_id_range,push_or_start,push_signal,push_signal_key,reads_as_ends,recheck_lanes,refuse_if_misplaced,send_or_start,send_signal,signal,signal_key,waits_in_note,with_origin}'));
+  part      record;
+  piece     record;
+  script    text;
 BEGIN
   IF NOT EXISTS (SELECT FROM {schema}.list_shards()) THEN
     RETURN;
@@ -26,10 +27,9 @@ BEGIN
     PERFORM pg_catalog.truncate_local_data_after_distributing_table(E'{schema_in_text}.migration');
   END IF;
 
-  FOR part IN SELECT pg_catalog.pg_get_functiondef(p.oid) AS script FROM pg_catalog.pg_proc p
-              WHERE p.pronamespace = home AND p.proname = ANY (string_to_array(names, '|')) ORDER BY p.proname = 'waits_for', p.proname LOOP
-    -- Nobody listens on a node, and a notification there would make a two-phase commit fail. `concat` does nothing with the two texts.
-    script := replace(part.script, 'pg_notify(', 'concat(');
+  FOR part IN SELECT p.proname AS name, pg_catalog.pg_get_functiondef(p.oid) AS script FROM pg_catalog.pg_proc p
+              WHERE p.pronamespace = namespace AND p.proname = ANY (string_to_array(names, '|')) ORDER BY p.proname = 'waits_for', p.proname LOOP
+    script := regexp_replace(part.script, E'(?<![.])\\mtake_news[(]', 'take_news_at_home(', 'g');
     script := replace(script, 'nextval(''job_id'')', 'take_id()');
     script := regexp_replace(script, 'next_id[(](''job_id''|entry_ids)[)]', 'peek_id()', 'g');
     script := regexp_replace(script, format(E'\\m(%s)(?=[.(])', names), E'\\1_on_node', 'g');
@@ -37,13 +37,16 @@ BEGIN
       script := regexp_replace(script, format(E'\\m((?:FROM|JOIN|INTO|UPDATE)\\s+%1$s|%1$s_(?:pkey|begun|shared|dedup))\\M', piece.table_name),
                                E'\\1' || substr(piece.shard_name, length(piece.table_name) + 1), 'g');
     END LOOP;
+    IF part.name <> 'tell' THEN
+      script := replace(script, 'pg_notify(', namespace || '.tell_on_node(');
+    END IF;
     EXECUTE script;
   END LOOP;
-  EXECUTE format('CREATE OR REPLACE FUNCTION %s.installed_shards() RETURNS text[] LANGUAGE sql STABLE AS %L', home,
+  EXECUTE format('CREATE OR REPLACE FUNCTION %s.installed_shards() RETURNS text[] LANGUAGE sql STABLE AS %L', namespace,
     format('SELECT %L::text[]', ARRAY(SELECT s.shard_name FROM {schema}.list_shards() s WHERE s.table_name = ANY (ours) ORDER BY 1)));
 
   FOR script IN SELECT pg_catalog.pg_get_triggerdef(t.oid) FROM pg_catalog.pg_trigger t JOIN pg_catalog.pg_proc p ON p.oid = t.tgfoid
-                WHERE p.pronamespace = home AND p.proname = ANY (string_to_array(names, '|')) LOOP
+                WHERE p.pronamespace = namespace AND p.proname = ANY (string_to_array(names, '|')) LOOP
     EXECUTE regexp_replace(script, '^CREATE (.*)[(][)]$', E'CREATE OR REPLACE \\1_on_node()');
   END LOOP;
   EXECUTE E'CREATE OR REPLACE VIEW {schema_in_text}.jobs AS '
@@ -54,7 +57,8 @@ BEGIN
   SET search_path = pg_catalog, {schema}, pg_temp
   AS $node$
   BEGIN
-    NEW.id := take_id_on_node();
+    -- The setting stands for `lastval()` in src/sql/notify.sql.
+    NEW.id := set_config('venturi.last_job', take_id_on_node()::text, false);
     RETURN NEW;
   END
   $node$;

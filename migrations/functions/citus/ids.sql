@@ -31,6 +31,8 @@ BEGIN
   CREATE OR REPLACE FUNCTION {schema}.take_id() RETURNS bigint
   LANGUAGE plpgsql VOLATILE SECURITY DEFINER
   SET search_path = pg_catalog, {schema}, pg_temp
+  -- Under a caller's `enable_seqscan = off`, the scan of the sequence looks worth compiling.
+  SET jit = off
   AS $node$
   DECLARE
     -- The FROM waits while Citus replaces the sequence, and then finds the new one. nextval alone would fail.

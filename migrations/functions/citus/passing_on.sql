@@ -1,12 +1,12 @@
--- The functions with which the coordinator of Citus passes work on to the node, if it has distributed the schema.
+-- The functions with which a server of Citus passes work on to the node that has the schema.
 --
--- All clients talk to the coordinator, whose planner refuses most statements of venturi. So the coordinator only passes them on, and the
--- node runs them as any PostgreSQL server does. src/sql/citus.rs says how.
+-- The planner of Citus refuses most statements of venturi. So it only passes them on, and the node
+-- runs them as any PostgreSQL server does. src/sql/citus.rs says how.
 --
 --   run_on_node           runs a statement and returns its rows
 --   do_on_node            runs a statement that returns nothing
---   command_on_node       prepares it with the names that the tables have on the node, and returns the command that executes it
---   ..._from_coordinator  what the functions `enqueue`, `recheck_lanes`, `signal`, `push_or_start`, `demand` and `repair` do on the coordinator
+--   command_on_node       prepares it with the node's names, and returns the command that executes it
+--   ..._from_coordinator  what some functions do on the server that the client has reached
 DO LANGUAGE plpgsql $venturi_citus$
 DECLARE
   script text;
@@ -14,6 +14,19 @@ BEGIN
   IF NOT EXISTS (SELECT FROM {schema}.list_shards()) THEN
     RETURN;
   END IF;
+
+  -- As `refuse_if_misplaced`, which takes too long for each call. So a session asks once for each table.
+  CREATE OR REPLACE FUNCTION {schema}.check_shards() RETURNS void LANGUAGE plpgsql
+  SET search_path = pg_catalog, {schema}, pg_temp
+  AS $node$
+  DECLARE
+    setting CONSTANT text := 'venturi.shards_fit_' || 'live'::regclass::oid;
+  BEGIN
+    IF current_setting(setting, true) IS DISTINCT FROM 'on' THEN
+      PERFORM refuse_if_misplaced(), set_config(setting, 'on', false);
+    END IF;
+  END
+  $node$;
 
   CREATE OR REPLACE FUNCTION {schema}.command_on_node(sql text, types text, given text[]) RETURNS text LANGUAGE plpgsql
   SET search_path = pg_catalog, pg_temp
@@ -23,32 +36,15 @@ BEGIN
     key     CONSTANT text := 'venturi ' || md5(sql || {schema}.installed_shards()::text);
     command CONSTANT text := format('EXECUTE %I', key) || coalesce(
       (SELECT '(' || string_agg(quote_nullable(g.value), ', ' ORDER BY g.nth) || ')' FROM unnest(given) WITH ORDINALITY g (value, nth)), '');
-    home    CONSTANT regnamespace := to_regnamespace(E'{schema_in_text}');
-    -- The schema's name as we write it, inside a literal, and as the server writes it, for a regular expression.
-    own     CONSTANT text := (
-      SELECT '(?:' || string_agg(regexp_replace(n.name, E'(\\W)', E'\\\\\\1', 'g'), '|') || ')[.]'
-      FROM (VALUES (E'{schema_in_text}'), (replace(E'{schema_in_text}', E'\'', E'\'\'')), (home::text)) n (name));
-    piece   record;
   BEGIN
     IF EXISTS (SELECT FROM pg_prepared_statements p WHERE p.name = key) THEN
       RETURN command;
     END IF;
     -- The check of workers and queues has to get through, because it reports this problem.
     IF strpos(sql, '.setup_problems(') = 0 THEN
-      PERFORM {schema}.refuse_if_misplaced();
+      PERFORM {schema}.check_shards();
     END IF;
-    FOR piece IN SELECT c.relname, rtrim(pg_get_viewdef(c.oid), ';') AS body FROM pg_class c
-                 WHERE c.relnamespace = home AND c.relkind = 'v' LOOP
-      sql := regexp_replace(sql, own || piece.relname || E'\\M', '(' || replace(piece.body, E'\\', E'\\\\') || ')', 'g');
-    END LOOP;
-    FOR piece IN SELECT * FROM {schema}.list_shards() s WHERE s.shard_name = ANY ({schema}.installed_shards()) LOOP
-      sql := regexp_replace(sql, '(' || own || ')' || piece.table_name || E'\\M', E'\\1' || piece.shard_name, 'g');
-    END LOOP;
-    sql := regexp_replace(sql, E'nextval[(]E\'' || own || E'job_id\'::regclass[)]', replace(home::text, E'\\', E'\\\\') || '.take_id()', 'g');
-    FOR piece IN SELECT DISTINCT p.proname FROM pg_proc p WHERE p.pronamespace = home AND p.proname LIKE E'%\\_on\\_node' LOOP
-      sql := regexp_replace(sql, '(' || own || replace(piece.proname, '_on_node', '') || E')(?=\\()', E'\\1_on_node', 'g');
-    END LOOP;
-    EXECUTE format('PREPARE %I%s AS %s', key, types, sql);
+    EXECUTE format('PREPARE %I%s AS %s', key, types, {schema}.text_on_node(sql));
     RETURN command;
   END
   $node$;
@@ -57,7 +53,7 @@ BEGIN
   AS $node$ BEGIN RETURN QUERY EXECUTE {schema}.command_on_node(sql, types, given); END $node$;
   CREATE OR REPLACE FUNCTION {schema}.do_on_node(sql text, types text, VARIADIC given text[]) RETURNS void LANGUAGE plpgsql
   AS $node$ BEGIN EXECUTE {schema}.command_on_node(sql, types, given); END $node$;
-  -- The function `enqueue` calls it. Workers listen on the coordinator, so it notifies them here.
+  -- The function `enqueue` calls it. The node notifies its workers, and this server its own.
   CREATE OR REPLACE FUNCTION {schema}.enqueue_from_coordinator(
     kind text, payload json, priority int, delay double precision, dedup_key text, on_duplicate text, due_at timestamptz,
     notify boolean, start_within double precision, once_key text, once_for double precision, lane text,
@@ -70,13 +66,14 @@ BEGIN
     trace CONSTANT text := current_trace();
     job   bigint;
   BEGIN
-    PERFORM refuse_if_misplaced();
+    PERFORM check_shards();
+    notify := coalesce(notify, true);
     WITH a AS (UPDATE live l SET carry = l.carry WHERE l.id = -1 RETURNING 1)
     SELECT e.id INTO job FROM (SELECT count(*) FROM a) a, enqueue_keyed_on_node(
-      kind, payload, priority, delay, due_at, dedup_key, on_duplicate, '*', NULL, NULL, true, false, trace, start_within,
+      kind, payload, priority, delay, due_at, dedup_key, on_duplicate, '*', NULL, NULL, true, notify, trace, start_within,
       once_key, once_for, NULL, lane, debounce_at_most, until_ended) e;
-    IF coalesce(notify, true) THEN
-      PERFORM pg_notify((current_schemas(false))[2], format('v1;%s;0', CASE WHEN kind COLLATE "C" ~ '[,;]' THEN '*' ELSE kind END));
+    IF notify AND NOT is_home() THEN
+      PERFORM wake_workers(kind);
     END IF;
     RETURN job;
   END
@@ -87,18 +84,23 @@ BEGIN
     ignored bigint;
   BEGIN
     WITH a AS (UPDATE live l SET carry = l.carry WHERE l.id = -1 RETURNING 1)
-    SELECT a.count INTO ignored FROM (SELECT count(*) FROM a) a, note_rules_on_node(of_kind, '');
+    SELECT a.count INTO ignored FROM (SELECT count(*) FROM a) a, note_rules_on_node(of_kind, ''), wake_workers_on_node('*');
   END
   $node$;
   DROP FUNCTION IF EXISTS {schema}.signal_from_coordinator(bigint, text[], text, text, json);
+  DROP FUNCTION IF EXISTS {schema}.signal_from_coordinator(bigint, text[], text, text, json, boolean, text);
   CREATE OR REPLACE FUNCTION {schema}.signal_from_coordinator(
     job_id bigint, kinds text[], once_key text, name text, value json, is_pushed boolean, signal_id text,
-    OUT answer text, OUT job bigint, OUT kind text) LANGUAGE plpgsql
+    notify boolean, OUT answer text, OUT job bigint, OUT kind text) LANGUAGE plpgsql
   AS $node$
+  DECLARE
+    ignored text;
   BEGIN
-    PERFORM refuse_if_misplaced();
+    PERFORM check_shards();
     WITH a AS (UPDATE live l SET carry = l.carry WHERE l.id = -1 RETURNING 1)
-    SELECT s.answer, s.job, s.kind INTO answer, job, kind
+    SELECT s.answer, s.job, s.kind,
+      CASE WHEN s.answer = 'sent' AND s.kind IS NOT NULL AND notify THEN announce_wake_on_node(s.kind, s.job) END
+    INTO answer, job, kind, ignored
     FROM (SELECT count(*) FROM a) a, store_signal_on_node(job_id, kinds, once_key, name, value, is_pushed, signal_id) s;
   END
   $node$;
@@ -107,13 +109,17 @@ BEGIN
     trace text, notify boolean, OUT answer text, OUT job bigint, OUT kind text) LANGUAGE plpgsql
   AS $node$
   #variable_conflict use_variable
+  DECLARE
+    ignored text;
   BEGIN
-    PERFORM refuse_if_misplaced();
+    PERFORM check_shards();
     WITH a AS (UPDATE live l SET carry = l.carry WHERE l.id = -1 RETURNING 1)
-    SELECT s.answer, s.job, s.kind INTO answer, job, kind
+    SELECT s.answer, s.job, s.kind,
+      CASE WHEN s.answer = 'sent' AND s.kind IS NOT NULL AND notify THEN announce_wake_on_node(s.kind, s.job) END
+    INTO answer, job, kind, ignored
     FROM (SELECT count(*) FROM a) a,
-      store_or_start_on_node(kinds, once_key, name, value, signal_id, payload, priority, lane, trace, false) s;
-    IF answer = 'started' AND notify THEN
+      store_or_start_on_node(kinds, once_key, name, value, signal_id, payload, priority, lane, trace, notify) s;
+    IF answer = 'started' AND notify AND NOT is_home() THEN
       PERFORM wake_workers(kind);
     END IF;
   END
@@ -134,8 +140,40 @@ BEGIN
     WITH a AS (UPDATE live l SET carry = l.carry WHERE l.id = -1 RETURNING 1)
     SELECT r.old_id, r.new_id FROM (SELECT count(*) FROM a) a, renumber_jobs_on_node() r;
     WITH a AS (UPDATE live l SET carry = l.carry WHERE l.id = -1 RETURNING 1)
-    SELECT a.count INTO ignored FROM (SELECT count(*) FROM a) a, recheck_all_on_node();
+    SELECT a.count INTO ignored FROM (SELECT count(*) FROM a) a, recheck_all_on_node(), wake_workers_on_node('*');
     PERFORM wake_workers('*');
+  END
+  $node$;
+  -- Completes a LOCK of this table, as `lock_shard` says.
+  CREATE OR REPLACE FUNCTION {schema}.lock_from_coordinator(name text, mode text) RETURNS void LANGUAGE plpgsql
+  SET search_path = pg_catalog, {schema}, pg_temp
+  AS $node$
+  DECLARE
+    shard   CONSTANT text := (SELECT own.shard_name FROM list_shards() own WHERE own.table_name = name);
+    wait    CONSTANT text := current_setting('lock_timeout');
+    ignored bigint;
+  BEGIN
+    IF shard IS NOT NULL THEN
+      WITH anchor AS (UPDATE id_range range SET drawn = range.drawn WHERE range.first = -1 RETURNING 1)
+      SELECT anchor.count INTO ignored FROM (SELECT count(*) FROM anchor) anchor, lock_shard(shard, mode, wait);
+    END IF;
+  END
+  $node$;
+  -- src/worker/queries/peers.sql, with the locks of this server.
+  CREATE OR REPLACE FUNCTION {schema}.peers_from_coordinator(own_name text)
+  RETURNS TABLE (name text, kinds text[], takes_turns boolean) LANGUAGE plpgsql
+  SET search_path = pg_catalog, {schema}, pg_temp
+  AS $node$
+  BEGIN
+    FOR name, kinds IN
+      SELECT peer.name, peer.kinds
+      FROM worker peer
+      WHERE peer.name <> own_name AND peer.expires_at > now()
+      ORDER BY peer.name
+    LOOP
+      takes_turns := NOT pg_try_advisory_xact_lock(hashtextextended('venturi turns ' || name, 0));
+      RETURN NEXT;
+    END LOOP;
   END
   $node$;
   ALTER FUNCTION {schema}.renumber_jobs_on_node SET search_path = pg_catalog, {schema}, pg_temp;

@@ -56,6 +56,14 @@ BEGIN
 END
 $venturi_insert_jobs$;
 
+-- New IDs in ascending order, for jobs that come by COPY.
+CREATE OR REPLACE FUNCTION {schema}.reserve_ids(how_many int) RETURNS bigint[]
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_reserve_ids$
+  SELECT array_agg(nextval('job_id')) FROM generate_series(1, how_many)
+$venturi_reserve_ids$;
+
 -- One round of store_keyed for each job.
 CREATE OR REPLACE FUNCTION {schema}.store_all_keyed(
   decisions text[], expected text[], carries json[], skips text[], wait boolean, notify boolean,

@@ -141,7 +141,8 @@ BEGIN
     SELECT * INTO sent FROM store_signal(id, kinds, key, name, value, is_pushed, signal_id);
   ELSE
     -- citus/passing_on.sql makes it, because on Citus the tables are on another server.
-    SELECT * INTO sent FROM signal_from_coordinator(id, kinds, key, name, value, is_pushed, signal_id);
+    SELECT * INTO sent
+    FROM signal_from_coordinator(id, kinds, key, name, value, is_pushed, signal_id, coalesce(notify, true));
   END IF;
   IF sent.answer = 'sent' AND sent.kind IS NOT NULL AND coalesce(notify, true) THEN
     PERFORM announce_wake(sent.kind, sent.job);

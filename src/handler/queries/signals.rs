@@ -75,7 +75,7 @@ pub(crate) struct SendSignalInside {
 impl Operation for SendSignalInside {
     type Output = SignalOutcome;
     /// Its function passes the signal on to the node by itself, and notifies where workers listen.
-    const TEXT: Text = sql!("signal_inside").on_coordinator().plain_call(&["send_signal"]);
+    const TEXT: Text = sql!("signal_inside").on_any_server().plain_call(&["send_signal"]);
     const DOING: &'static str = SendSignal::DOING;
     const WRITES: bool = true;
 

@@ -19,8 +19,10 @@ use crate::sql::prelude::*;
 use crate::sql::{Encoded, notification};
 use crate::time;
 
-const ENQUEUE_ONE: Text = sql!("enqueue_one").plain_call(&["id", "due_in"]);
-const COPY_PAYLOAD: Text = sql!("copy_payload").on_coordinator();
+const ENQUEUE_ONE: Text = sql!("enqueue_one")
+    .plain_call(&["id", "due_in"])
+    .passed_on_as(|| include_str!("enqueue_one.sql").replace(".insert_job(", ".deliver_job("));
+const COPY_PAYLOAD: Text = sql!("copy_payload").on_any_server();
 
 /// The first schema on the session's `search_path` in which venturi is installed, or else `$1`. The server answers from its caches.
 pub(crate) const FIND_SCHEMA: Text = Text::new("find_schema", || {
@@ -184,7 +186,7 @@ impl Operation for CopyJobs {
     /// In the order of the request.
     type Output = Vec<NewId>;
     const TEXT: Text =
-        Text::new("copy_live", || include_str!("copy_live.sql").replace("{columns}", COPIED)).on_coordinator();
+        Text::new("copy_live", || include_str!("copy_live.sql").replace("{columns}", COPIED)).on_any_server();
     const WRITES: bool = true;
 
     /// Payloads first, so that no job is there without its own.

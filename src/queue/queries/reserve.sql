@@ -3,6 +3,5 @@
 -- Rows: one: ids bigint[], ascending; at bigint, microseconds since 1970 by the server's clock.
 -- Locks: the sequence, for a moment.  Index: none.
 -- Ids that stay unused are a gap, which does no harm.
-SELECT array_agg(nextval(E'{schema_in_text}.job_id'::regclass)) AS ids,
+SELECT {schema}.reserve_ids($1::int) AS ids,
        (extract(epoch FROM clock_timestamp()) * 1000000)::bigint AS at
-FROM generate_series(1, $1::int)

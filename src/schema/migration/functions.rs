@@ -73,18 +73,60 @@ const FILES: &[&str] = &[
 ];
 
 /// These look at the server and the roles, and need all functions, triggers and views.
-const ADJUSTMENTS: [&str; 6] = [
+const ADJUSTMENTS: [&str; 9] = [
     include_str!("../../../migrations/functions/citus/ids.sql"),
     include_str!("../../../migrations/functions/citus/first_range.sql"),
+    include_str!("../../../migrations/functions/citus/outbox.sql"),
     include_str!("../../../migrations/functions/citus/copies.sql"),
+    include_str!("../../../migrations/functions/citus/home.sql"),
     include_str!("../../../migrations/functions/citus/passing_on.sql"),
+    include_str!("../../../migrations/functions/citus/delivery.sql"),
     include_str!("../../../migrations/functions/citus/removal.sql"),
     include_str!("../../../migrations/functions/grants.sql"),
 ];
 
-/// The functions of `citus/ids.sql`. The inventory lacks them, because a single server does.
-pub(super) const FOR_CITUS: [&str; 5] =
-    ["id_range_for(bigint)", "peek_id()", "place_in_id_range(bigint)", "skip_ids(bigint, integer)", "take_id()"];
+/// The functions of `citus/ids.sql` and `citus/outbox.sql`, which get copies for the node as the usual ones do. The inventory
+/// lacks them, because a single server does.
+pub(super) const FOR_CITUS: [&str; 10] = [
+    "id_range_for(bigint)",
+    "is_attended()",
+    "is_visitor()",
+    "news_of_all()",
+    "peek_id()",
+    "place_in_id_range(bigint)",
+    "skip_ids(bigint, integer)",
+    "take_id()",
+    "take_news_at_home(boolean)",
+    "tell(text, text)",
+];
+
+/// The names of the other functions in `citus/` that a single server lacks.
+pub(super) const FOR_CLUSTER: [&str; 24] = [
+    "check_shards",
+    "command_on_node",
+    "deliver_job",
+    "deliver_news",
+    "demand_from_coordinator",
+    "do_on_node",
+    "enqueue_from_coordinator",
+    "forget_delivery",
+    "home_shard",
+    "installed_shards",
+    "is_home",
+    "lock_from_coordinator",
+    "lock_shard",
+    "may_work_here",
+    "number_row",
+    "peers_from_coordinator",
+    "receive_delivery",
+    "recheck_from_coordinator",
+    "repair_from_coordinator",
+    "run_on_node",
+    "signal_from_coordinator",
+    "start_from_coordinator",
+    "stay_home",
+    "text_on_node",
+];
 
 /// The template of the script that installs the functions of each server.
 pub(crate) fn definitions() -> String {
@@ -102,6 +144,7 @@ pub(crate) fn adjustments() -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
     use std::fs;
     use std::path::Path;
 
@@ -119,6 +162,14 @@ mod tests {
                 assert!(FILES.iter().chain(&ADJUSTMENTS).any(|file| *file == text), "{}", path.display());
             }
         }
+    }
+
+    #[test]
+    fn each_function_for_citus_is_listed() {
+        let script = adjustments();
+        let made = script.split("CREATE OR REPLACE FUNCTION ").skip(1).filter_map(|rest| rest.split(['.', '(']).nth(1));
+        let listed = FOR_CITUS.iter().filter_map(|signature| signature.split('(').next()).chain(FOR_CLUSTER);
+        assert_eq!(BTreeSet::from_iter(made), BTreeSet::from_iter(listed));
     }
 
     #[test]

@@ -36,6 +36,9 @@ BEGIN
               ELSE greatest(1000 * extract(epoch FROM least(wait, try_ends - pg_catalog.clock_timestamp())), 1)::int::text END, true);
             -- LOCK would also wait for each table of a view. Our views have no such option.
             EXECUTE pg_catalog.format(CASE WHEN next = ANY (views) THEN 'ALTER VIEW %s RESET (check_option)' ELSE 'LOCK TABLE %s' END, next);
+            IF pg_catalog.to_regproc(E'{schema_in_text}.lock_from_coordinator') IS NOT NULL THEN
+              PERFORM {schema}.lock_from_coordinator(c.relname::text, 'ACCESS EXCLUSIVE') FROM pg_catalog.pg_class c WHERE c.oid = next;
+            END IF;
             EXIT;
           EXCEPTION WHEN lock_not_available THEN
             awaited := ARRAY(

@@ -8,6 +8,10 @@ use crate::schema::migration::MIGRATIONS;
 const FOR_COORDINATOR: [&str; 8] =
     ["check", "interest", "inventory", "listen", "notify", "push_or_start", "signal_inside", "take_turns"];
 
+/// These call a function that does more than to pass them on.
+const OWN_FORMS: [(&str, &str); 3] =
+    [("enqueue_one", ".deliver_job("), ("notify", ".deliver_news("), ("peers", ".peers_from_coordinator(")];
+
 /// A statement with one of these changes or locks something. The others also work with the rights of a reader.
 const WRITES: [&str; 29] = [
     "store_steps(",
@@ -19,7 +23,7 @@ const WRITES: [&str; 29] = [
     "store_all_keyed(",
     "cancel_chains(",
     "store_keyed(",
-    "nextval(",
+    "reserve_ids(",
     "forget_lane(",
     "set_signal_aside(",
     "claim_named(",
@@ -127,8 +131,8 @@ fn each_text_goes_where_its_sql_says_and_as_a_write_if_it_is_one() {
         for Command { text, .. } in statement.commands() {
             let sql = db.texts.sql(text);
             let sent = db.texts.for_node(text, statement.writes(), &db.client.prepare(&sql).unwrap());
-            let is_right = if text == Notify::TEXT {
-                sent != sql && *sent == sql.replace("WHEN $4::bool", "WHEN $4::bool AND false")
+            let is_right = if let Some((_, function)) = OWN_FORMS.iter().find(|(name, _)| *name == text.name) {
+                sent.contains(function) && !sent.contains("_on_node(")
             } else if FOR_COORDINATOR.contains(&text.name) || sql.contains("\nCOPY ") {
                 sent == sql
             } else if WRITES.iter().any(|word| sql.contains(word)) {
@@ -140,6 +144,35 @@ fn each_text_goes_where_its_sql_says_and_as_a_write_if_it_is_one() {
         }
     }
     assert_eq!(wrong, []);
+}
+
+#[test]
+fn each_statement_keeps_its_columns_with_the_guard_and_calls_it_before_anything_else() {
+    test_support::not_on_citus!("it replaces the guard");
+    let mut db = Db::new();
+    db.run(
+        "CREATE FUNCTION {schema}.stay_home() RETURNS int LANGUAGE plpgsql \
+         AS $$ BEGIN RAISE EXCEPTION 'moved' USING ERRCODE = 'VT002'; END $$",
+    );
+    let columns = |it: &postgres::Statement| Vec::from_iter(it.columns().iter().map(|it| it.name().to_owned()));
+    let mut wrong = Vec::new();
+    for statement in samples() {
+        for Command { text, params, .. } in statement.commands() {
+            if db.texts.for_any_server(text).is_some() {
+                continue;
+            }
+            let plain = db.client.prepare(&db.texts.sql(text)).unwrap();
+            let params: Vec<_> = params.iter().map(|param| param.as_sql()).collect();
+            let ran = db.client.prepare(&db.texts.guarded(text)).and_then(|guarded| {
+                wrong.extend((columns(&guarded) != columns(&plain)).then(|| format!("{text:?}: other columns")));
+                db.client.query(&guarded, &params)
+            });
+            if ran.as_ref().err().and_then(|error| error.code()).is_none_or(|code| code.code() != "VT002") {
+                wrong.push(format!("{text:?}: {:?}", ran.err().map(|it| it.as_db_error().map(ToString::to_string))));
+            }
+        }
+    }
+    assert_eq!(wrong, [""; 0]);
 }
 
 /// Citus has a copy of each function for the node. One that stays has an old result type, or makes calls ambiguous.

@@ -18,7 +18,9 @@ pub(crate) struct Peer {
 
 impl Operation for ListPeers {
     type Output = Vec<Peer>;
-    const TEXT: Text = sql!("peers");
+    const TEXT: Text = sql!("peers").passed_on_as(|| {
+        "-- peers: with the locks of this server.\nSELECT * FROM {schema}.peers_from_coordinator($1::text)".to_owned()
+    });
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
@@ -41,7 +43,7 @@ pub(crate) struct TakeTurns {
 
 impl Operation for TakeTurns {
     type Output = ();
-    const TEXT: Text = sql!("take_turns").on_coordinator();
+    const TEXT: Text = sql!("take_turns").on_any_server();
 
     fn params(&self) -> Vec<Param<'_>> {
         vec![param(&*self.worker), param(self.takes_turns), param(&self.channel), param(notification::encode_peers())]

@@ -16,6 +16,6 @@ WITH done AS MATERIALIZED (
   SELECT DISTINCT ON (c.job) c.* FROM {schema}.cancel_chains($1::bigint[], $2::bool, $3::bool, $4::text, $5::bool) c
   WHERE c.answer < {cancel.has_descendants_left}
   ORDER BY c.job, c.generation DESC, c.answer)
-(SELECT d.job, d.answer::smallint AS answer, d.held_up FROM done d ORDER BY d.generation, d.job)
+SELECT * FROM (SELECT d.job, d.answer::smallint AS answer, d.held_up FROM done d ORDER BY d.generation, d.job) sorted
 UNION ALL
 SELECT p.job, {cancel.parent_may_go_on}::smallint, NULL FROM (SELECT d.parent FROM done d WHERE d.parent IS NOT NULL EXCEPT SELECT d.job FROM done d) p (job)

@@ -17,7 +17,7 @@ pub(crate) struct PushOrStart {
 impl Operation for PushOrStart {
     type Output = <SendSignal as Operation>::Output;
     /// Its function passes the work on to the node by itself, and notifies where workers listen.
-    const TEXT: Text = sql!("push_or_start").on_coordinator().plain_call(&["answer", "job"]);
+    const TEXT: Text = sql!("push_or_start").on_any_server().plain_call(&["answer", "job"]);
     const DOING: &'static str = SendSignal::DOING;
     const WRITES: bool = true;
 

@@ -1,0 +1,154 @@
+-- Notifications on Citus. Each server has its own, and only the schema's node knows what a statement
+-- has done. copies.sql lets the functions for the node call these instead of the usual ones.
+--
+-- A visitor is a session that another server has opened. Citus may prepare its transaction, and a
+-- prepared transaction can't notify. So a visitor stores its notifications in the outbox, as long
+-- as workers at the node attend to it. These look every 250 ms, and more often under load.
+DO LANGUAGE plpgsql $venturi_citus$
+BEGIN
+  IF NOT EXISTS (SELECT FROM {schema}.list_shards()) THEN
+    RETURN;
+  END IF;
+
+  CREATE OR REPLACE FUNCTION {schema}.is_visitor() RETURNS boolean
+  LANGUAGE sql STABLE
+  AS $node$ SELECT starts_with(current_setting('application_name'), 'citus_internal') $node$;
+
+  -- True if a worker at the node has looked at the outbox within a minute. That bridges a
+  -- deployment or a move, and without such workers the outbox does not fill. Otherwise the caller
+  -- keeps a lock, which shows a worker that comes meanwhile that it has to look again.
+  CREATE OR REPLACE FUNCTION {schema}.is_attended() RETURNS boolean
+  LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+  SET search_path = pg_catalog, {schema}, pg_temp
+  SET enable_seqscan = off
+  SET enable_bitmapscan = off
+  AS $node$
+  DECLARE
+    earliest CONSTANT timestamptz := clock_timestamp() - interval '1 min';
+  BEGIN
+    PERFORM FROM relay state
+    WHERE state.open_until > earliest AND NOT state.is_over
+    ORDER BY state.open_until DESC
+    LIMIT 1;
+    IF FOUND THEN
+      RETURN true;
+    END IF;
+    PERFORM pg_try_advisory_xact_lock_shared(outbox_key('unheard'));
+    RETURN false;
+  END
+  $node$;
+
+  -- A notification that makes workers look for everything.
+  CREATE OR REPLACE FUNCTION {schema}.news_of_all() RETURNS text
+  LANGUAGE sql IMMUTABLE
+  AS $node$ SELECT 'v1;*;0;cancel=*;schedules;wakes' $node$;
+
+  -- Stands for `pg_notify`, which each role may call, too. A visitor stores 16 notifications for
+  -- each transaction, and then one for all the rest.
+  CREATE OR REPLACE FUNCTION {schema}.tell(channel text, news text) RETURNS void
+  LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+  SET search_path = pg_catalog, {schema}, pg_temp
+  AS $node$
+  #variable_conflict use_variable
+  DECLARE
+    most  CONSTANT int := 16;
+    count int;
+  BEGIN
+    IF NOT is_visitor() THEN
+      PERFORM pg_notify(channel, news);
+      RETURN;
+    END IF;
+    count := coalesce(nullif(current_setting('venturi.told', true), '')::int, 0) + 1;
+    IF count > most + 1 OR NOT is_attended() THEN
+      RETURN;
+    END IF;
+    PERFORM set_config('venturi.told', count::text, true);
+    -- No text may be too long for the worker that sends it.
+    IF count > most OR octet_length(news) > 7000 THEN
+      news := news_of_all();
+    END IF;
+    -- `announce_ids` has the first 16 numbers. A move may have brought a row with the same key.
+    INSERT INTO outbox (xid, nth, news)
+    VALUES (txid_current(), 16 + count, news)
+    ON CONFLICT DO NOTHING;
+  END
+  $node$;
+
+  -- Stands for `take_news`. The outbox is never over here, because a visitor may come at any time.
+  CREATE OR REPLACE FUNCTION {schema}.take_news_at_home(
+    opens boolean, OUT state text, OUT renewed boolean, OUT commits int, OUT jobs bigint[],
+    OUT news text[])
+  LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+  SET search_path = pg_catalog, {schema}, pg_temp
+  SET lock_timeout = '250ms'
+  AS $node$
+  #variable_conflict use_variable
+  DECLARE
+    enough    CONSTANT int := 20;
+    latest    record;
+    remains   interval;
+    seen      txid_snapshot;
+    is_recent boolean;
+    is_open   boolean;
+    first_xid bigint;
+    is_new    boolean;
+  BEGIN
+    IF NOT session_may_insert('turn') THEN
+      RAISE EXCEPTION 'venturi: only the role of a worker may relay notifications'
+        USING ERRCODE = '42501';
+    ELSIF is_visitor() THEN
+      -- This worker listens on another server.
+      state := 'over';
+      RETURN;
+    ELSIF NOT pg_try_advisory_xact_lock(outbox_key('relay')) THEN
+      RETURN;
+    END IF;
+    SELECT stored.* INTO latest FROM relay stored ORDER BY stored.open_until DESC LIMIT 1;
+    remains := latest.open_until - clock_timestamp();
+    seen    := txid_current_snapshot();
+    -- Each node counts its own transactions, so the bound may be too high after a move.
+    is_recent := (NOT latest.is_over
+      AND remains BETWEEN '-20 s' AND '2 s'
+      AND latest.next_xid <= txid_snapshot_xmax(seen)) IS TRUE;
+    is_open   := is_recent AND remains >= '0';
+    first_xid := CASE WHEN is_recent THEN latest.next_xid ELSE 0 END;
+
+    WITH taken AS (
+      DELETE FROM outbox note
+      WHERE note.ctid = ANY (ARRAY(
+        SELECT later.ctid FROM outbox later WHERE later.xid >= first_xid
+        UNION ALL
+        SELECT earlier.ctid FROM outbox earlier WHERE earlier.xid = ANY (latest.open_xids)))
+      RETURNING note.*)
+    SELECT count(*) FILTER (WHERE taken.nth = 1), array_agg(taken.job), array_agg(taken.news),
+      bool_or(taken.nth = 0)
+    INTO commits, jobs, news, is_new
+    FROM taken;
+
+    -- The first workers here look at each beat, until the visitors from before them have ended.
+    IF (CASE WHEN is_new THEN NOT pg_try_advisory_xact_lock(outbox_key('unheard'))
+             ELSE NOT is_recent AND NOT is_attended() END)
+    THEN
+      INSERT INTO outbox (xid, nth, news)
+      VALUES (txid_current(), 0, news_of_all())
+      ON CONFLICT DO NOTHING;
+    END IF;
+
+    renewed := CASE
+      WHEN is_open THEN remains < '0.75 s' AND (opens OR latest.commits + commits >= enough)
+      ELSE opens END;
+    IF renewed OR NOT is_recent THEN
+      DELETE FROM relay stored WHERE stored.open_until = latest.open_until;
+      INSERT INTO relay (open_until, next_xid, is_over, open_xids)
+      VALUES (clock_timestamp() + CASE WHEN renewed THEN interval '1 s' ELSE '0' END,
+              txid_snapshot_xmax(seen), false, ARRAY(SELECT txid_snapshot_xip(seen)));
+    ELSIF commits > 0 AND latest.commits < enough THEN
+      UPDATE relay stored
+      SET commits = stored.commits + commits
+      WHERE stored.open_until = latest.open_until;
+    END IF;
+    state := CASE WHEN opens OR is_open THEN 'open' ELSE 'closing' END;
+  END
+  $node$;
+END
+$venturi_citus$;

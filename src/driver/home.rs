@@ -1,0 +1,81 @@
+//! Connects to the home of a schema: the node on which Citus has put it. `docs/internals/citus.md` has the design.
+
+use std::time::Duration;
+
+use async_io::Timer;
+
+use crate::connection::database::Database;
+use crate::connection::fault::{Fault, FaultKind};
+use crate::connection::pooler::Route;
+use crate::sql::citus::{IS_DISTRIBUTED, MAY_WORK_HERE, SESSION_AT_HOME};
+use crate::sql::text::Texts;
+
+use super::connection::Connection;
+use super::host::Host;
+use super::search::{Answer, ask, find};
+
+/// A connection that has not found the home looks again after this time, and then ever more rarely.
+const FIRST_PAUSE: Duration = Duration::from_secs(2);
+const LONGEST_PAUSE: Duration = Duration::from_secs(30);
+
+/// A single host that has not led to the home is most likely the coordinator, and no load balancer.
+const LONGEST_PAUSE_FOR_ONE_HOST: Duration = Duration::from_secs(300);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Place {
+    /// Statements use the tables of the node directly.
+    Home,
+    /// The home is another server, which the settings did not lead to.
+    Away,
+    /// No other server would be better: there is no Citus, or a pooler, or no guard against moves.
+    Anywhere,
+}
+
+/// As [`Connection::open_for`], but to the home if the schema has one, and the settings lead there.
+pub(crate) async fn open(database: &Database, listening: bool) -> Result<(Connection, Place), Fault> {
+    let mut first = Connection::open_for(database, listening).await?;
+    if first.route != Route::Direct || !is_distributed(&mut first, database).await? {
+        return Ok((first, Place::Anywhere));
+    }
+    let mut home = match ask(&mut first, database, MAY_WORK_HERE).await? {
+        Answer::Wanted => first,
+        Answer::Nowhere => return Ok((first, Place::Anywhere)),
+        Answer::Other { .. } => match find_home(database).await {
+            Some(home) => home,
+            None => return Ok((first, Place::Away)),
+        },
+    };
+    home.traffic.drive(home.client.batch_execute(SESSION_AT_HOME)).await.map_err(Fault::not_sent)?;
+    Ok((home, Place::Home))
+}
+
+/// Ends when the settings lead to the home. It may have been down, or may move to one of their hosts.
+pub(super) async fn comes_in_reach(database: Database) {
+    let longest = if Host::all(&database).len() > 1 { LONGEST_PAUSE } else { LONGEST_PAUSE_FOR_ONE_HOST };
+    let mut pause = FIRST_PAUSE;
+    loop {
+        Timer::after(pause).await;
+        if find_home(&database).await.is_some() {
+            return;
+        }
+        pause = longest.min(pause * 4);
+    }
+}
+
+async fn find_home(database: &Database) -> Option<Connection> {
+    find(database, MAY_WORK_HERE, false).await.filter(|home| home.route == Route::Direct)
+}
+
+/// Asks the server only if no other connection has done so.
+async fn is_distributed(connection: &mut Connection, database: &Database) -> Result<bool, Fault> {
+    let texts = Texts::new(database.schema_name());
+    if texts.is_distributed().is_none() {
+        match connection.traffic.drive(connection.client.query_typed(&texts.sql(IS_DISTRIBUTED), &[])).await {
+            Ok(rows) => texts.learn_distribution(rows.first().and_then(|row| row.try_get(0).ok())),
+            Err(fault) if fault.kind == FaultKind::Link => return Err(fault.not_sent()),
+            // The first statement asks again, and reports it.
+            Err(_) => {}
+        }
+    }
+    Ok(texts.is_distributed() == Some(true))
+}
