@@ -4,8 +4,8 @@ use super::super::workload::{Action, Batch, Caps, Erase, NEVER, Op, Race, Schedu
 use super::workflows::OWN_KEYS;
 use super::{EVENTS, F, Generator, LARGEST_BATCH};
 
-/// Beyond the keys of the conversations.
-const FIRST_KEY: usize = 10 * OWN_KEYS;
+/// Beyond the keys of the conversations and chains.
+const FIRST_KEY: usize = 11 * OWN_KEYS;
 /// No other story has this lane.
 const OWN_LANE: usize = 2 * LARGEST_BATCH;
 
