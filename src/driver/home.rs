@@ -12,7 +12,7 @@ use crate::sql::text::Texts;
 
 use super::connection::Connection;
 use super::host::Host;
-use super::search::{Answer, ask, find};
+use super::search::{Sighting, ask, find};
 
 /// A connection that has not found the home looks again after this time, and then ever more rarely.
 const FIRST_PAUSE: Duration = Duration::from_secs(2);
@@ -38,9 +38,9 @@ pub(crate) async fn open(database: &Database, listening: bool) -> Result<(Connec
         return Ok((first, Place::Anywhere));
     }
     let mut home = match ask(&mut first, database, MAY_WORK_HERE).await? {
-        Answer::Wanted => first,
-        Answer::Nowhere => return Ok((first, Place::Anywhere)),
-        Answer::Other { .. } => match find_home(database).await {
+        Sighting::Wanted => first,
+        Sighting::Nowhere => return Ok((first, Place::Anywhere)),
+        Sighting::Other { .. } => match find_home(database).await {
             Some(home) => home,
             None => return Ok((first, Place::Away)),
         },

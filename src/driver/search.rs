@@ -26,7 +26,7 @@ const DIALS: i64 = 4;
 const DIALS_PER_SERVER: i64 = 6;
 
 /// What a server has said about itself.
-pub(super) enum Answer {
+pub(super) enum Sighting {
     Wanted,
     Other {
         server: i32,
@@ -37,7 +37,7 @@ pub(super) enum Answer {
 }
 
 /// Asks a question of `src/sql/citus.rs`. It fails only if the connection does.
-pub(super) async fn ask(connection: &mut Connection, database: &Database, question: Text) -> Result<Answer, Fault> {
+pub(super) async fn ask(connection: &mut Connection, database: &Database, question: Text) -> Result<Sighting, Fault> {
     let sql = question.render(database.schema_name());
     let rows = match connection.traffic.drive(connection.client.query_typed(&sql, &[])).await {
         Err(fault) if fault.kind == FaultKind::Link => return Err(fault.not_sent()),
@@ -45,9 +45,9 @@ pub(super) async fn ask(connection: &mut Connection, database: &Database, questi
         rows => rows.unwrap_or_default(),
     };
     Ok(match rows.first().map(|row| (row.try_get(0), row.try_get(1), row.try_get(2))) {
-        Some((Ok(true), _, _)) => Answer::Wanted,
-        Some((Ok(false), Ok(server), Ok(servers))) => Answer::Other { server, servers },
-        _ => Answer::Nowhere,
+        Some((Ok(true), _, _)) => Sighting::Wanted,
+        Some((Ok(false), Ok(server), Ok(servers))) => Sighting::Other { server, servers },
+        _ => Sighting::Nowhere,
     })
 }
 
@@ -96,9 +96,9 @@ impl<'a> Entrance<'a> {
         let mut reached = None;
         if let Ok(mut connection) = self.connector.open_in_any_mode(&self.address, listening).await {
             match ask(&mut connection, database, question).await {
-                Ok(Answer::Wanted) => return Some(connection),
-                Ok(Answer::Other { server, servers }) => (reached, self.servers) = (Some(server), servers),
-                Ok(Answer::Nowhere) | Err(_) => {}
+                Ok(Sighting::Wanted) => return Some(connection),
+                Ok(Sighting::Other { server, servers }) => (reached, self.servers) = (Some(server), servers),
+                Ok(Sighting::Nowhere) | Err(_) => {}
             }
         }
         self.reached.insert(reached);
