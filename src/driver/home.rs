@@ -63,7 +63,7 @@ pub(super) async fn comes_in_reach(database: Database) {
 }
 
 async fn find_home(database: &Database) -> Option<Connection> {
-    find(database, MAY_WORK_HERE, false).await.filter(|home| home.route == Route::Direct)
+    find(database, MAY_WORK_HERE).await.filter(|home| home.route == Route::Direct)
 }
 
 /// Asks the server only if no other connection has done so.

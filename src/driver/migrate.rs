@@ -149,7 +149,7 @@ impl MigrationSession {
             Some(false) => return Ok(Server::InCharge),
             None => Server::NodeWithoutSchema,
         };
-        let Some(coordinator) = find(database, IS_COORDINATOR, false).await else { return Ok(node) };
+        let Some(coordinator) = find(database, IS_COORDINATOR).await else { return Ok(node) };
         self.0 = coordinator;
         Ok(Server::InCharge)
     }

@@ -17,6 +17,7 @@ use super::host::{Address, Host, within};
 /// For the whole search. Some hosts may be down.
 const PATIENCE: Duration = Duration::from_secs(10);
 
+/// So many addresses are dialled at the same time.
 const AT_ONCE: usize = 4;
 
 /// If so many dials of an address reach the same server, it counts as no load balancer.
@@ -32,7 +33,7 @@ pub(super) enum Sighting {
         server: i32,
         servers: i64,
     },
-    /// The search is of no use.
+    /// No server will say yes, so the search is of no use.
     Nowhere,
 }
 
@@ -52,7 +53,7 @@ pub(super) async fn ask(connection: &mut Connection, database: &Database, questi
 }
 
 /// Returns a connection to a server that says yes to the question.
-pub(super) async fn find(database: &Database, question: Text, listening: bool) -> Option<Connection> {
+pub(super) async fn find(database: &Database, question: Text) -> Option<Connection> {
     let hosts = Host::all(database);
     let search = async {
         let mut entrances = Vec::new();
@@ -61,7 +62,7 @@ pub(super) async fn find(database: &Database, question: Text, listening: bool) -
             entrances.extend(addresses.into_iter().map(|address| Entrance::new(connector.clone(), address)));
         }
         while !entrances.is_empty() {
-            let dials = Vec::from_iter(entrances.iter_mut().map(|it| Box::pin(it.dial(database, question, listening))));
+            let dials = Vec::from_iter(entrances.iter_mut().map(|it| Box::pin(it.dial(database, question))));
             let mut dials = stream::iter(dials).buffer_unordered(AT_ONCE);
             while let Some(dialled) = dials.next().await {
                 if dialled.is_some() {
@@ -91,10 +92,10 @@ impl<'a> Entrance<'a> {
         Self { connector, address, dials: 0, reached: BTreeSet::new(), servers: 0 }
     }
 
-    async fn dial(&mut self, database: &Database, question: Text, listening: bool) -> Option<Connection> {
+    async fn dial(&mut self, database: &Database, question: Text) -> Option<Connection> {
         self.dials += 1;
         let mut reached = None;
-        if let Ok(mut connection) = self.connector.open_in_any_mode(&self.address, listening).await {
+        if let Ok(mut connection) = self.connector.open_in_any_mode(&self.address, false).await {
             match ask(&mut connection, database, question).await {
                 Ok(Sighting::Wanted) => return Some(connection),
                 Ok(Sighting::Other { server, servers }) => (reached, self.servers) = (Some(server), servers),
