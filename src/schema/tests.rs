@@ -230,7 +230,7 @@ fn a_schema_may_have_any_name() {
     let run = db.claimed_one(ME);
     assert_eq!(db.settle_one(ME, bare(run, JournalEvent::Completed)), Settled::Accepted);
     db.ask(Listen);
-    db.client.batch_execute("SET standard_conforming_strings = off").unwrap();
+    db.client.batch_execute(test_support::NONSTANDARD_STRINGS).unwrap();
     db.enqueue_one("a");
 }
 

@@ -10,6 +10,7 @@
 
 pub(crate) mod async_front;
 pub(crate) mod blocking_front;
+pub(crate) mod built;
 pub(crate) mod child;
 pub(crate) mod effects;
 pub(crate) mod front;

@@ -3,9 +3,9 @@
 
 use std::env;
 use std::io::Write;
-use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::LazyLock;
+
+use crate::harness::built;
 
 #[test]
 fn a_transaction_without_its_adapter_is_told_the_wrapper() {
@@ -44,21 +44,6 @@ fn a_closure_that_returns_an_async_block_is_told_to_be_an_async_closure() {
     }
 }
 
-/// The newest build with both front-ends. The folder may also have builds with other features, or of another compiler.
-static LIBRARY: LazyLock<PathBuf> = LazyLock::new(|| {
-    let program = env::current_exe().expect("a path");
-    let mut builds = Vec::new();
-    for file in program.with_file_name("").read_dir().expect("a folder").flatten() {
-        let name = file.file_name().to_string_lossy().into_owned();
-        if name.starts_with("libventuri-") && name.ends_with(".rlib") {
-            builds.push(file.path());
-        }
-    }
-    builds.sort_by_key(|build| build.metadata().and_then(|it| it.modified()).ok());
-    let has_both = |build: &PathBuf| check(build, "use venturi::{r#async, blocking};").is_ok();
-    builds.into_iter().rfind(has_both).expect("a build of the library beside the test")
-});
-
 fn complaint(front: &str, call: &str) -> String {
     let source = format!(
         "use venturi::{front}::*;
@@ -67,15 +52,14 @@ fn complaint(front: &str, call: &str) -> String {
              {call};
          }}"
     );
-    check(&LIBRARY, &source).expect_err("it is a mistake")
+    check(&source).expect_err("it is a mistake")
 }
 
-fn check(library: &Path, source: &str) -> Result<(), String> {
+fn check(source: &str) -> Result<(), String> {
     let mut rustc = Command::new(env::var_os("RUSTC").unwrap_or_else(|| "rustc".into()));
     rustc.args(["-", "--edition=2024", "--crate-type=lib", "--emit=metadata=-", "--allow=warnings"]);
     rustc.arg("--out-dir").arg(env!("CARGO_TARGET_TMPDIR"));
-    rustc.arg(format!("--extern=venturi={}", library.display()));
-    rustc.arg(format!("-Ldependency={}", library.with_file_name("").display()));
+    rustc.args(built::library_arguments());
     let mut rustc = rustc.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("rustc");
     rustc.stdin.take().expect("a pipe").write_all(source.as_bytes()).expect("it reads");
     let output = rustc.wait_with_output().expect("it ends");

@@ -1,8 +1,7 @@
 //! Runs the examples like their users, each with its own database.
 //!
-//! `cargo test` builds the examples first, but `cargo test --test it` does not. `tests/shutdown/processes.rs` runs
-//! `serve_threads`, `serve_tokio` and `serve_smol`. `scripts/release/examples` runs those that are
-//! packages of their own.
+//! `tests/shutdown/processes.rs` runs `serve_threads`, `serve_tokio` and `serve_smol`. `scripts/release/examples` runs those
+//! that are packages of their own.
 
 #![allow(clippy::disallowed_methods, reason = "real processes are waited for by the real clock")]
 #![cfg(unix)]
@@ -10,7 +9,6 @@
 use std::error::Error;
 use std::hash::{BuildHasher, RandomState};
 use std::io::{BufRead, BufReader};
-use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::OnceLock;
 use std::sync::mpsc::{Receiver, channel};
@@ -19,6 +17,8 @@ use std::time::{Duration, Instant};
 
 use postgres::{Client, NoTls};
 use test_support::cluster::Cluster;
+
+use crate::harness::built;
 
 type Outcome<T = ()> = Result<T, Box<dyn Error>>;
 
@@ -213,15 +213,8 @@ impl Example {
     }
 
     fn start_in(name: &str, url: &str) -> Outcome<Self> {
-        let own = std::env::current_exe()?;
-        let folder = own.parent().and_then(Path::parent).ok_or("no folder above the test's program")?;
-        let program = folder.join("examples").join(name);
-        if !program.is_file() {
-            let command = "cargo build --features blocking,async --examples";
-            return Err(format!("{} is missing: `{command}` makes it", program.display()).into());
-        }
         let client = Client::connect(url, NoTls)?;
-        let mut command = Command::new(program);
+        let mut command = Command::new(built::example(name));
         command.env("DATABASE_URL", url).stdin(Stdio::null()).stdout(Stdio::piped());
         let mut child = command.spawn()?;
         let (sender, lines) = channel();

@@ -1,6 +1,4 @@
 //! Tests shutdown with real processes and signals. The worker is a copy of this program, or one of the examples.
-//!
-//! `cargo test` builds the examples first, but `cargo test --test it` does not.
 
 #![allow(clippy::disallowed_methods, reason = "real processes are waited for by the real clock")]
 #![cfg(unix)]
@@ -10,7 +8,7 @@ use std::error::Error;
 use std::fs;
 use std::io::{BufRead, BufReader, Write};
 use std::os::unix::process::ExitStatusExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
@@ -21,6 +19,8 @@ use serde::{Deserialize, Serialize};
 use test_support::cluster;
 use test_support::cluster::Cluster;
 use venturi::{CancellationToken, Context, Database, Outcome, ShutdownReport, Task, TaskError};
+
+use crate::harness::built::example;
 
 type Outcomes<T = ()> = Result<T, Box<dyn Error>>;
 
@@ -156,7 +156,7 @@ fn the_examples_end_in_good_order_and_at_the_second_signal_at_once() -> Outcomes
         for signal in ["TERM", "INT"] {
             let url = cluster.create_database(&format!("{name}_{signal}"))?;
             let start =
-                || Process::start(Command::new(example(name)?).env("DATABASE_URL", &url).env("RUST_LOG", "info"));
+                || Process::start(Command::new(example(name)).env("DATABASE_URL", &url).env("RUST_LOG", "info"));
             let mut served = start()?;
             served.hear("naps", 1)?;
             served.signal(signal)?;
@@ -452,13 +452,4 @@ impl Drop for Process {
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
-}
-
-/// The examples are beside the folder of the tests.
-fn example(name: &str) -> Outcomes<PathBuf> {
-    let tests = std::env::current_exe()?;
-    let folder = tests.parent().and_then(Path::parent).ok_or("no folder")?.join("examples");
-    let program = folder.join(name);
-    let command = "cargo build --features blocking,async --examples";
-    if program.is_file() { Ok(program) } else { Err(format!("{} is missing: `{command}`", program.display()).into()) }
 }

@@ -353,7 +353,6 @@ pub(crate) fn a_role_with_strange_defaults_is_served_all_the_same(front: &dyn Fr
         "default_transaction_isolation = 'serializable'",
         "default_transaction_read_only = on",
         "quote_all_identifiers = on",
-        "standard_conforming_strings = off",
         "DateStyle = 'SQL, DMY'",
         "IntervalStyle = sql_standard",
         "bytea_output = escape",
@@ -361,6 +360,11 @@ pub(crate) fn a_role_with_strange_defaults_is_served_all_the_same(front: &dyn Fr
     ];
     stage.place.run(&format!("CREATE SCHEMA \"{}\" AUTHORIZATION {}", stage.place.schema, role.name));
     defaults.iter().for_each(|it| stage.place.run(&format!("ALTER ROLE {} SET {it}", role.name)));
+    stage.place.run(&format!(
+        "{}; ALTER ROLE {} SET standard_conforming_strings FROM CURRENT; RESET standard_conforming_strings",
+        test_support::NONSTANDARD_STRINGS,
+        role.name
+    ));
     for _ in 0..2 {
         front.migrate(&role.database()).expect("migrating");
         assert_eq!(front.pending_migrations(&role.database()).expect("an answer").steps, []);

@@ -10,12 +10,13 @@ use crate::sql::client::Statement as ForClient;
 use crate::sql::rows::{get, json};
 
 const ODD_SETTINGS: &str = "SET DateStyle = 'German, YMD'; SET TimeZone = 'Asia/Kathmandu'; SET extra_float_digits = -10; \
-                            SET bytea_output = escape; SET standard_conforming_strings = off";
+                            SET bytea_output = escape";
 
 #[test]
 fn each_parameter_reaches_the_server_unchanged() {
     let mut client = session();
     client.batch_execute(ODD_SETTINGS).unwrap();
+    client.batch_execute(test_support::NONSTANDARD_STRINGS).unwrap();
     let texts = ["", "NULL", " a ", "\"", "\\", "\\\"", "{a,b}", "a\nb", "'", "$1", "🦀"];
     let micros = [0, 1, 946_684_799_999_999, 946_684_800_000_001, 253_402_300_799_999_999];
     let times = micros
@@ -49,6 +50,7 @@ fn each_column_comes_back_unchanged() {
     });
     let mut client = session();
     client.batch_execute(ODD_SETTINGS).unwrap();
+    client.batch_execute(test_support::NONSTANDARD_STRINGS).unwrap();
     let texts = Texts::new(&schema_named("s"));
     let statement = ForClient::typed(&texts, TEXT, Vec::new());
     let values: Vec<String> = client.query(&statement.sql(), &[]).unwrap().iter().map(|row| row.get("value")).collect();

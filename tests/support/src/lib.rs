@@ -10,9 +10,28 @@ pub mod proxy;
 pub mod spare_schemas;
 pub mod wait;
 
+use std::env;
+use std::ffi::OsStr;
+use std::process::Command;
+
+/// Lets a session read backslashes in plain strings as escapes. PostgreSQL 19 and later refuse that, so there it does nothing.
+pub const NONSTANDARD_STRINGS: &str = "SELECT pg_catalog.set_config('standard_conforming_strings', 'off', false)
+     WHERE pg_catalog.current_setting('server_version_num')::int < 190000";
+
+/// A command without the variables that cargo has set for this program. Some build scripts watch them, so a cargo that
+/// inherited them would build their packages again.
+pub fn command_outside_package(program: impl AsRef<OsStr>) -> Command {
+    let mut command = Command::new(program);
+    let is_ours = |name: &str| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_");
+    for (name, _) in env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_ours)) {
+        command.env_remove(name);
+    }
+    command
+}
+
 /// The size of a long test: `usual` in CI, and `full` under `scripts/test --full`.
 pub fn size<T>(usual: T, full: T) -> T {
-    if std::env::var_os("VENTURI_FULL").is_some() { full } else { usual }
+    if env::var_os("VENTURI_FULL").is_some() { full } else { usual }
 }
 
 /// A text without the place that follows the message of a panic, such as ` (at src/mail.rs:7)`.

@@ -209,7 +209,8 @@ fn the_functions_ignore_the_search_path_and_what_lies_in_it() {
     let mut db = Db::new();
     db.run("CREATE TEMP TABLE live (id int); CREATE TEMP TABLE payload (id int); CREATE TEMP TABLE journal (id int)");
     for path in ["pg_temp, pg_catalog", "nowhere", "''"] {
-        db.run(&format!("SET search_path = {path}; SET standard_conforming_strings = off"));
+        db.run(&format!("SET search_path = {path}"));
+        db.run(test_support::NONSTANDARD_STRINGS);
         db.rows("SELECT {schema}.enqueue('a', to_json(pg_catalog.repeat('x', 2000)), dedup_key => 'k')");
     }
     assert_eq!(db.value::<i64>("SELECT pg_catalog.count(*) FROM {schema}.live"), 1);

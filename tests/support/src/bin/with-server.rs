@@ -8,7 +8,7 @@
 use std::env;
 use std::ffi::OsString;
 use std::os::unix::process::ExitStatusExt;
-use std::process::{Command, ExitCode, ExitStatus};
+use std::process::{ExitCode, ExitStatus};
 
 use test_support::cluster::{BINARIES_VARIABLE, Citus, Cluster, ClusterError, URL_VARIABLE, find_server_binaries};
 
@@ -33,13 +33,8 @@ fn main() -> ExitCode {
 }
 
 fn run(program: OsString, arguments: impl Iterator<Item = OsString>, wants_citus: bool) -> Result<u8, ClusterError> {
-    let mut command = Command::new(&program);
+    let mut command = test_support::command_outside_package(&program);
     command.args(arguments);
-    // `cargo run` has set these for this program. Some build scripts watch them, so cargo would build their packages again.
-    let is_ours = |name: &str| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_");
-    for (name, _) in env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_ours)) {
-        command.env_remove(name);
-    }
     if let Ok(binaries) = find_server_binaries() {
         command.env(BINARIES_VARIABLE, binaries);
     }

@@ -106,12 +106,12 @@ impl Proxy {
 
     /// Lets the server finish the next `count` statements, and cuts the connection instead of passing on the reply.
     pub fn cut_replies(&self, count: usize) {
-        self.line.cuts_left.store(count, SeqCst);
+        self.line.state().cuts_left = count;
     }
 
     /// The number of those cuts that are still to come.
     pub fn cuts_left(&self) -> usize {
-        self.line.cuts_left.load(SeqCst)
+        self.line.state().cuts_left
     }
 
     /// The number of connections since the start.
@@ -148,12 +148,12 @@ struct Line {
     /// Held while a slow line carries data.
     turn: Mutex<()>,
     cuts_next_reply: AtomicBool,
-    cuts_left: AtomicUsize,
 }
 
 #[derive(Default)]
 struct State {
     mode: Mode,
+    cuts_left: usize,
     wires: Vec<Arc<Wire>>,
 }
 
@@ -207,6 +207,11 @@ impl Line {
         }
         // `CommandComplete` is a short message, so its length begins with zeros.
         let ends_a_statement = || reply.windows(4).any(|it| it == b"C\0\0\0");
-        self.cuts_left.fetch_update(SeqCst, SeqCst, |left| left.checked_sub(1).filter(|_| ends_a_statement())).is_ok()
+        let mut state = self.state();
+        let cuts = state.cuts_left > 0 && ends_a_statement();
+        if cuts {
+            state.cuts_left -= 1;
+        }
+        cuts
     }
 }
