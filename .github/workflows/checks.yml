@@ -13,13 +13,19 @@ on:
 permissions:
   contents: read
 
+env:
+  # Each new Rust has new warnings, so the jobs that deny them use this one. The others use the runner's stable Rust.
+  RUST_OF_LINTS: "1.95.0"
+  # The runner also has Chromium, but AppArmor keeps that from starting its sandbox.
+  VENTURI_CHROMIUM: /usr/bin/google-chrome
+
 jobs:
   quick:
     if: github.event_name == 'pull_request'
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: scripts/test --quick
 
   change:
@@ -27,7 +33,9 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
+      - run: rustup toolchain install "$RUST_OF_LINTS" --profile minimal --component clippy,rustfmt
+      - run: rustup default "$RUST_OF_LINTS"
       - run: .ci/run
 
   release:
@@ -35,11 +43,13 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # The check of upgrades builds the last release.
           fetch-depth: 0
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
+      - run: rustup toolchain install "$RUST_OF_LINTS" --profile minimal --component clippy,rustfmt
+      - run: rustup default "$RUST_OF_LINTS"
       - run: scripts/release-check
 
   # Citus is missing here, because it needs a runner on which its packages are installed.
@@ -52,7 +62,7 @@ jobs:
       matrix:
         part: [checker, chaos, versions]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - if: matrix.part == 'versions'
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@v3
       - run: scripts/nightly ${{ matrix.part }}
