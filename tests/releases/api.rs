@@ -1,6 +1,8 @@
 //! Programs of each release compile and run. If a line of a frozen `api.rs` does not compile, restore its item.
 #![allow(deprecated, reason = "released programs use these items")]
 
+use std::fs;
+use std::path::Path;
 use std::sync::mpsc::{Sender, channel};
 use std::thread;
 
@@ -8,26 +10,26 @@ use futures_lite::future::block_on;
 use venturi::r#async::{BoxFuture, Spawn};
 use venturi::{Context, JournalEvent, Outcome, TaskError, r#async, blocking};
 
-use super::frozen::{Frozen, file, recorded, releases};
+use super::frozen::{Frozen, file, releases};
 use super::tasks::{Hand, Held};
 
 macro_rules! frozen {
-    ($($version:literal: $module:ident = $path:literal,)*) => {
+    ($($module:ident = $path:literal,)*) => {
         $(
             #[allow(warnings, unused, irrefutable_let_patterns, clippy::all, reason = "it is generated, and only compiled")]
             #[path = $path]
             mod $module;
         )*
-        const COMPILED: &[i32] = &[$($version),*];
+        const COMPILED: &[&str] = &[$($path),*];
     };
 }
 
 frozen! {
-    4: schema_4 = "schema_4/api.rs",
-    10: schema_10 = "schema_10/api.rs",
-    31: schema_31 = "schema_31/api.rs",
-    37: schema_37 = "schema_37/api.rs",
-    42: schema_42 = "schema_42/api.rs",
+    schema_4 = "schema_4/api.rs",
+    schema_10 = "schema_10/api.rs",
+    schema_31 = "schema_31/api.rs",
+    schema_37 = "schema_37/api.rs",
+    schema_42 = "schema_42/api.rs",
 }
 
 /// The frozen programs pass their futures through it.
@@ -35,13 +37,25 @@ fn send<T: Send>(future: T) -> T {
     future
 }
 
+/// The folder of each release. That of a release without a migration is inside the folder of its schema.
+fn records() -> Vec<String> {
+    let mut records = Vec::new();
+    for schema in releases().into_iter().map(|version| format!("schema_{version}")) {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/releases").join(&schema);
+        let later = fs::read_dir(folder).expect("the folder").flatten().filter(|entry| entry.path().is_dir());
+        records.extend(later.map(|entry| format!("{schema}/{}", entry.file_name().to_string_lossy())));
+        records.push(schema);
+    }
+    records
+}
+
 #[test]
 fn each_release_is_compiled_and_has_its_features() {
-    assert_eq!(Vec::from_iter(releases()), COMPILED);
     let manifest = file("Cargo.toml");
     let features = manifest.split("\n[").find(|table| table.starts_with("features]")).expect("features");
-    for version in releases() {
-        for feature in recorded(version, "features.txt").lines() {
+    for record in records() {
+        assert!(COMPILED.contains(&format!("{record}/api.rs").as_str()), "`frozen!` lacks {record}");
+        for feature in file(&format!("tests/releases/{record}/features.txt")).lines() {
             assert!(features.contains(&format!("\n{feature} = ")), "{feature}");
         }
     }

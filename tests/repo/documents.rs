@@ -245,11 +245,14 @@ fn manifests(document: &Path) -> Vec<String> {
 
 /// Lets cargo read the manifest as a reader's own package. This fails if our package or one of the features does not exist.
 fn resolve(folder: &Path, manifest: &str) -> Result<(), String> {
-    // A git dependency would lack the changes that are not committed. scripts/release/check-packages tries it.
+    // A git URL or a version would lack the changes that are not committed. scripts/release/check-packages tries both.
     let by_path = |line: &str| {
         let folder = if line.starts_with("venturi-web") { root().join("web") } else { root().to_owned() };
-        let around_url = line.split_once("git = \"").and_then(|(head, rest)| Some((head, rest.split_once('"')?.1)));
-        around_url.map_or(format!("{line}\n"), |(head, tail)| format!("{head}path = '{}'{tail}\n", folder.display()))
+        let source = line.split_once("git = \"").or_else(|| line.split_once("version = \""));
+        match source.and_then(|(head, rest)| Some((head, rest.split_once('"')?.1))) {
+            Some((head, tail)) if head.starts_with("venturi") => format!("{head}path = '{}'{tail}\n", folder.display()),
+            _ => format!("{line}\n"),
+        }
     };
     let manifest: String = manifest.lines().map(by_path).collect();
     let package = "[package]\nname = \"reader\"\nedition = \"2024\"\n\n[workspace]\n\n";

@@ -234,16 +234,12 @@ def uses(name, id):
         case _: raise NotImplementedError(tag)
 
 
-def version(folder):
-    return int(folder.name.removeprefix("schema_"))
-
-
 public = sorted(exports(index[crate["root"]], "venturi"))
 for name, id in public:
     if id in index:
         names.setdefault(id, name)
 out = Path(sys.argv[3])
-earlier = [file for file in out.parent.glob("schema_*/api.rs") if version(file.parent) < version(out)]
+earlier = [file for file in Path(__file__).parent.parent.glob("schema_*/**/api.rs") if file.parent != out]
 known = {line for file in earlier for line in file.read_text().splitlines()}
 lines = dict.fromkeys(f"const _: () = {{ {line} }};" for name, id in public for line in uses(name, id))
 head = f"//! Written by `scripts/release/freeze-release {sys.argv[2]}`. Never edit it.\n\n"
