@@ -12,7 +12,9 @@ use std::time::Duration;
 use postgres::{Client, GenericClient, NoTls};
 use serde::{Deserialize, Serialize};
 use venturi::blocking::{CompleteIn, Handler, Queue, Steps, Worker, migrate};
-use venturi::{CancellationToken, Context, Database, JobStatus, Outcome, SignalOutcome, Submit, Task, TaskError};
+use venturi::admin::JobStatus;
+use venturi::workflow::SignalOutcome;
+use venturi::{CancellationToken, Context, Database, Outcome, Submit, Task, TaskError};
 
 const DAY: Duration = Duration::from_secs(86_400);
 const PICTURES: u32 = 20;

@@ -11,7 +11,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use venturi::r#async::{Handler, Queue, Worker, migrate};
-use venturi::{CancellationToken, Context, Database, DedupKey, Merge, Outcome, Pending, Submit, Task, TaskError};
+use venturi::enqueue::{DedupKey, Merge, Pending};
+use venturi::{CancellationToken, Context, Database, Outcome, Submit, Task, TaskError};
 
 #[derive(Clone, Serialize, Deserialize)]
 struct IndexPage {

@@ -15,7 +15,9 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use venturi::blocking::{Handler, Queue, Worker, migrate};
-use venturi::{CancellationToken, Context, Database, Outcome, Shards, SharedSlots, Task, TaskError};
+use venturi::enqueue::Shards;
+use venturi::work::SharedSlots;
+use venturi::{CancellationToken, Context, Database, Outcome, Task, TaskError};
 
 const CUSTOMERS: [&str; 6] = ["Ada", "Ben", "Cleo", "Dora", "Emil", "Fay"];
 const INVOICES: usize = 5;

@@ -96,10 +96,11 @@ impl crate::r#async::Queue {
     ///
     /// # Example
     /// ```no_run
-    /// # use venturi::{Attaches, Error, r#async::Queue};
+    /// # use venturi::enqueue::Attaches;
+    /// # use venturi::{Error, r#async::Queue};
     /// # async fn example(queue: &Queue, thumbnail: impl Attaches<Attachment = String>) -> Result<(), Error> {
     /// use std::time::Duration;
-    /// use venturi::Ended;
+    /// use venturi::enqueue::Ended;
     ///
     /// match queue.call(thumbnail, Duration::from_secs(10)).await? {
     ///     Ended::Completed(url) => println!("{url}"),
@@ -374,10 +375,11 @@ impl crate::blocking::Queue {
     ///
     /// # Example
     /// ```no_run
-    /// # use venturi::{Attaches, Error, blocking::Queue};
+    /// # use venturi::enqueue::Attaches;
+    /// # use venturi::{Error, blocking::Queue};
     /// # fn example(queue: &Queue, thumbnail: impl Attaches<Attachment = String>) -> Result<(), Error> {
     /// use std::time::Duration;
-    /// use venturi::Ended;
+    /// use venturi::enqueue::Ended;
     ///
     /// match queue.call(thumbnail, Duration::from_secs(10))? {
     ///     Ended::Completed(url) => println!("{url}"),

@@ -41,12 +41,12 @@ const OTHER_KINDS: &str = "";
 /// observers.
 ///
 /// ```
-/// use venturi::Metrics;
+/// use venturi::monitor::Metrics;
 ///
 /// // Install a recorder first, for example the one of metrics-exporter-prometheus.
 /// let metrics = Metrics::new();
 /// // Then: Worker::builder(app).observer(metrics) and Queue::builder(&database).observer(Metrics::new())
-/// # fn observer(_: impl venturi::Observer) {}
+/// # fn observer(_: impl venturi::monitor::Observer) {}
 /// # observer(metrics);
 /// ```
 #[derive(Debug, Default)]

@@ -21,14 +21,14 @@ pub use super::event::Event;
 /// waits up to 300 ms for this.
 ///
 /// ```
-/// use venturi::{Event, Observed};
+/// use venturi::monitor::{Event, Observed};
 ///
 /// let failures = |observed: &Observed<'_>| {
 ///     if let Event::Settled { job, kind, outcome, ran, .. } = observed.event {
 ///         println!("{:?}: job {job} ({kind}) {outcome} after {ran:?}", observed.worker);
 ///     }
 /// };
-/// # fn observer(_: impl venturi::Observer) {}
+/// # fn observer(_: impl venturi::monitor::Observer) {}
 /// # observer(failures);
 /// ```
 pub trait Observer: Send + Sync + 'static {

@@ -42,11 +42,11 @@ type OnBatchStart = dyn Fn(&Span, &BatchInfo<'_>) + Send + Sync;
 /// Cheap to clone.
 ///
 /// ```
-/// use venturi::Tracing;
+/// use venturi::monitor::Tracing;
 ///
 /// let tracing = Tracing::new();
 /// // Worker::builder(app).middleware(tracing.clone()).observer(tracing)
-/// # fn observer(_: impl venturi::Observer) {}
+/// # fn observer(_: impl venturi::monitor::Observer) {}
 /// # observer(tracing);
 /// ```
 #[derive(Clone, Default)]

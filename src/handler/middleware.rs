@@ -112,7 +112,8 @@ impl<'a> RunInfo<'a> {
 ///
 /// ```
 /// use venturi::blocking::Next;
-/// use venturi::{Outcome, RunInfo, TaskError};
+/// use venturi::work::RunInfo;
+/// use venturi::{Outcome, TaskError};
 ///
 /// let reporting = |run: &RunInfo<'_>, next: Next<'_>| {
 ///     let result = next.run();
@@ -224,7 +225,8 @@ impl fmt::Debug for BlockingNext<'_> {
 ///
 /// ```
 /// use venturi::r#async::{Middleware, Next};
-/// use venturi::{Outcome, RunInfo, TaskError};
+/// use venturi::work::RunInfo;
+/// use venturi::{Outcome, TaskError};
 ///
 /// struct Reporting;
 ///

@@ -77,7 +77,8 @@ pub trait AsyncHandler<S>: Task {
 /// Does the work of many jobs in one call, on a thread. Use it for bulk APIs and bulk inserts.
 ///
 /// ```
-/// # use venturi::{Batch, BatchJob, Task, TaskError};
+/// # use venturi::work::{Batch, BatchJob};
+/// # use venturi::{Task, TaskError};
 /// # use venturi::blocking::{BatchHandler, Worker};
 /// # #[derive(serde::Serialize, serde::Deserialize)]
 /// # struct Index { text: String }
@@ -115,7 +116,8 @@ pub trait BlockingBatchHandler<S>: Task {
 /// Does the work of many jobs in one future. Use it for bulk APIs and bulk inserts.
 ///
 /// ```
-/// # use venturi::{Batch, BatchJob, Task, TaskError};
+/// # use venturi::work::{Batch, BatchJob};
+/// # use venturi::{Task, TaskError};
 /// # use venturi::r#async::{BatchHandler, Worker};
 /// # #[derive(serde::Serialize, serde::Deserialize)]
 /// # struct Index { text: String }

@@ -13,7 +13,7 @@ const DEFAULT_BYTES: usize = 10_000_000;
 /// How a worker gathers the jobs for one call of a batch handler.
 ///
 /// ```
-/// # use {std::time::Duration, venturi::Batch};
+/// # use {std::time::Duration, venturi::work::Batch};
 /// let batch = Batch::up_to(500).linger(Duration::from_millis(200)).max_bytes(1_000_000);
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -13,7 +13,7 @@ use crate::limits::MAX_KEY;
 /// A key has 1 to 200 bytes and no control characters. Enqueueing checks this. If a key is longer, use a hash of it.
 ///
 /// ```
-/// use venturi::DedupKey;
+/// use venturi::enqueue::DedupKey;
 ///
 /// assert_eq!(DedupKey::from("page:7"), DedupKey::new(format!("page:{}", 7)));
 /// assert_eq!(DedupKey::from(7_u64).as_str(), "7");
@@ -22,7 +22,7 @@ use crate::limits::MAX_KEY;
 /// A tuple of two to six values is a key, too. Colons join their texts, and a backslash escapes a colon or a backslash within one.
 ///
 /// ```
-/// # use venturi::DedupKey;
+/// # use venturi::enqueue::DedupKey;
 /// assert_eq!(DedupKey::from(("serde", 7)).as_str(), "serde:7");
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]

@@ -19,7 +19,7 @@ use crate::limits::{DEFAULT_PAGE, MAX_NAME, MAX_PAGE};
 /// Chooses the jobs of a listing or of a bulk operation. A new filter chooses every job, and each method narrows it.
 ///
 /// ```
-/// use venturi::{JobFilter, JobStatus};
+/// use venturi::admin::{JobFilter, JobStatus};
 ///
 /// let dead_mail = JobFilter::new().kind("send_email").status(JobStatus::Dead).limit(50);
 /// ```
@@ -443,7 +443,7 @@ impl<'de> Deserialize<'de> for Cursor {
 ///
 /// ```
 /// use std::time::Duration;
-/// use venturi::Cleanup;
+/// use venturi::admin::Cleanup;
 ///
 /// const DAY: Duration = Duration::from_secs(86_400);
 /// let all = Cleanup::new().completed(7 * DAY).cancelled(7 * DAY).dead(90 * DAY);

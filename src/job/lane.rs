@@ -15,7 +15,7 @@ use crate::job::dedup_key::problem_of_key;
 /// A lane has 1 to 200 bytes and no control characters. Enqueueing checks this. If a name is longer, use a hash of it.
 ///
 /// ```
-/// use venturi::Lane;
+/// use venturi::lanes::Lane;
 ///
 /// assert_eq!(Lane::from(42_u64), Lane::new("42"));
 /// assert_eq!(Lane::shared("customer", 42).as_str(), "/customer/42");

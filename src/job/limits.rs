@@ -20,7 +20,7 @@ const MAX_PERIOD: Duration = Duration::from_secs(366 * 86_400);
 ///
 /// ```
 /// use std::time::Duration;
-/// use venturi::Limits;
+/// use venturi::lanes::Limits;
 ///
 /// // Three at a time for each customer, and 40 in all.
 /// let syncs = Limits::none().per_lane(3).in_all(40);

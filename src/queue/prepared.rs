@@ -46,7 +46,8 @@ const CALL: &str = "SELECT {schema}.enqueue(kind => $1::text, payload => $2::tex
 /// # struct Remind { who: String }
 /// # impl venturi::Task for Remind { const KIND: &'static str = "remind"; type Carry = (); }
 /// # fn example(database: &venturi::Database, client: &mut postgres::Client) -> Result<(), venturi::TaskError> {
-/// use venturi::{Prepared, Submit};
+/// use venturi::enqueue::Prepared;
+/// use venturi::Submit;
 ///
 /// let job = Submit::new(Remind { who: "Ada".into() }).prepare()?;
 /// let id: i64 = client.query_one(&Prepared::statement(database), &[&job.argument()?])?.get("id");

@@ -23,7 +23,7 @@ use crate::queue::queries::keyed::{Decision, KeyedJob, Stance};
 /// can't, the job's journal says so.
 ///
 /// ```
-/// use venturi::{OnDuplicate, RawJob};
+/// use venturi::enqueue::{OnDuplicate, RawJob};
 ///
 /// // For `enqueue_raw` of a `Queue`:
 /// let job = RawJob::new("index_page", r#"{"page": 7}"#)?.dedup_key("7")?.on_duplicate(OnDuplicate::Keep);

@@ -12,7 +12,7 @@ use crate::job::backoff::mix;
 /// the names, so each process chooses the same one:
 ///
 /// ```
-/// use venturi::Shards;
+/// use venturi::enqueue::Shards;
 ///
 /// let shards = Shards::new([("north", "postgres://north/app"), ("south", "postgres://south/app")])?;
 /// assert_eq!(shards.of("customer 7"), shards.of("customer 7"));

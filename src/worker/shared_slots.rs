@@ -21,7 +21,8 @@ use crate::sync::{Mutex, MutexGuard};
 /// # #[cfg(feature = "blocking")]
 /// # fn serve<T: venturi::blocking::Handler<()>>() -> Result<(), venturi::Error> {
 /// use venturi::blocking::Worker;
-/// use venturi::{CancellationToken, Database, SharedSlots};
+/// use venturi::work::SharedSlots;
+/// use venturi::{CancellationToken, Database};
 ///
 /// let slots = SharedSlots::new(64);
 /// let shutdown = CancellationToken::new();

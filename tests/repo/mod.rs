@@ -5,4 +5,5 @@ mod compiler;
 mod documents;
 mod examples;
 mod excerpts;
+mod imports;
 mod reference;

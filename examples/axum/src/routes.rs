@@ -10,7 +10,8 @@ use axum::{Form, Router};
 use serde::Deserialize;
 use sqlx::{PgPool, query, query_scalar};
 use venturi::r#async::Queue;
-use venturi::{Recipient, SignalOutcome, Submit};
+use venturi::workflow::{Recipient, SignalOutcome};
+use venturi::Submit;
 use venturi_queue_sqlx::Sqlx;
 use venturi_web::Access;
 

@@ -3,7 +3,8 @@
 //! venturi would also run on any other executor.
 
 use venturi::r#async::{Handler, Queue, Worker};
-use venturi::{CancellationToken, Context, Database, Outcome, ShutdownReport, TaskError};
+use venturi::work::ShutdownReport;
+use venturi::{CancellationToken, Context, Database, Outcome, TaskError};
 
 use crate::Result;
 use crate::arguments::Arguments;

@@ -2,7 +2,8 @@
 
 use std::str::FromStr;
 
-use venturi::{CancellationToken, Database, ShutdownReport};
+use venturi::work::ShutdownReport;
+use venturi::{CancellationToken, Database};
 
 use crate::Result;
 use crate::arguments::Arguments;

@@ -33,7 +33,8 @@ use std::error::Error;
 use std::process::{self, ExitCode};
 use std::thread;
 
-use venturi::{CancellationToken, Database, ShutdownReport};
+use venturi::work::ShutdownReport;
+use venturi::{CancellationToken, Database};
 
 use account::Account;
 use arguments::{Arguments, Request, USAGE};

@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use venturi::ShutdownReport;
+use venturi::work::ShutdownReport;
 
 use crate::Result;
 use crate::account::Account;

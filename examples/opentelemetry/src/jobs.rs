@@ -6,7 +6,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tracing::Instrument;
 use venturi::r#async::{Handler, Steps};
-use venturi::{Attempts, CancellationToken, Context, Outcome, Submit, Task, TaskError};
+use venturi::workflow::Attempts;
+use venturi::{CancellationToken, Context, Outcome, Submit, Task, TaskError};
 
 #[derive(Serialize, Deserialize)]
 pub struct Ship {

@@ -15,7 +15,8 @@ use tracing::{Instrument, Level};
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::SubscriberExt;
 use venturi::r#async::{Queue, Worker, migrate};
-use venturi::{CancellationToken, Database, Tracing};
+use venturi::monitor::Tracing;
+use venturi::{CancellationToken, Database};
 
 use jobs::{Label, Ship, Survey};
 use propagation::{continue_trace, current_trace};

@@ -7,7 +7,7 @@ use opentelemetry::trace::TraceContextExt;
 use opentelemetry_sdk::propagation::TraceContextPropagator;
 use tracing::Span;
 use tracing_opentelemetry::OpenTelemetrySpanExt;
-use venturi::RunInfo;
+use venturi::work::RunInfo;
 
 const HEADER: &str = "traceparent";
 

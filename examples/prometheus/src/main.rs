@@ -11,7 +11,8 @@ use std::time::Duration;
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder};
 use serde::{Deserialize, Serialize};
 use venturi::blocking::{Handler, Queue, Worker, migrate};
-use venturi::{CancellationToken, Context, Database, Metrics, Outcome, Task, TaskError};
+use venturi::monitor::Metrics;
+use venturi::{CancellationToken, Context, Database, Outcome, Task, TaskError};
 
 /// In seconds, because jobs wait and run from milliseconds to hours.
 const BUCKETS: &[f64] = &[0.001, 0.01, 0.1, 1.0, 10.0, 60.0, 600.0, 3_600.0];

@@ -51,7 +51,7 @@ impl crate::r#async::Queue {
     /// # Example
     /// ```no_run
     /// # async fn example(queue: &venturi::r#async::Queue, id: venturi::JobId) -> Result<(), venturi::Error> {
-    /// use venturi::CancelOutcome;
+    /// use venturi::admin::CancelOutcome;
     ///
     /// match queue.cancel(id).await? {
     ///     CancelOutcome::Cancelled => println!("it never runs"),
@@ -242,7 +242,7 @@ impl crate::r#async::Queue {
     /// # Example
     /// ```no_run
     /// # async fn example(queue: &venturi::r#async::Queue) -> Result<(), venturi::Error> {
-    /// use venturi::{JobFilter, JobStatus};
+    /// use venturi::admin::{JobFilter, JobStatus};
     ///
     /// let mut filter = JobFilter::new().kind("remind").status(JobStatus::Dead);
     /// loop {
@@ -331,7 +331,7 @@ impl crate::blocking::Queue {
     /// # Example
     /// ```no_run
     /// # fn example(queue: &venturi::blocking::Queue, id: venturi::JobId) -> Result<(), venturi::Error> {
-    /// use venturi::CancelOutcome;
+    /// use venturi::admin::CancelOutcome;
     ///
     /// match queue.cancel(id)? {
     ///     CancelOutcome::Cancelled => println!("it never runs"),
@@ -522,7 +522,7 @@ impl crate::blocking::Queue {
     /// # Example
     /// ```no_run
     /// # fn example(queue: &venturi::blocking::Queue) -> Result<(), venturi::Error> {
-    /// use venturi::{JobFilter, JobStatus};
+    /// use venturi::admin::{JobFilter, JobStatus};
     ///
     /// let mut filter = JobFilter::new().kind("remind").status(JobStatus::Dead);
     /// loop {

@@ -16,7 +16,7 @@ const PATIENCE: Duration = Duration::from_secs(120);
 /// ```
 /// use std::time::Duration;
 ///
-/// let erasure = venturi::Erasure::of("customer-42").wait_at_most(Duration::from_secs(600));
+/// let erasure = venturi::admin::Erasure::of("customer-42").wait_at_most(Duration::from_secs(600));
 /// let preview = erasure.clone().dry_run();
 /// ```
 #[derive(Clone, Debug)]

@@ -25,7 +25,7 @@ const OTHER_ESCAPE: &str =
 /// A trace ID finds each job whose `traceparent` contains it.
 ///
 /// ```
-/// let search = venturi::Search::new("order 7").limit(20);
+/// let search = venturi::admin::Search::new("order 7").limit(20);
 /// ```
 #[derive(Clone, Debug)]
 #[must_use]

@@ -27,7 +27,7 @@ impl crate::r#async::Queue {
     /// # Example
     /// ```no_run
     /// # async fn example(queue: &venturi::r#async::Queue) -> Result<(), venturi::Error> {
-    /// use venturi::Limits;
+    /// use venturi::lanes::Limits;
     ///
     /// queue.set_limits("sync_account", None, Limits::none().per_lane(3).in_all(40)).await?;
     /// // This customer pays for more:
@@ -103,7 +103,7 @@ impl crate::blocking::Queue {
     /// # Example
     /// ```no_run
     /// # fn example(queue: &venturi::blocking::Queue) -> Result<(), venturi::Error> {
-    /// use venturi::Limits;
+    /// use venturi::lanes::Limits;
     ///
     /// queue.set_limits("sync_account", None, Limits::none().per_lane(3).in_all(40))?;
     /// // This customer pays for more:

@@ -31,7 +31,7 @@ impl crate::r#async::Queue {
     /// # Example
     /// ```no_run
     /// # async fn example(queue: &venturi::r#async::Queue, id: venturi::JobId) -> Result<(), venturi::Error> {
-    /// use venturi::RetryOutcome;
+    /// use venturi::admin::RetryOutcome;
     ///
     /// match queue.retry(id).await? {
     ///     RetryOutcome::Ready | RetryOutcome::Requeued { .. } => println!("it runs again"),
@@ -65,7 +65,7 @@ impl crate::r#async::Queue {
     ///
     /// # Example
     /// ```no_run
-    /// # async fn example(queue: &venturi::r#async::Queue, shown: venturi::JobInfo) -> Result<(), venturi::Error> {
+    /// # async fn example(queue: &venturi::r#async::Queue, shown: venturi::admin::JobInfo) -> Result<(), venturi::Error> {
     /// // A second click does not end the next sleep.
     /// queue.if_still(shown.status, shown.run_count).run_now(shown.id).await?;
     /// # Ok(())
@@ -189,7 +189,7 @@ impl crate::blocking::Queue {
     /// # Example
     /// ```no_run
     /// # fn example(queue: &venturi::blocking::Queue, id: venturi::JobId) -> Result<(), venturi::Error> {
-    /// use venturi::RetryOutcome;
+    /// use venturi::admin::RetryOutcome;
     ///
     /// match queue.retry(id)? {
     ///     RetryOutcome::Ready | RetryOutcome::Requeued { .. } => println!("it runs again"),
@@ -223,7 +223,7 @@ impl crate::blocking::Queue {
     ///
     /// # Example
     /// ```no_run
-    /// # fn example(queue: &venturi::blocking::Queue, shown: venturi::JobInfo) -> Result<(), venturi::Error> {
+    /// # fn example(queue: &venturi::blocking::Queue, shown: venturi::admin::JobInfo) -> Result<(), venturi::Error> {
     /// // A second click does not end the next sleep.
     /// queue.if_still(shown.status, shown.run_count).run_now(shown.id)?;
     /// # Ok(())

@@ -6,7 +6,7 @@ use crate::job::id::JobId;
 /// How [`requeue_workflow`](crate::blocking::Queue::requeue_workflow) repairs a dead or cancelled job.
 ///
 /// ```
-/// use venturi::RequeueOptions;
+/// use venturi::workflow::RequeueOptions;
 ///
 /// let retry_the_import = RequeueOptions::new().dead_children();
 /// let what_would_be_lost = RequeueOptions::new().from_step("draft").dry_run();

@@ -8,7 +8,7 @@ use crate::job::task::Priority;
 /// The parts of a schedule that `change_schedule` of a `Queue` replaces. All others stay.
 ///
 /// ```
-/// use venturi::{Overlap, ScheduleChange};
+/// use venturi::schedule::{Overlap, ScheduleChange};
 ///
 /// let change = ScheduleChange::new().cron("0 8 * * mon-fri").overlap(Overlap::Skip);
 /// ```

@@ -41,7 +41,7 @@ const DAY: Duration = Duration::from_secs(86_400);
 /// ```
 /// # fn example(report: impl venturi::Task) -> Result<(), venturi::Error> {
 /// use std::time::Duration;
-/// use venturi::Schedule;
+/// use venturi::schedule::Schedule;
 ///
 /// let daily = Schedule::cron("daily-report", "0 7 * * mon-fri")?.zone("Europe/Berlin")?.of(&report);
 /// let often = Schedule::every("often", Duration::from_secs(15 * 60))?.of(&report);

@@ -16,7 +16,7 @@ use crate::job::task::{Task, check_kind};
 /// # #[derive(Serialize, Deserialize)]
 /// # struct Checkout { order: u64 }
 /// # impl venturi::Task for Checkout { const KIND: &'static str = "checkout"; type Carry = (); }
-/// let checkout = venturi::Recipient::key::<Checkout>("order-7");
+/// let checkout = venturi::workflow::Recipient::key::<Checkout>("order-7");
 /// ```
 #[derive(Clone, Debug)]
 pub struct Recipient(pub(crate) Address);

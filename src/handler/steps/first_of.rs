@@ -21,7 +21,7 @@ use crate::text::Json;
 /// ```
 /// use std::time::Duration;
 ///
-/// use venturi::FirstOf;
+/// use venturi::workflow::FirstOf;
 ///
 /// enum Reply {
 ///     Approved(u64),

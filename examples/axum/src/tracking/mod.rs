@@ -9,7 +9,9 @@ use axum::routing::get;
 use futures_util::{StreamExt, TryStreamExt};
 use serde_json::json;
 use venturi::r#async::Queue;
-use venturi::{CancellationToken, Ended, Update};
+use venturi::enqueue::Ended;
+use venturi::progress::Update;
+use venturi::CancellationToken;
 
 use crate::Error;
 use crate::checkout::{Checkout, Receipt};

@@ -8,7 +8,8 @@ use test_support::cluster::Cluster;
 use test_support::wait::until;
 use venturi::blocking::Queue;
 use venturi::blocking::postgres::{Client, NoTls};
-use venturi::{Database, JobFilter};
+use venturi::admin::JobFilter;
+use venturi::Database;
 
 use crate::process::{Shop, request};
 
