@@ -17,6 +17,7 @@ use super::run::{DecodedJob, conclude, prepare};
 use crate::handler::steps::RunSteps;
 use crate::job::claimed::ClaimedJob;
 use crate::job::ended::Attaches;
+use crate::job::retry_after::RETRY_LATER;
 use crate::job::task::Task;
 use crate::panic_boundary::{Contained, guarded};
 use crate::sync::Mutex;
@@ -119,7 +120,7 @@ impl<T: Task> BatchJob<T> {
     pub fn too_many_requests(jobs: &[Self], retry_after: Option<&str>) -> TaskError {
         let open = jobs.iter().filter(|job| !job.has_ended());
         let by_lane: BTreeMap<_, _> = open.map(|job| (job.context.lane(), &job.context)).collect();
-        let mut error = TaskError::retryable("429 Too Many Requests");
+        let mut error = TaskError::retryable(RETRY_LATER);
         for context in by_lane.into_values() {
             error = context.too_many_requests(retry_after);
         }

@@ -4,6 +4,9 @@ use std::time::{Duration, SystemTime};
 
 use crate::time::seconds;
 
+/// The error of `too_many_requests`. It names no status, because the handler may have got a 429 or a 503.
+pub(crate) const RETRY_LATER: &str = "the service has asked to retry later";
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct RetryAfter {
     pub(crate) time: Duration,

@@ -7,7 +7,7 @@ use super::Context;
 use crate::handler::outcome::TaskError;
 use crate::handler::request::HandlerRequest;
 use crate::job::cooldown::NewCooldown;
-use crate::job::retry_after::{RetryAfter, parse_header};
+use crate::job::retry_after::{RETRY_LATER, RetryAfter, parse_header};
 use crate::limits::MAX_DELAY;
 
 /// The unit of a `Retry-After` header. The default backoff alone would retry at once.
@@ -17,7 +17,7 @@ const MIN_COOLDOWN: Duration = Duration::from_secs(1);
 const MAX_COOLDOWN: Duration = Duration::from_secs(3_600);
 
 impl<C> Context<C> {
-    /// Handles the HTTP status 429: [cools down the job's lane](Self::cool_down_lane), and returns the error for this job.
+    /// Handles the HTTP status 429, or a 503 with `Retry-After`: [cools down the job's lane](Self::cool_down_lane), and returns the error for this job.
     ///
     /// `retry_after` is the value of the header `Retry-After`, which has seconds or a date. The lane cools down for that time. If the
     /// header is missing, unreadable or zero, it cools down for the [base](crate::Backoff::base) of the kind's backoff. The cooldown lasts
@@ -54,7 +54,7 @@ impl<C> Context<C> {
             }
             _ => String::new(),
         };
-        let mut error = TaskError::retryable(format!("429 Too Many Requests{remark}"));
+        let mut error = TaskError::retryable(format!("{RETRY_LATER}{remark}"));
         error.retry_after = Some(RetryAfter { time, is_minimum: true });
         error
     }

@@ -61,6 +61,16 @@ fn a_429_waits_between_the_backoff_and_its_cap_and_cools_down_the_lane() {
 }
 
 #[test]
+fn a_503_with_retry_after_is_not_recorded_as_a_429() {
+    for site in sites() {
+        site.api.answer(|_, context| Err(context.too_many_requests(Some("3600"))));
+        let id = site.enqueue([1])[0];
+        site.drain(Setup::single());
+        assert_eq!(site.job(id).note.as_deref(), Some("the service has asked to retry later"));
+    }
+}
+
+#[test]
 fn with_the_default_backoff_a_429_waits_between_a_second_and_an_hour() {
     for site in sites() {
         site.api.answer(|_, context| {
