@@ -57,7 +57,7 @@ type Boxed<'a, T> = Pin<Box<dyn Future<Output = Result<T, TaskError>> + Send + '
 ///     async fn handle(&self, context: &mut Context<()>, shop: &Shop) -> Result<Outcome, TaskError> {
 ///         let receipt = context.step("charge", || shop.charge(self.id)).await?;
 ///         let day = Duration::from_secs(86_400);
-///         let Some(true) = context.signal::<bool>("approved", day).await? else {
+///         let Some(true) = context.next_signal::<bool>("approval", "approved", day).await? else {
 ///             return Err(TaskError::permanent("nobody has approved it"));
 ///         };
 ///         context.step("ship", || shop.ship(self.id, &receipt)).await?;
@@ -246,6 +246,8 @@ pub trait Steps {
     }
 
     /// Waits for the signal with this name, which `signal` of a queue sends. `None` means that it has not come in this time.
+    ///
+    /// In new code, prefer [`next_signal`](Self::next_signal), with which a job can wait for the same name again.
     ///
     /// The first signal counts. It may be sent before the job waits for it, and even before the job starts. While the job waits, it takes no
     /// slot, thread or connection. The time begins when the job first waits. A signal after its end doesn't count.

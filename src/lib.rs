@@ -71,7 +71,7 @@
 //! |---|---|---|
 //! | `_in` | a transaction of `postgres` or `tokio-postgres`, in a handler | `step_in`, `complete_in` |
 //! | `_via` | a [`session`] of any client, such as sqlx, SeaORM or diesel, in a handler | `step_via`, `complete_via` |
-//! | `_with`, when a `Queue` enqueues or signals | your transaction, of any client | `enqueue_with`, `signal_with` |
+//! | `_with`, when a `Queue` enqueues or signals | your transaction, of any client | `enqueue_with`, `push_signal_with` |
 //! | `_with`, elsewhere | one more argument: a note, attempts or a callback | `complete_via_with`, `step_with`, `cleanup_with` |
 //!
 //! In `pause_in` and `retry_in`, the ending means a delay.

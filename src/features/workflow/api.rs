@@ -22,14 +22,13 @@ use crate::driver::block_on;
 /// # Workflows
 #[cfg(feature = "async")]
 impl crate::r#async::Queue {
-    /// Sends a signal to a job, which may wait for it with `Steps::signal`.
+    /// Sends a plain signal to a job, which may wait for it with `Steps::signal`. In new code, prefer [`push_signal`](Self::push_signal).
     ///
     /// The first signal of a name counts. The job gets it whenever it asks, even if it has not started yet. A signal
     /// that is sent to a job that never asks does nothing. A dead job keeps it for its requeue.
     /// If the job has continued as a new one, the [current job](Self::current_job) of its chain gets the signal.
     ///
     /// If the job can't decode the first value, it takes the next value that it can decode.
-    /// For a series of signals, use [`push_signal`](Self::push_signal).
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel). [`ErrorKind::Payload`](crate::ErrorKind::Payload) when the value can't be encoded
@@ -207,14 +206,13 @@ impl crate::r#async::Queue {
 /// # Workflows
 #[cfg(feature = "blocking")]
 impl crate::blocking::Queue {
-    /// Sends a signal to a job, which may wait for it with `Steps::signal`.
+    /// Sends a plain signal to a job, which may wait for it with `Steps::signal`. In new code, prefer [`push_signal`](Self::push_signal).
     ///
     /// The first signal of a name counts. The job gets it whenever it asks, even if it has not started yet. A signal
     /// that is sent to a job that never asks does nothing. A dead job keeps it for its requeue.
     /// If the job has continued as a new one, the [current job](Self::current_job) of its chain gets the signal.
     ///
     /// If the job can't decode the first value, it takes the next value that it can decode.
-    /// For a series of signals, use [`push_signal`](Self::push_signal).
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel). [`ErrorKind::Payload`](crate::ErrorKind::Payload) when the value can't be encoded
