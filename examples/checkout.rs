@@ -13,7 +13,6 @@ use postgres::{Client, GenericClient, NoTls};
 use serde::{Deserialize, Serialize};
 use venturi::blocking::{CompleteIn, Handler, Queue, Steps, Worker, migrate};
 use venturi::admin::JobStatus;
-use venturi::workflow::SignalOutcome;
 use venturi::{CancellationToken, Context, Database, Outcome, Submit, Task, TaskError};
 
 const DAY: Duration = Duration::from_secs(86_400);
@@ -52,7 +51,7 @@ impl Handler<App> for Checkout {
         // Once, or again if the program dies before the result is stored.
         let receipt = context.step("charge", || app.charge(run, self.order))?;
 
-        let Some(clerk) = context.signal::<String>("approved", DAY)? else {
+        let Some(clerk) = context.next_signal::<String>("approval", "approved", DAY)? else {
             return Err(TaskError::permanent("no clerk has approved the order"));
         };
 
@@ -127,8 +126,9 @@ fn main() -> Result<(), Box<dyn Error>> {
     let is_done = done.clone();
     let clerk = thread::spawn(move || {
         thread::sleep(Duration::from_millis(200));
-        let sent = queue.signal(order, "approved", &"Ada")?;
-        if sent == SignalOutcome::AlreadyFinished {
+        // With its ID, the approval counts once, however often the program starts.
+        queue.push_signal(order, "approved", &"Ada", Some("approval of order 7"))?;
+        if queue.job(order)?.is_some_and(|job| !matches!(job.status, JobStatus::Pending | JobStatus::Claimed)) {
             is_done.cancel();
         }
         Ok::<_, venturi::Error>(())

@@ -39,7 +39,7 @@ impl Handler<PgPool> for Checkout {
         tx.commit().await?;
 
         // The job takes no slot and no connection while it waits.
-        let is_paid = context.signal(IS_PAID, TIME_TO_PAY).await?.unwrap_or(false);
+        let is_paid = context.next_signal_or_close("payment", IS_PAID, TIME_TO_PAY).await?.unwrap_or(false);
         self.finish(context, pool, is_paid).await
     }
 }
@@ -65,7 +65,7 @@ impl Handler<PgPool> for CheckoutV2 {
         context.step_via(&mut Sqlx(&mut tx), "reserve", async |tx| order.reserve(context, tx).await).await?;
         tx.commit().await?;
 
-        let is_paid = context.signal(IS_PAID, TIME_TO_PAY).await?.unwrap_or(false);
+        let is_paid = context.next_signal_or_close("payment", IS_PAID, TIME_TO_PAY).await?.unwrap_or(false);
         // Old orders should get an invoice, too, so this step needs no marker.
         if is_paid {
             let mut tx = pool.begin().await?;

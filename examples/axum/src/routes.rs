@@ -75,7 +75,9 @@ async fn payment(State(shop): State<Shop>, Form(payment): Form<Payment>) -> Resu
         .execute(&mut *tx)
         .await?;
     let job = Recipient::key::<Checkout>(payment.order.to_string());
-    if shop.queue.signal_with(&mut Sqlx(&mut tx), job, IS_PAID, &payment.is_paid).await? != SignalOutcome::Sent {
+    // The signal needs no ID, because the order's row has kept a repeated answer from coming here.
+    let outcome = shop.queue.push_signal_with(&mut Sqlx(&mut tx), job, IS_PAID, &payment.is_paid, None).await?;
+    if outcome != SignalOutcome::Sent {
         // The time to pay is over.
         return Ok(StatusCode::GONE);
     }
