@@ -125,8 +125,8 @@ impl crate::r#async::Queue {
         run_now(&self.handle, id).await
     }
 
-    /// Makes all jobs that match and wait ready, as [`run_now`](Self::run_now) does. For example, call it when a
-    /// service is back that many jobs have failed for.
+    /// Makes all jobs that match and wait ready, as [`run_now`](Self::run_now) does. After an outage, prefer
+    /// [`retry_all`](Self::retry_all), which also brings back dead jobs, and starts no delayed job early.
     ///
     /// It ends no sleep, and leaves workflows alone that wait for a sleep, a signal or children.
     ///
@@ -283,8 +283,8 @@ impl crate::blocking::Queue {
         block_on(run_now(&self.handle, id))
     }
 
-    /// Makes all jobs that match and wait ready, as [`run_now`](Self::run_now) does. For example, call it when a
-    /// service is back that many jobs have failed for.
+    /// Makes all jobs that match and wait ready, as [`run_now`](Self::run_now) does. After an outage, prefer
+    /// [`retry_all`](Self::retry_all), which also brings back dead jobs, and starts no delayed job early.
     ///
     /// It ends no sleep, and leaves workflows alone that wait for a sleep, a signal or children.
     ///
