@@ -11,8 +11,8 @@ use std::time::Duration;
 
 use postgres::{Client, GenericClient, NoTls};
 use serde::{Deserialize, Serialize};
-use venturi::blocking::{CompleteIn, Handler, Queue, Steps, Worker, migrate};
 use venturi::admin::JobStatus;
+use venturi::blocking::{CompleteIn, Handler, Queue, Steps, Worker, migrate};
 use venturi::{CancellationToken, Context, Database, Outcome, Submit, Task, TaskError};
 
 const DAY: Duration = Duration::from_secs(86_400);

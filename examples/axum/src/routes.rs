@@ -9,9 +9,9 @@ use axum::routing::post;
 use axum::{Form, Router};
 use serde::Deserialize;
 use sqlx::{PgPool, query, query_scalar};
+use venturi::Submit;
 use venturi::r#async::Queue;
 use venturi::workflow::{Recipient, SignalOutcome};
-use venturi::Submit;
 use venturi_queue_sqlx::Sqlx;
 use venturi_web::Access;
 

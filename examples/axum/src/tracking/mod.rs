@@ -8,10 +8,10 @@ use axum::response::{Html, IntoResponse};
 use axum::routing::get;
 use futures_util::{StreamExt, TryStreamExt};
 use serde_json::json;
+use venturi::CancellationToken;
 use venturi::r#async::Queue;
 use venturi::enqueue::Ended;
 use venturi::progress::Update;
-use venturi::CancellationToken;
 
 use crate::Error;
 use crate::checkout::{Checkout, Receipt};

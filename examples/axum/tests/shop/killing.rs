@@ -6,10 +6,10 @@ use std::{env, thread};
 use fastrand::Rng;
 use test_support::cluster::Cluster;
 use test_support::wait::until;
+use venturi::Database;
+use venturi::admin::JobFilter;
 use venturi::blocking::Queue;
 use venturi::blocking::postgres::{Client, NoTls};
-use venturi::admin::JobFilter;
-use venturi::Database;
 
 use crate::process::{Shop, request};
 
