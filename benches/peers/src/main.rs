@@ -7,7 +7,7 @@
 //! ../../scripts/with-server cargo run --release -- soak    # a steady rate beside an open transaction; a name may follow
 //! ../../scripts/with-server cargo run --release -- dump    # the buffers for a job under limits, beside such a transaction
 //! ../../scripts/with-server cargo run --release -- connections   # one connection for claims against two
-//! cargo run --release -- service    # the cost of single jobs, on servers of its own; a part of the name of a case may follow
+//! cargo run --release -- service    # the cost of single jobs, on servers of its own; parts of the names of cases may follow
 //! cargo run --release -- service features    # the price of each feature; names of cases may follow
 //! cargo run --release -- service buffers     # the buffers for a job in a lane under strain; likewise
 //! cargo run --release -- commits    # the commits of 32 clients that enqueue

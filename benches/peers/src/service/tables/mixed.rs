@@ -1,7 +1,7 @@
 //! The service with a mix of kinds, most of them plain, beside other queues.
 
 use super::rows::Rows;
-use crate::service::cases::{Beside, Case, SLOW_TO_SETTLE, USUAL, Work};
+use crate::service::cases::{Beside, Case, Feature, SLOW_TO_SETTLE, USUAL, Work};
 use crate::service::kinds::{WITH_LIMIT, WITH_RATE};
 use crate::{Result, count};
 
@@ -12,8 +12,9 @@ const fn import(name: &'static str, kind: usize) -> Case {
 }
 
 /// The first is the reference for all others.
-pub(super) const CASES: [Case; 9] = [
+pub(super) const CASES: [Case; 10] = [
     Case { peers: &["riverqueue", "graphile_worker"], ..USUAL },
+    Case { name: "a limit for each customer", work: Work::Every(Feature::PerLane), ..USUAL },
     Case { name: "400 jobs a second", rate: 400.0, peers: &["riverqueue"], ..USUAL },
     Case { name: "20 jobs a second", rate: 20.0, peers: &["riverqueue"], ..SLOW_TO_SETTLE },
     Case { name: "32 workers", workers: 32, peers: &["riverqueue"], ..SLOW_TO_SETTLE },
@@ -24,12 +25,13 @@ pub(super) const CASES: [Case; 9] = [
     Case { name: "retries, waits and a snapshot", work: Work::Eventful, ..SNAPSHOT },
 ];
 
-/// Runs the first case, and those with this text in their names.
-pub(super) fn compare(filter: &str) -> Result<()> {
-    if !CASES.iter().any(|case| case.name.contains(filter)) {
+/// Runs the first case, and those with one of these texts in their names.
+pub(super) fn compare(filters: &[String]) -> Result<()> {
+    if let Some(filter) = filters.iter().find(|filter| !CASES.iter().any(|case| case.name.contains(*filter))) {
         return Err(format!("no case has {filter:?} in its name: {:?}", CASES.map(|case| case.name)).into());
     }
-    let cases = CASES.into_iter().filter(|case| case.name == CASES[0].name || case.name.contains(filter));
+    let is_named = |case: &Case| filters.is_empty() || filters.iter().any(|filter| case.name.contains(filter));
+    let cases = CASES.into_iter().filter(|case| case.name == CASES[0].name || is_named(case));
     print(&Rows::measure(cases, count("ROUNDS", 3)?)?);
     Ok(())
 }

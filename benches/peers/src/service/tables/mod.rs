@@ -12,9 +12,7 @@ pub(crate) fn print(arguments: &[String]) -> Result<()> {
     match arguments {
         [table, names @ ..] if table == "features" => features::compare(names),
         [table, names @ ..] if table == "buffers" => buffers::compare(names),
-        [filter] => mixed::compare(filter),
-        [] => mixed::compare(""),
-        [other, ..] => Err(format!("there is no table {other:?}: name features or buffers").into()),
+        filters => mixed::compare(filters),
     }
 }
 
