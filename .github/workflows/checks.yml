@@ -60,7 +60,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [checker, chaos, versions]
+        part: [checker, planted, chaos, versions]
     steps:
       - uses: actions/checkout@v7
       - if: matrix.part == 'versions'

@@ -36,7 +36,7 @@ make_cluster() {
     printf '%s\n' "$password" >"$folder/password" &&
         "$binaries/initdb" --pgdata="$data" --username="$user" --pwfile="$folder/password" \
             --auth-local=trust --auth-host=scram-sha-256 --encoding=UTF8 --locale=C --no-sync \
-            >"$folder/initdb" &&
+            >"$folder/initdb" 2>&1 &&
         echo "CREATE DATABASE $database" |
         "$binaries/postgres" --single -D "$data" -F -c exit_on_error=on postgres >"$folder/initdb" 2>&1 &&
         printf '%s\n' "$settings" >>"$data/postgresql.conf"
