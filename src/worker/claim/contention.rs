@@ -41,7 +41,10 @@ impl Contention {
     }
 
     pub(super) fn apply(&self, claim: &mut Claim) {
-        claim.spare = self.extra_rows.clamp(EXTRA_ROWS, MAX_EXTRA_ROWS);
+        // A search reads the extra rows of each kind. The longer that takes, the more candidates other workers lock meanwhile.
+        let kinds = i32::try_from(claim.kinds.len().max(1)).unwrap_or(i32::MAX);
+        let most_for_a_kind = (MAX_EXTRA_ROWS / kinds).max(claim.want);
+        claim.spare = self.extra_rows.min(most_for_a_kind).clamp(EXTRA_ROWS, MAX_EXTRA_ROWS);
         claim.passes_busy = self.has_backlog;
         claim.past_locked = self.misses >= MAX_MISSES;
     }
@@ -70,5 +73,28 @@ impl Contention {
         self.misses = 0;
         self.has_backlog &= sent.floor > 0;
         if sent.passes_busy { Some(Duration::ZERO) } else { sent.past_locked.then_some(RETRY_LOCKED) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn extra_rows_after_many_misses(kinds: usize, want: i32) -> i32 {
+        let mut contention = Contention::default();
+        let mut claim = Claim { kinds: vec!["a"; kinds], room: vec![want; kinds], want, ..Claim::default() };
+        for _ in 0..10 {
+            contention.searched(&claim, &ClaimReply { looked: 1, ..ClaimReply::default() });
+            contention.apply(&mut claim);
+        }
+        claim.spare
+    }
+
+    #[test]
+    fn the_kinds_of_a_search_share_its_extra_rows_but_each_has_enough_to_pass_an_equal_claim() {
+        assert_eq!(extra_rows_after_many_misses(2, 16), 128);
+        assert_eq!(extra_rows_after_many_misses(20, 8), 12);
+        assert_eq!(extra_rows_after_many_misses(20, 100), 100);
+        assert_eq!(extra_rows_after_many_misses(300, 1), EXTRA_ROWS);
     }
 }
