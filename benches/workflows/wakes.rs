@@ -144,7 +144,7 @@ impl Checker {
 
     /// Checks one page, and returns where the next one begins.
     fn wake(&mut self, after: i64) -> Result<Option<i64>> {
-        let rows = self.client.query(&self.wake, &[&Vec::<i64>::new(), &after, &false])?;
+        let rows = self.client.query(&self.wake, &[&Vec::<i64>::new(), &after])?;
         Ok(rows.iter().find(|row| row.get::<_, i32>("answer") == GOES_ON).map(|row| row.get("job")))
     }
 }
