@@ -31,7 +31,7 @@ pub struct PgBouncer {
 
 impl PgBouncer {
     /// Starts one in transaction mode. Its database `jobs` leads to `server`, which is a list such as `host=… port=…`.
-    /// The lines of `settings` override the defaults.
+    /// It keeps no prepared statements, whatever its version. The lines of `settings` override the defaults.
     ///
     /// Returns `None` if PgBouncer is not installed. The test is skipped then, except in CI.
     pub fn start(server: &str, settings: &str) -> Option<Self> {
@@ -43,8 +43,9 @@ impl PgBouncer {
             SAID.call_once(|| writeln!(std::io::stdout().lock(), "\nskipped: {why}").expect("an output"));
             return None;
         };
+        let settings = format!("{}\n{settings}", without_prepared_statements(&program));
         // Another process may take a free port first, so try again.
-        let pooler = (0..10).find_map(|_| Self::on_a_free_port(&program, server, settings));
+        let pooler = (0..10).find_map(|_| Self::on_a_free_port(&program, server, &settings));
         Some(pooler.expect("a port that stays free"))
     }
 
@@ -104,4 +105,14 @@ fn installed() -> Option<PathBuf> {
     let path = env::var_os("PATH").unwrap_or_default();
     let folders = env::split_paths(&path).chain(["/usr/sbin".into(), "/usr/local/sbin".into()]);
     folders.map(|folder| folder.join("pgbouncer")).find(|program| program.is_file())
+}
+
+/// From 1.24 on, PgBouncer keeps prepared statements by default, which would hide a client that relies on them.
+/// Versions before 1.21 refuse the setting.
+fn without_prepared_statements(program: &Path) -> &'static str {
+    let output = Command::new(program).arg("--version").output().expect("pgbouncer runs");
+    let text = String::from_utf8_lossy(&output.stdout);
+    let version = text.split_whitespace().nth(1).expect("a first line such as `PgBouncer 1.24.1`");
+    let numbers: Vec<u32> = version.split('.').map_while(|number| number.parse().ok()).collect();
+    if numbers >= vec![1, 21] { "max_prepared_statements = 0" } else { "" }
 }
