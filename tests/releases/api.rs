@@ -30,6 +30,7 @@ frozen! {
     schema_31 = "schema_31/api.rs",
     schema_37 = "schema_37/api.rs",
     schema_42 = "schema_42/api.rs",
+    schema_46 = "schema_46/api.rs",
 }
 
 /// The frozen programs pass their futures through it.

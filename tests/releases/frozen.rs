@@ -33,8 +33,14 @@ pub(super) fn releases() -> BTreeSet<i32> {
     let folder = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/releases")).expect("the folder");
     let version = |entry: fs::DirEntry| entry.file_name().to_str()?.strip_prefix("schema_")?.parse().ok();
     let all: BTreeSet<_> = folder.flatten().filter_map(version).collect();
-    assert!([4, 10, 31, 37, 42].iter().all(|version| all.contains(version)), "{all:?}");
+    assert!([4, 10, 31, 37, 42, 46].iter().all(|version| all.contains(version)), "{all:?}");
     all
+}
+
+/// Those that a test upgrades from: all under `--full`, and otherwise the last one.
+pub(super) fn releases_of_tier() -> BTreeSet<i32> {
+    let all = releases();
+    test_support::size(all.last().copied().into_iter().collect(), all)
 }
 
 pub(super) fn file(path: &str) -> String {

@@ -5,6 +5,7 @@
 mod api;
 mod chains;
 mod chats;
+mod coalescing;
 mod cooling;
 mod databases;
 mod frozen;

@@ -10,8 +10,13 @@ use super::latest;
 
 /// The version and the [`fingerprint`] of each release that can be adopted and then upgraded. A test computes them from the
 /// records of the releases. Schema 4 is not among them, because its steps are not in [`MIGRATIONS`](super::MIGRATIONS).
-pub(crate) const RELEASES: &[(i32, u64)] =
-    &[(10, 18098999081781249011), (31, 16832104937877167122), (37, 14867261550925182642), (42, 13494852768184375617)];
+pub(crate) const RELEASES: &[(i32, u64)] = &[
+    (10, 18098999081781249011),
+    (31, 16832104937877167122),
+    (37, 14867261550925182642),
+    (42, 13494852768184375617),
+    (46, 13528685517988681763),
+];
 
 /// The version of a schema that has none recorded. 0 means that it has no tables.
 ///

@@ -2,6 +2,7 @@
 
 mod chains;
 mod chats;
+mod coalescing;
 mod cooling;
 mod policies;
 mod tasks;
@@ -12,6 +13,7 @@ use std::thread;
 use std::time::Duration;
 
 use chains::{Auction, Subscription};
+use coalescing::{Refresh, refresh};
 use tasks::{Chore, HOUR, Hand, Held, chore};
 use venturi::blocking::{Queue, Worker, migrate};
 use venturi::{Backoff, CancellationToken, Cleanup, Database, Priority, Recipient, Submit};
@@ -64,6 +66,12 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let auction = queue.enqueue(Submit::new(Auction).once_until_ended("lot"))?.id;
     queue.push_signal(auction, "bid", &1, Some("1"))?;
     worker().register::<Auction>().build()?.drain()?;
+
+    let dead = queue.enqueue(refresh("cancelled when dead"))?.id;
+    worker().register::<Refresh>().build()?.drain()?;
+    queue.cancel(dead)?;
+    queue.postpone(queue.enqueue(refresh("postponed"))?.id, HOUR)?;
+    queue.enqueue(refresh("pending"))?;
 
     // The process ends while these two fill the worker's slots.
     queue.enqueue(chore("claimed", 1_200))?;
