@@ -260,7 +260,7 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// [`database`](Self::database) nor `DATABASE_URL` names a database.
     pub fn build(self) -> Result<Worker<S>, Error> {
         let Self { config, database, registry, state, spawner } = self;
-        let (rules, database) = assemble(config, database, &registry)?;
+        let (rules, database) = assemble(config, database, &registry.kinds)?;
         let hands = registry.into_runners().into_iter().map(|hand| match hand {
             AnyRunner::Future(runner) => (Some(runner), None),
             AnyRunner::Thread(runner) => (None, Some(runner)),

@@ -15,6 +15,7 @@ use crate::features::workflow::calls::first_of::first_of;
 use crate::features::workflow::calls::{in_transaction, signal_waits, steps, unimplemented, waits};
 use crate::handler::context::Context;
 use crate::handler::outcome::TaskError;
+use crate::handler::steps::Step;
 use crate::handler::steps::attempts::{Attempts, StepFailed};
 use crate::handler::steps::first_of::FirstOf;
 use crate::handler::steps::waits::Timing;
@@ -324,8 +325,7 @@ impl<C> Steps for Context<C> {
     where
         T: Serialize + DeserializeOwned,
     {
-        let step = self.steps_for(name)?.begin_step(name)?;
-        step.returns(block_on(steps::step(&step, || ready(work()))))
+        run_step(&self.steps_for(name)?.begin_step(name)?, Box::new(work))
     }
 
     fn step_with<T, E>(
@@ -476,4 +476,12 @@ fn warn_if_late<R>(job: JobId, step: &str, timeout: Option<Duration>, work: impl
         );
     }
     result
+}
+
+/// The work is boxed, so that all steps with one type of result share this code.
+fn run_step<T>(step: &Step, work: Box<dyn FnOnce() -> Result<T, TaskError> + '_>) -> Result<T, TaskError>
+where
+    T: Serialize + DeserializeOwned,
+{
+    step.returns(block_on(steps::step(step, || ready(work()))))
 }

@@ -173,7 +173,7 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// [`database`](Self::database) nor `DATABASE_URL` names a database.
     pub fn build(self) -> Result<Worker<S>, Error> {
         let Self { state, config, database, registry } = self;
-        let (rules, database) = builder::assemble(config, database, &registry)?;
+        let (rules, database) = builder::assemble(config, database, &registry.kinds)?;
         let runners = registry.into_runners().into_iter().map(Some).collect();
         Ok(Worker {
             rules,

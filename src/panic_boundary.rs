@@ -25,7 +25,23 @@ pub(crate) use place::note_places;
 /// The values that `f` captures are dropped in here, too. With `panic = "abort"`, nothing can be caught, and the
 /// process ends.
 pub(crate) fn guarded<T>(f: impl FnOnce() -> T) -> Result<T, String> {
-    let (result, latest) = Latest::during(|| catch_unwind(AssertUnwindSafe(f)));
+    let (mut f, mut result) = (Some(f), Err(String::new()));
+    let mut call = || {
+        // `catch` calls this once, but its type can't say so.
+        if let Some(f) = f.take() {
+            result = Ok(f());
+        }
+    };
+    match catch(&mut call) {
+        Ok(()) => result,
+        Err(panic) => Err(panic),
+    }
+}
+
+/// The part of [`guarded`] that is not generic. Each handler has dozens of guarded calls, and each
+/// would compile a copy of it.
+fn catch(call: &mut dyn FnMut()) -> Result<(), String> {
+    let (result, latest) = Latest::during(|| catch_unwind(AssertUnwindSafe(call)));
     result.map_err(|payload| describe(payload, latest))
 }
 
@@ -53,17 +69,20 @@ impl<T> Contained<T> {
 
     /// Drops the value, and returns the message if it panicked.
     pub(crate) fn end(&mut self) -> Result<(), String> {
-        let value = self.0.take();
-        guarded(|| drop(value))
+        catch(&mut || drop(self.0.take()))
     }
 }
 
 impl<T> Drop for Contained<T> {
     fn drop(&mut self) {
         if let Err(panic) = self.end() {
-            log_safely(Level::Error, format_args!("a {} {panic} while it was dropped", type_name::<T>()));
+            log_drop(type_name::<T>(), &panic);
         }
     }
+}
+
+fn log_drop(type_name: &str, panic: &str) {
+    log_safely(Level::Error, format_args!("a {type_name} {panic} while it was dropped"));
 }
 
 /// A future of the user. It is created by the first poll and dropped when it is complete. Neither polling nor dropping
@@ -92,10 +111,11 @@ impl<F: Future, M: FnOnce() -> F + Unpin> Future for GuardedFuture<M, F> {
         }
         let Some(future) = &mut self.future.0 else { return Poll::Pending };
         // Catch the panic here. It must not unwind through values that the future has borrowed.
-        let result = match guarded(|| future.as_mut().poll(cx)) {
-            Ok(Poll::Pending) => return Poll::Pending,
-            Ok(Poll::Ready(output)) => Ok(output),
-            Err(panic) => Err(panic),
+        let mut polled = Poll::Pending;
+        let result = match (catch(&mut || polled = future.as_mut().poll(cx)), polled) {
+            (Ok(()), Poll::Pending) => return Poll::Pending,
+            (Ok(()), Poll::Ready(output)) => Ok(output),
+            (Err(panic), _) => Err(panic),
         };
         Poll::Ready(match (result, self.future.end()) {
             (Ok(output), Err(panic)) => {

@@ -146,16 +146,12 @@ impl QueueHandle {
         I: IntoIterator<Item: Into<Submit<'a, T>>>,
     {
         let mut enqueue = EnqueueTasks::new(tasks, self.settings.max_payload, self.batch_size.clone());
-        enqueue.default_trace = self.trace_hook.current();
+        enqueue.batches.default_trace = self.trace_hook.current();
         let mut next = enqueue.next_requests();
         while let Some(requests) = next {
-            let asked: Vec<_> = requests.into_iter().map(|request| self.ask(request)).collect();
+            let asked = self.ask_all(requests);
             enqueue.look_ahead();
-            let mut answers = Vec::with_capacity(asked.len());
-            for answer in asked {
-                answers.push(wait(answer).await);
-            }
-            enqueue.answered(answers);
+            enqueue.answered(wait_for_all(asked).await);
             next = enqueue.next_requests();
             if next.is_some() {
                 // If the answers come quickly, this loop would never let other futures run.
@@ -304,6 +300,10 @@ impl QueueHandle {
         wait(self.ask(request)).await
     }
 
+    fn ask_all(&self, requests: Vec<Request>) -> Vec<Receiver<CallResult>> {
+        requests.into_iter().map(|request| self.ask(request)).collect()
+    }
+
     fn ask(&self, request: Request) -> Receiver<CallResult> {
         let (answer, answers) = async_channel::bounded(1);
         match self.calls() {
@@ -335,6 +335,14 @@ impl Runner for QueueHandle {
 /// The answer always comes, because the engine gives each call a deadline.
 async fn wait(answers: Receiver<CallResult>) -> CallResult {
     answers.recv().await.unwrap_or_else(|_| Err(has_ended()))
+}
+
+async fn wait_for_all(asked: Vec<Receiver<CallResult>>) -> Vec<CallResult> {
+    let mut answers = Vec::with_capacity(asked.len());
+    for answer in asked {
+        answers.push(wait(answer).await);
+    }
+    answers
 }
 
 fn has_ended() -> Error {

@@ -109,7 +109,7 @@ pub(crate) fn start<S: Send + Sync + 'static>(
             pool: Pool::new(handlers.runners, handlers.state, own_inbox.clone(), rules.config.concurrency),
             runs: RunHandles::new(own_inbox, shutdown.clone()),
             events: event_sink(&rules),
-            engine: Engine::new(rules, registry::duties, now(), move || woken.send(Input::SlotsLeft)),
+            engine: Engine::new(rules, registry::duties, now(), Box::new(move || woken.send(Input::SlotsLeft))),
             links: [
                 LinkDriver::new(database.clone()),
                 LinkDriver::new(database.clone()),

@@ -385,31 +385,72 @@ impl<'a, T: Task> Submit<'a, T> {
             let priority = priority.unwrap_or_else(|| task.priority());
             (payload, priority, dedup_key.or_else(|| task.dedup_key()), lane.or_else(|| task.lane()))
         };
-        let panicked = |panic| {
-            Error::new(ErrorKind::Payload, format!("the task {} {panic} while it was encoded as JSON", T::KIND))
-        };
+        let panicked = |panic: String| not_read(T::KIND, &panic);
         // Keep the task outside of the guarded call. Otherwise its own panic would drop it while it unwinds.
-        let task = held.borrow().ok_or_else(|| panicked("was gone".to_owned()))?;
-        let (payload, priority, key, lane) = guarded(|| read(task)).map_err(panicked)?;
-        let held = if key.is_some() || once.is_some() {
+        let task = held.borrow().ok_or_else(|| not_read(T::KIND, "was gone"))?;
+        let (payload, priority, dedup_key, lane) = guarded(|| read(task)).map_err(panicked)?;
+        let held = if dedup_key.is_some() || once.is_some() {
             Some(held)
         } else {
             held.end().map_err(panicked)?;
             None
         };
-        let payload = checked_payload::<T>(payload, max_payload)?;
-        let dedup_key = key.map(|key| key.checked(T::KIND)).transpose()?;
-        let trace = trace.map(|trace| checked_trace(T::KIND, trace)).transpose()?;
-        let once = once.map(|(key, period)| Once::new(key, period, T::KIND)).transpose()?;
-        let once = once.map(|once| Once { formerly: T::FORMERLY, ..once });
-        let lane = lane.map(|lane| lane.checked(T::KIND)).transpose()?;
-        let [start_within, debounce_at_most] = [start_within, debounce_at_most].map(|it| Some(it?.as_secs_f64()));
-        let delay = delay.as_secs_f64();
-        let mut job = NewJob::new(T::KIND.into(), priority, payload);
-        job.coalesces = T::COALESCE && dedup_key.is_none();
-        let job = NewJob { dedup_key, delay, due_at, trace, start_within, once, debounce_at_most, lane, ..job };
-        Ok((job.checked()?, held))
+        let unchecked = UncheckedJob {
+            kind: T::KIND,
+            formerly: T::FORMERLY,
+            coalesces: T::COALESCE,
+            payload,
+            priority,
+            dedup_key,
+            lane,
+            delay,
+            due_at,
+            trace,
+            start_within,
+            once,
+            debounce_at_most,
+        };
+        Ok((unchecked.checked(max_payload)?, held))
     }
+}
+
+/// What a task and its options say. It is not generic, so its checks are compiled only once.
+struct UncheckedJob {
+    kind: &'static str,
+    formerly: &'static [&'static str],
+    coalesces: bool,
+    payload: serde_json::Result<Json>,
+    priority: Priority,
+    dedup_key: Option<DedupKey>,
+    lane: Option<Lane>,
+    delay: Duration,
+    due_at: Option<SystemTime>,
+    trace: Option<String>,
+    start_within: Option<Duration>,
+    once: Option<(DedupKey, Option<Duration>)>,
+    debounce_at_most: Option<Duration>,
+}
+
+impl UncheckedJob {
+    fn checked(self, max_payload: usize) -> Result<NewJob, Error> {
+        let Self { kind, formerly, due_at, .. } = self;
+        let payload = checked_payload(kind, self.payload, max_payload)?;
+        let dedup_key = self.dedup_key.map(|key| key.checked(kind)).transpose()?;
+        let trace = self.trace.map(|trace| checked_trace(kind, trace)).transpose()?;
+        let once = self.once.map(|(key, period)| Once::new(key, period, kind)).transpose()?;
+        let once = once.map(|once| Once { formerly, ..once });
+        let lane = self.lane.map(|lane| lane.checked(kind)).transpose()?;
+        let start_within = self.start_within.map(|it| it.as_secs_f64());
+        let debounce_at_most = self.debounce_at_most.map(|it| it.as_secs_f64());
+        let delay = self.delay.as_secs_f64();
+        let mut job = NewJob::new(kind.into(), self.priority, payload);
+        job.coalesces = self.coalesces && dedup_key.is_none();
+        NewJob { dedup_key, delay, due_at, trace, start_within, once, debounce_at_most, lane, ..job }.checked()
+    }
+}
+
+fn not_read(kind: &str, what_happened: &str) -> Error {
+    Error::new(ErrorKind::Payload, format!("the task {kind} {what_happened} while it was encoded as JSON"))
 }
 
 /// Returns the trace context if it may be stored. Any short text without control characters may.
@@ -425,10 +466,10 @@ pub(crate) fn checked_trace(kind: &str, trace: String) -> Result<String, Error> 
 }
 
 /// Returns the payload if it was encoded and is not too large.
-pub(crate) fn checked_payload<T: Task>(payload: serde_json::Result<Json>, most: usize) -> Result<Json, Error> {
-    let payload = payload.map_err(|cause| not_encoded(&format!("the task {}", T::KIND), cause))?;
+pub(crate) fn checked_payload(kind: &str, payload: serde_json::Result<Json>, most: usize) -> Result<Json, Error> {
+    let payload = payload.map_err(|cause| not_encoded(&format!("the task {kind}"), cause))?;
     let size = payload.get().len();
-    if size <= most { Ok(payload) } else { Err(payload_too_large(T::KIND, size, most)) }
+    if size <= most { Ok(payload) } else { Err(payload_too_large(kind, size, most)) }
 }
 
 pub(crate) fn payload_too_large(kind: &str, size: usize, most: usize) -> Error {

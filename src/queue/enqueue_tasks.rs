@@ -1,14 +1,16 @@
 //! Stores any number of tasks from an iterator, batch by batch.
 
 use std::iter::Fuse;
+use std::marker::PhantomData;
 
 use crate::error::{Error, ErrorKind, Partial};
 use crate::job::enqueued::Enqueued;
-use crate::job::submit::{EncodedTask, Submit};
+use crate::job::submit::Submit;
 use crate::job::task::Task;
 use crate::panic_boundary::{Contained, guarded};
 
 use super::call::{Request, Response};
+use super::merging::{AnyTask, without_type};
 use super::task_batch::TaskBatch;
 use crate::connection::batch_size::BatchSize;
 
@@ -29,19 +31,8 @@ pub(super) const ROW: usize = 96;
 pub(crate) struct EnqueueTasks<'a, T: Task, I> {
     /// Contained, because an unfinished iterator drops many tasks one after another.
     tasks: Contained<Fuse<I>>,
-    max_payload: usize,
-    batch_size: BatchSize,
-    /// Its statements wait for keys, and keep them until the transaction ends.
-    pub(super) waits_for_keys: bool,
-    /// The trace context of the tasks that have none of their own.
-    pub(crate) default_trace: Option<String>,
-    /// The task that was too large for the last batch.
-    left_over: Option<EncodedTask<'a, T>>,
-    current: Option<TaskBatch<'a, T>>,
-    next: Option<TaskBatch<'a, T>>,
-    stored: Vec<Enqueued>,
-    /// Why there is no next batch, and how many more jobs may be stored.
-    failure: Option<(Error, usize)>,
+    task_type: PhantomData<fn() -> T>,
+    pub(crate) batches: Batches<'a>,
 }
 
 impl<'a, T: Task, I> EnqueueTasks<'a, T, I>
@@ -53,9 +44,74 @@ where
         max_payload: usize,
         batch_size: BatchSize,
     ) -> Self {
-        let (tasks, stored) = (Contained::new(tasks.into_iter().fuse()), Vec::new());
+        let tasks = Contained::new(tasks.into_iter().fuse());
+        Self { tasks, task_type: PhantomData, batches: Batches::new(max_payload, batch_size) }
+    }
+
+    /// `None` means that the call is over.
+    pub(crate) fn next_requests(&mut self) -> Option<Vec<Request>> {
+        self.batches.next_requests(&mut |max_payload| Self::pull(&mut self.tasks, max_payload))
+    }
+
+    /// Prepares the next batch, unless there is one already.
+    pub(crate) fn look_ahead(&mut self) {
+        self.batches.look_ahead(&mut |max_payload| Self::pull(&mut self.tasks, max_payload));
+    }
+
+    fn pull(tasks: &mut Contained<Fuse<I>>, max_payload: usize) -> Result<Option<AnyTask<'a>>, Error> {
+        match guarded(|| Some(tasks.0.as_mut()?.next()?.into())) {
+            Ok(Some(submit)) => Ok(Some(without_type(submit.into_job(max_payload)?))),
+            Ok(None) => Ok(None),
+            Err(panic) => {
+                Err(Error::new(ErrorKind::Payload, format!("the iterator over tasks of the kind {} {panic}", T::KIND)))
+            }
+        }
+    }
+
+    /// Calls `merge` for each task that has met a pending job.
+    pub(crate) fn answered(&mut self, answers: impl IntoIterator<Item = Result<Response, Error>>) {
+        self.batches.answered(Vec::from_iter(answers));
+    }
+
+    /// The jobs, in the order of the tasks. An error says which of them are stored.
+    pub(crate) fn finish(self) -> Result<Vec<Enqueued>, Error> {
+        self.batches.finish()
+    }
+
+    /// As `finish`, for a transaction that is rolled back after an error.
+    pub(crate) fn finish_whole(self) -> Result<Vec<Enqueued>, Error> {
+        self.batches.finish_whole()
+    }
+
+    /// The job of a call with one task.
+    pub(crate) fn finish_one(self) -> Result<Enqueued, Error> {
+        self.batches.finish_one()
+    }
+}
+
+/// Returns the next task of the call, whose payload may have so many bytes.
+type Pull<'p, 'a> = &'p mut dyn FnMut(usize) -> Result<Option<AnyTask<'a>>, Error>;
+
+/// All of [`EnqueueTasks`] but its iterator. It is not generic, so it is compiled only once.
+pub(crate) struct Batches<'a> {
+    max_payload: usize,
+    batch_size: BatchSize,
+    /// Its statements wait for keys, and keep them until the transaction ends.
+    pub(super) waits_for_keys: bool,
+    /// The trace context of the tasks that have none of their own.
+    pub(crate) default_trace: Option<String>,
+    /// The task that was too large for the last batch.
+    left_over: Option<AnyTask<'a>>,
+    current: Option<TaskBatch<'a>>,
+    next: Option<TaskBatch<'a>>,
+    stored: Vec<Enqueued>,
+    /// Why there is no next batch, and how many more jobs may be stored.
+    failure: Option<(Error, usize)>,
+}
+
+impl<'a> Batches<'a> {
+    fn new(max_payload: usize, batch_size: BatchSize) -> Self {
         Self {
-            tasks,
             max_payload,
             batch_size,
             waits_for_keys: false,
@@ -63,26 +119,24 @@ where
             left_over: None,
             current: None,
             next: None,
-            stored,
+            stored: Vec::new(),
             failure: None,
         }
     }
 
-    /// `None` means that the call is over.
-    pub(crate) fn next_requests(&mut self) -> Option<Vec<Request>> {
+    fn next_requests(&mut self, pull: Pull<'_, 'a>) -> Option<Vec<Request>> {
         if self.current.is_none() {
-            self.look_ahead();
+            self.look_ahead(pull);
             self.current = self.next.take();
         }
         self.current.as_mut().map(TaskBatch::next_requests)
     }
 
-    /// Prepares the next batch, unless there is one already.
-    pub(crate) fn look_ahead(&mut self) {
+    fn look_ahead(&mut self, pull: Pull<'_, 'a>) {
         if self.next.is_some() || self.failure.is_some() {
             return;
         }
-        match self.pull_batch() {
+        match self.pull_batch(pull) {
             Ok(batch) if batch.is_empty() => {}
             Ok(batch) => {
                 let batch = TaskBatch::new(batch, self.max_payload);
@@ -92,12 +146,13 @@ where
         }
     }
 
-    fn pull_batch(&mut self) -> Result<Vec<EncodedTask<'a, T>>, Error> {
-        let mut batch: Vec<EncodedTask<'a, T>> = self.left_over.take().into_iter().collect();
+    fn pull_batch(&mut self, pull: Pull<'_, 'a>) -> Result<Vec<AnyTask<'a>>, Error> {
+        let mut batch: Vec<AnyTask<'a>> = self.left_over.take().into_iter().collect();
         let (max_bytes, mut bytes) =
             (self.batch_size.get(), batch.iter().map(|(job, _)| job.size() + ROW).sum::<usize>());
         while batch.len() < MAX_BATCH {
-            let Some(drawn) = self.pull()? else { break };
+            let Some(mut drawn) = pull(self.max_payload)? else { break };
+            drawn.0.set_default_trace(self.default_trace.as_deref());
             let size = drawn.0.size() + ROW;
             if !batch.is_empty() && bytes + size > max_bytes {
                 self.left_over = Some(drawn);
@@ -109,18 +164,7 @@ where
         Ok(batch)
     }
 
-    fn pull(&mut self) -> Result<Option<EncodedTask<'a, T>>, Error> {
-        let next = guarded(|| self.tasks.0.as_mut().and_then(Iterator::next).map(Into::into)).map_err(|panic| {
-            Error::new(ErrorKind::Payload, format!("the iterator over tasks of the kind {} {panic}", T::KIND))
-        })?;
-        let Some(submit) = next else { return Ok(None) };
-        let (mut job, task) = submit.into_job(self.max_payload)?;
-        job.set_default_trace(self.default_trace.as_deref());
-        Ok(Some((job, task)))
-    }
-
-    /// Calls `merge` for each task that has met a pending job.
-    pub(crate) fn answered(&mut self, answers: impl IntoIterator<Item = Result<Response, Error>>) {
+    fn answered(&mut self, answers: Vec<Result<Response, Error>>) {
         let Some(current) = &mut self.current else { return };
         current.answered(answers);
         let Some(mut current) = self.current.take_if(|current| current.is_over()) else { return };
@@ -133,8 +177,7 @@ where
         }
     }
 
-    /// The jobs, in the order of the tasks. An error says which of them are stored.
-    pub(crate) fn finish(self) -> Result<Vec<Enqueued>, Error> {
+    fn finish(self) -> Result<Vec<Enqueued>, Error> {
         match self.failure {
             None => Ok(self.stored),
             Some((error, in_doubt)) => Err(error.after(Partial { enqueued: self.stored, in_doubt })),
@@ -150,16 +193,14 @@ where
         self.failure.is_some()
     }
 
-    /// As `finish`, for a transaction that is rolled back after an error.
-    pub(crate) fn finish_whole(self) -> Result<Vec<Enqueued>, Error> {
+    fn finish_whole(self) -> Result<Vec<Enqueued>, Error> {
         match self.failure {
             None => Ok(self.stored),
             Some((error, _)) => Err(error),
         }
     }
 
-    /// The job of a call with one task.
-    pub(crate) fn finish_one(self) -> Result<Enqueued, Error> {
+    fn finish_one(self) -> Result<Enqueued, Error> {
         self.finish_whole()?.pop().ok_or_else(|| Error::defect("enqueueing: there was no task"))
     }
 }

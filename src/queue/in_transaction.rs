@@ -48,12 +48,12 @@ where
         channel: Option<String>,
     ) -> Self {
         let mut enqueue = EnqueueTasks::new(tasks, max_payload, BatchSize::full());
-        enqueue.waits_for_keys = true;
+        enqueue.batches.waits_for_keys = true;
         Self { enqueue, channel, requests: VecDeque::new(), answers: Vec::new(), is_chain: false }
     }
 
     pub(crate) fn with_default_trace(mut self, trace: Option<String>) -> Self {
-        self.enqueue.default_trace = trace;
+        self.enqueue.batches.default_trace = trace;
         self
     }
 
@@ -99,13 +99,13 @@ where
     pub(crate) fn answered(&mut self, reply: Result<Reply, ClientError>) {
         match reply.and_then(|reply| Ok(responses(reply, self.is_chain)?)) {
             Ok(responses) => self.answers.extend(responses.into_iter().map(Ok)),
-            Err(error) => self.enqueue.fail(failed(error)),
+            Err(error) => self.enqueue.batches.fail(failed(error)),
         }
     }
 
     /// Whether the caller has to roll back.
     pub(crate) fn has_failed(&self) -> bool {
-        self.enqueue.has_failed()
+        self.enqueue.batches.has_failed()
     }
 
     /// The jobs, in the order of the tasks.

@@ -16,7 +16,7 @@ use crate::error::{Error, ErrorKind};
 use crate::job::decode::{DecodeError, decode_job};
 use crate::job::enqueued::Enqueued;
 use crate::job::id::JobId;
-use crate::job::submit::{MaybeOwned, NewJob, checked_payload};
+use crate::job::submit::{EncodedTask, MaybeOwned, NewJob, checked_payload};
 use crate::job::task::{Merge, Pending, Task};
 use crate::panic_boundary::{Contained, guarded, log_safely};
 use crate::queue::queries::keyed::{Candidate, Decision, Found, KeyedJob, Stance};
@@ -32,11 +32,11 @@ const MAX_ROUNDS: u32 = 100;
 const MAX_SKIPPED: usize = 16;
 
 /// A task that has a key or coalesces, or one in the same lane.
-pub(super) struct KeyedTask<'a, T> {
+pub(super) struct KeyedTask<'a> {
     /// In its batch.
     pub(super) position: usize,
     /// `None` without a key.
-    task: Option<MaybeOwned<'a, T>>,
+    task: Option<Box<dyn Merges + 'a>>,
     /// The task's own job, before any merge.
     own: Arc<NewJob>,
     max_payload: usize,
@@ -47,8 +47,8 @@ pub(super) struct KeyedTask<'a, T> {
     done: bool,
 }
 
-impl<'a, T: Task> KeyedTask<'a, T> {
-    pub(super) fn new(position: usize, task: Option<MaybeOwned<'a, T>>, own: NewJob, max_payload: usize) -> Self {
+impl<'a> KeyedTask<'a> {
+    pub(super) fn new(position: usize, (own, task): AnyTask<'a>, max_payload: usize) -> Self {
         let own = Arc::new(own);
         let next = KeyedJob { job: Arc::clone(&own), stance: None, skip: Vec::new() };
         Self { position, task, own, max_payload, next, rounds: 0, until: None, done: false }
@@ -115,7 +115,7 @@ impl<'a, T: Task> KeyedTask<'a, T> {
         let what = format!(
             "the job was not enqueued: the pending {} with the key {key:?} has changed {MAX_ROUNDS} times while \
              `merge` decided about it; try again later",
-            T::KIND
+            self.own.kind
         );
         Error::new(ErrorKind::Contended, what)
     }
@@ -123,21 +123,26 @@ impl<'a, T: Task> KeyedTask<'a, T> {
     /// Decides about the pending job. Skips it if this code can't read it.
     fn meet(&mut self, candidate: Candidate) -> Result<(), Error> {
         let Candidate { id, version, found } = candidate;
-        let pending = match found.and_then(|found| pending::<T>(id, found)) {
-            Ok(pending) => pending,
+        let kind = &self.own.kind;
+        let merged = found.and_then(|found| match &self.task {
+            Some(task) => task.merge_with(id, found, &self.own, self.max_payload),
+            None => Ok(Err("found no task".to_owned())),
+        });
+        let (decision, job) = match merged {
+            Ok(Ok(decided)) => decided?,
+            Ok(Err(panic)) => {
+                let what = format!("the job was not enqueued: merging a {kind} with the pending job {id} {panic}");
+                return Err(Error::new(ErrorKind::Merge, what));
+            }
             Err(why) => {
                 log_safely(
                     Level::Warn,
-                    format_args!("an enqueue skips the pending job {id}, a {} with the same dedup key: {why}", T::KIND),
+                    format_args!("an enqueue skips the pending job {id}, a {kind} with the same dedup key: {why}"),
                 );
                 self.skip(id);
                 return Ok(());
             }
         };
-        let (decision, job) = self.merge(pending).unwrap_or_else(|panic| {
-            let what = format!("the job was not enqueued: merging a {} with the pending job {id} {panic}", T::KIND);
-            Err(Error::new(ErrorKind::Merge, what))
-        })?;
         self.next.job = job;
         self.next.stance = Some(Stance { decision, expected: version });
         Ok(())
@@ -149,42 +154,70 @@ impl<'a, T: Task> KeyedTask<'a, T> {
             self.next.stance = Some(Stance { decision: Decision::Independent, expected: "*".to_owned() });
         }
     }
+}
 
-    /// Returns the decision and the job to store, or the text of the first panic.
-    ///
-    /// Each step has a guard of its own, and the user's values stay outside of the guards. Otherwise a panic would
-    /// unwind through them, and a second one in their `Drop` would end the process.
-    fn merge(&self, pending: Pending<T>) -> Result<Result<(Decision, Arc<NewJob>), Error>, String> {
-        let merge = self.task.as_ref().and_then(MaybeOwned::borrow).ok_or_else(|| "found no task".to_owned());
-        let merge = merge.and_then(|task| guarded(|| task.merge(&pending)));
-        let Pending { task, carry, .. } = pending;
-        let ended = [Contained::new(task).end(), Contained::new(carry).end()];
-        let merge = merge?;
-        let decided = guarded(|| self.decide(&merge));
-        let merged = if let Merge::With { task, carry } = merge {
-            [Contained::new(task).end(), Contained::new(carry).end()]
-        } else {
-            [Ok(()), Ok(())]
-        };
-        let decided = decided?;
-        ended.into_iter().chain(merged).collect::<Result<(), _>>().map(|()| decided)
-    }
+/// A job, with its task if that may have to merge. The task has lost its type, so that the code for
+/// batches and keys is compiled only once.
+pub(super) type AnyTask<'a> = (NewJob, Option<Box<dyn Merges + 'a>>);
 
-    fn decide(&self, merge: &Merge<T>) -> Result<(Decision, Arc<NewJob>), Error> {
-        let own = || Arc::clone(&self.own);
-        Ok(match merge {
-            Merge::Keep => (Decision::Keep, own()),
-            Merge::Replace => (Decision::Replace, own()),
-            Merge::Independent => (Decision::Independent, own()),
-            Merge::With { task, carry } => {
-                let payload = checked_payload::<T>(encode(task), self.max_payload)?;
-                let carry = carry.as_ref().map(encode).transpose();
-                let carry = carry.map_err(|cause| not_encoded(&format!("the merged carry of {}", T::KIND), cause))?;
-                let priority = self.own.priority.min(task.priority());
-                (Decision::With(carry), Arc::new(self.own.with(priority, payload)))
-            }
-        })
+pub(super) fn without_type<T: Task>((job, task): EncodedTask<'_, T>) -> AnyTask<'_> {
+    match task {
+        Some(task) => (job, Some(Box::new(task))),
+        None => (job, None),
     }
+}
+
+/// The decision and the job to store.
+type Decided = Result<(Decision, Arc<NewJob>), Error>;
+
+/// The same, or the text of the first panic.
+type Merged = Result<Decided, String>;
+
+/// The part of a merge that needs the type of the task.
+pub(super) trait Merges: Send + Sync {
+    /// `own` is the job of this task. The error says why the pending job can't be read.
+    fn merge_with(&self, id: i64, found: Found, own: &Arc<NewJob>, max_payload: usize) -> Result<Merged, String>;
+}
+
+impl<T: Task> Merges for MaybeOwned<'_, T> {
+    fn merge_with(&self, id: i64, found: Found, own: &Arc<NewJob>, max_payload: usize) -> Result<Merged, String> {
+        Ok(merge(self.borrow(), pending(id, found)?, own, max_payload))
+    }
+}
+
+/// Each step has a guard of its own, and the user's values stay outside of the guards. Otherwise a panic would
+/// unwind through them, and a second one in their `Drop` would end the process.
+fn merge<T: Task>(task: Option<&T>, pending: Pending<T>, own: &Arc<NewJob>, max_payload: usize) -> Merged {
+    let merge = match task {
+        Some(task) => guarded(|| task.merge(&pending)),
+        None => Err("found no task".to_owned()),
+    };
+    let Pending { task, carry, .. } = pending;
+    let ended = Contained::new(task).end().and(Contained::new(carry).end());
+    let merge = merge?;
+    let decided = guarded(|| decide(&merge, own, max_payload));
+    let merged = match merge {
+        Merge::With { task, carry } => Contained::new(task).end().and(Contained::new(carry).end()),
+        _ => Ok(()),
+    };
+    let decided = decided?;
+    ended.and(merged)?;
+    Ok(decided)
+}
+
+fn decide<T: Task>(merge: &Merge<T>, own: &Arc<NewJob>, max_payload: usize) -> Decided {
+    Ok(match merge {
+        Merge::Keep => (Decision::Keep, Arc::clone(own)),
+        Merge::Replace => (Decision::Replace, Arc::clone(own)),
+        Merge::Independent => (Decision::Independent, Arc::clone(own)),
+        Merge::With { task, carry } => {
+            let payload = checked_payload(T::KIND, encode(task), max_payload)?;
+            let carry = carry.as_ref().map(encode).transpose();
+            let carry = carry.map_err(|cause| not_encoded(&format!("the merged carry of {}", T::KIND), cause))?;
+            let priority = own.priority.min(task.priority());
+            (Decision::With(carry), Arc::new(own.with(priority, payload)))
+        }
+    })
 }
 
 /// Decodes the pending job, or says why it can't be read.

@@ -9,23 +9,22 @@ use std::mem;
 use crate::error::{Error, ErrorKind};
 use crate::job::enqueued::{Effect, Enqueued};
 use crate::job::id::JobId;
-use crate::job::submit::{EncodedTask, NewJobs};
-use crate::job::task::Task;
+use crate::job::submit::NewJobs;
 
 use super::call::{KeyedRequest, Request, Response};
 use super::keyed::MAX_KEYED;
-use super::merging::KeyedTask;
+use super::merging::{AnyTask, KeyedTask};
 
 /// The most keyed tasks whose requests are sent at once. They fill two statements, so one is ready when the other is
 /// done.
 const MAX_KEYED_REQUESTS: usize = 200;
 
-pub(crate) struct TaskBatch<'a, T: Task> {
+pub(crate) struct TaskBatch<'a> {
     /// The jobs without keys, until they are sent.
     rows: Option<NewJobs>,
     /// The position of each row's task in the batch.
     row_positions: Vec<usize>,
-    keyed: Vec<KeyedTask<'a, T>>,
+    keyed: Vec<KeyedTask<'a>>,
     /// The tasks of `keyed` go in chains. Otherwise they are sorted by their keys.
     is_chained: bool,
     /// The indexes in `keyed` whose keys are still to be locked, in this order.
@@ -53,15 +52,15 @@ enum SentPart {
     Lock,
 }
 
-impl<'a, T: Task> TaskBatch<'a, T> {
-    pub(crate) fn new(tasks: Vec<EncodedTask<'a, T>>, max_payload: usize) -> Self {
+impl<'a> TaskBatch<'a> {
+    pub(super) fn new(tasks: Vec<AnyTask<'a>>, max_payload: usize) -> Self {
         let states = vec![TaskState::Open; tasks.len()];
         let (mut rows, mut row_positions, mut keyed) = (Vec::new(), Vec::new(), Vec::new());
         let lanes: BTreeSet<String> =
             tasks.iter().filter(|(job, _)| job.has_key()).filter_map(|(job, _)| job.lane.clone()).collect();
         for (position, (job, task)) in tasks.into_iter().enumerate() {
             if job.has_key() || job.lane.as_ref().is_some_and(|lane| lanes.contains(lane)) {
-                keyed.push(KeyedTask::new(position, task, job, max_payload));
+                keyed.push(KeyedTask::new(position, (job, task), max_payload));
             } else {
                 rows.push(job);
                 row_positions.push(position);
@@ -216,7 +215,7 @@ impl<'a, T: Task> TaskBatch<'a, T> {
 }
 
 /// Two tasks share a lane, or only one of their keys. A sort by both keys could swap them.
-fn order_matters<T: Task>(tasks: &[KeyedTask<'_, T>]) -> bool {
+fn order_matters(tasks: &[KeyedTask<'_>]) -> bool {
     let (mut lanes, mut by_once, mut by_dedup) = (BTreeSet::new(), BTreeMap::new(), BTreeMap::new());
     tasks.iter().any(|task| {
         let [once, dedup] = task.keys();

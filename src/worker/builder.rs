@@ -5,7 +5,7 @@ use std::hash::{BuildHasher, RandomState};
 use crate::connection::database::Database;
 use crate::error::Error;
 use crate::worker::Rules;
-use crate::worker::kinds::Registry;
+use crate::worker::kinds::Kinds;
 use crate::worker::settings::{Config, worker_name};
 
 /// The setters of a builder that has a field `config: Config` and a field `database: Option<Database>`.
@@ -255,15 +255,15 @@ macro_rules! builder_setters {
 pub(crate) use builder_setters;
 
 /// Checks the settings, and turns them into the engine's rules.
-pub(crate) fn assemble<R>(
+pub(crate) fn assemble(
     mut config: Config,
     database: Option<Database>,
-    registry: &Registry<R>,
+    kinds: &Kinds,
 ) -> Result<(Rules, Database), Error> {
     config.validate()?;
     config.limit_to_shared_slots();
     config.features.check()?;
-    let kinds = registry.rules(&config)?;
+    let kinds = kinds.rules(&config)?;
     let database = database.map_or_else(Database::from_env, Ok)?;
     database.check_tls()?;
     database.watched().check_tls()?;

@@ -61,7 +61,7 @@ impl Engine {
         rules: Rules,
         features: fn(&WorkerContext) -> Duties,
         now: Instant,
-        wake: impl Fn() + Send + Sync + 'static,
+        wake: Box<dyn Fn() + Send + Sync>,
     ) -> Self {
         let cx = WorkerContext::new(rules, now);
         let mut others: Duties = vec![

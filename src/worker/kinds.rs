@@ -107,17 +107,22 @@ pub(crate) enum Share {
 
 /// The kinds of a worker. `R` runs the handler of a kind, whatever its type.
 pub(crate) struct Registry<R> {
-    entries: Vec<Entry<R>>,
+    pub(crate) kinds: Kinds,
+    runners: Vec<R>,
 }
 
-struct Entry<R> {
+/// The kinds without their runners, so that their checks are compiled only once.
+pub(crate) struct Kinds {
+    entries: Vec<Entry>,
+}
+
+struct Entry {
     kind: &'static str,
     formerly: &'static [&'static str],
     type_name: &'static str,
     share: Share,
     blocking: bool,
     policies: fn() -> Policies,
-    runner: R,
 }
 
 /// The settings in the task's type.
@@ -133,11 +138,12 @@ struct Policies {
 
 impl<R> Registry<R> {
     pub(crate) fn new() -> Self {
-        Self { entries: Vec::new() }
+        Self { kinds: Kinds { entries: Vec::new() }, runners: Vec::new() }
     }
 
     pub(crate) fn add<T: Task>(&mut self, runner: R, share: Share, blocking: bool) {
-        self.entries.push(Entry {
+        self.runners.push(runner);
+        self.kinds.entries.push(Entry {
             kind: T::KIND,
             formerly: T::FORMERLY,
             type_name: type_name::<T>(),
@@ -152,15 +158,16 @@ impl<R> Registry<R> {
                 follow_up: T::follow_up(),
                 limits: T::limits(),
             },
-            runner,
         });
     }
 
-    /// The runners of the kinds, in the order of [`rules`](Self::rules).
+    /// The runners of the kinds, in the order of [`rules`](Kinds::rules).
     pub(crate) fn into_runners(self) -> Vec<R> {
-        self.entries.into_iter().map(|entry| entry.runner).collect()
+        self.runners
     }
+}
 
+impl Kinds {
     /// Checks the kinds and reads their settings.
     pub(crate) fn rules(&self, config: &Config) -> Result<Vec<KindRule>, Error> {
         if self.entries.is_empty() {
@@ -198,7 +205,7 @@ impl<R> Registry<R> {
     }
 }
 
-impl<R> Entry<R> {
+impl Entry {
     fn rule(&self, config: &Config) -> Result<KindRule, Error> {
         names(self.kind, self.formerly).try_for_each(check_kind)?;
         let policies = guarded(self.policies).map_err(|panic| {
@@ -273,7 +280,7 @@ mod tests {
     fn refusal(add: fn(&mut Registry<()>)) -> (ErrorKind, String) {
         let mut registry = Registry::new();
         add(&mut registry);
-        let error = registry.rules(&Config::new(2)).unwrap_err();
+        let error = registry.kinds.rules(&Config::new(2)).unwrap_err();
         (error.kind(), error.to_string())
     }
 
@@ -282,7 +289,7 @@ mod tests {
         let one = |registry: &mut Registry<()>| registry.add::<SendEmail>((), Share::Any, false);
         let mut registry = Registry::new();
         one(&mut registry);
-        assert!(registry.rules(&Config::new(2)).unwrap()[0].names().eq(["send_email", "mail"]));
+        assert!(registry.kinds.rules(&Config::new(2)).unwrap()[0].names().eq(["send_email", "mail"]));
         for (add, name) in [
             (
                 (|registry| {

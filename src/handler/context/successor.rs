@@ -55,7 +55,7 @@ impl<C> Context<C> {
         if let Some(why) = self.why_not_continue::<T>() {
             return Err(TaskError::permanent(Error::new(ErrorKind::Config, format!("continue_as: {why}"))));
         }
-        let payload = checked_payload::<T>(encode(task), MAX_PAYLOAD).map_err(TaskError::permanent)?;
+        let payload = checked_payload(T::KIND, encode(task), MAX_PAYLOAD).map_err(TaskError::permanent)?;
         let lane = if self.facts.lane.is_some() { None } else { task.lane() };
         let lane = lane.map(|lane| lane.checked(T::KIND)).transpose().map_err(TaskError::permanent)?;
         self.successor = Some(Box::new(Successor { kind: T::KIND, payload, lane }));

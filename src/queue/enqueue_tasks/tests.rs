@@ -118,7 +118,7 @@ fn the_first_failure_counts_and_says_what_is_in_doubt() {
         enqueue.answered([stored(MAX_BATCH)]);
         enqueue.next_requests().unwrap();
         enqueue.look_ahead();
-        assert!(enqueue.next.is_none(), "the third cannot be written");
+        assert!(enqueue.batches.next.is_none(), "the third cannot be written");
         enqueue.answered([fail(kind)]);
         assert!(enqueue.next_requests().is_none());
         let error = enqueue.finish().unwrap_err();

@@ -54,12 +54,12 @@ fn letter(text: &str) -> Letter {
     Letter(text.to_owned())
 }
 
-fn batch(texts: &[&str]) -> TaskBatch<'static, Letter> {
+fn batch(texts: &[&str]) -> TaskBatch<'static> {
     of(texts.iter().map(|text| letter(text).into()))
 }
 
-fn of(tasks: impl IntoIterator<Item = Submit<'static, Letter>>) -> TaskBatch<'static, Letter> {
-    TaskBatch::new(tasks.into_iter().map(|task| task.into_job(MB).unwrap()).collect(), MB)
+fn of(tasks: impl IntoIterator<Item = Submit<'static, Letter>>) -> TaskBatch<'static> {
+    TaskBatch::new(tasks.into_iter().map(|task| without_type(task.into_job(MB).unwrap())).collect(), MB)
 }
 
 const MB: usize = 1_000_000;
@@ -90,7 +90,7 @@ fn stored(id: i64, effect: Effect) -> KeyedResponse {
     KeyedResponse::Stored(Enqueued { id: JobId(id), effect })
 }
 
-impl TaskBatch<'_, Letter> {
+impl TaskBatch<'_> {
     fn keyed(&mut self) -> Vec<KeyedRequest> {
         let keyed = |request| match request {
             Request::Keyed(call) => call,

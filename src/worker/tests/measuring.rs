@@ -87,7 +87,7 @@ struct Run {
 fn drive(concurrency: usize, jobs: usize) -> Run {
     let began = Instant::now();
     let mut server = Server::default();
-    let mut engine = Engine::new(rules(concurrency), crate::features::registry::duties, began, || {});
+    let mut engine = Engine::new(rules(concurrency), crate::features::registry::duties, began, Box::new(|| {}));
     let (mut steps, mut done, mut inputs) = (0, 0, Vec::new());
     while done < jobs {
         let now = Instant::now();

@@ -128,7 +128,7 @@ fn more_reserved_slots_than_there_are_make_no_worker() {
         registry.add::<Receipt>((), Share::AtLeast(slots), false);
         let mut config = Config::new(2);
         config.concurrency = 4;
-        registry.rules(&config).map_err(|error| (error.kind(), error.to_string()))
+        registry.kinds.rules(&config).map_err(|error| (error.kind(), error.to_string()))
     };
     assert!(rules(4).is_ok());
     let (kind, text) = rules(5).unwrap_err();

@@ -378,7 +378,8 @@ impl World {
         self.nodes.push(node);
         let woken = Arc::clone(&self.woken);
         let wake = move || woken.lock().unwrap().push(index);
-        self.nodes[index].engine = Some(Engine::new(rules, crate::features::registry::duties, self.now(index), wake));
+        self.nodes[index].engine =
+            Some(Engine::new(rules, crate::features::registry::duties, self.now(index), Box::new(wake)));
         self.drive(index);
         index
     }

@@ -140,7 +140,7 @@ struct Story {
     now: Instant,
     table: Table,
     queues: Vec<SimQueue>,
-    callers: Vec<TaskBatch<'static, Add>>,
+    callers: Vec<TaskBatch<'static>>,
     /// Callers that have something to ask.
     asking: VecDeque<usize>,
 }
@@ -155,7 +155,7 @@ impl Story {
         };
         let caller = |nth: u64| {
             let task = Submit::from(Add(nth % COUNTERS, nth + 1));
-            TaskBatch::new(vec![task.into_job(MB).unwrap()], MB)
+            TaskBatch::new(vec![without_type(task.into_job(MB).unwrap())], MB)
         };
         Self {
             random: seed,
