@@ -67,6 +67,8 @@ LANGUAGE plpgsql
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 AS $venturi_apply_declarations$
+DECLARE
+  single record;
 BEGIN
   kinds := ARRAY(
     SELECT k.kind FROM (SELECT DISTINCT unnest(kinds)) k (kind)
@@ -79,6 +81,34 @@ BEGIN
     RETURN;
   END IF;
   PERFORM pg_advisory_xact_lock(hashtextextended('venturi declarations ' || (current_schemas(false))[2], 0));
+
+  -- Most kinds have never had another name. To compile and plan the functions that find the names
+  -- of a kind would be most of what it costs to start their worker.
+  IF NOT EXISTS (SELECT FROM kind_state s WHERE s.kind = ANY (kinds) AND s.names IS NOT NULL)
+    AND NOT EXISTS (
+      SELECT FROM declaration d WHERE d.kind = ANY (kinds) AND cardinality(d.names) > 1)
+  THEN
+    FOR single IN
+      SELECT ARRAY[d.kind] AS names,
+        bool_or(coalesce(d.per_lane, d.in_all, d.lane_starts, d.kind_starts) IS NOT NULL)
+          OR bool_or(d.ordered)
+          -- Limits that the code no longer has must be deleted.
+          OR EXISTS (
+            SELECT FROM limits l WHERE l.kind = d.kind AND l.lane = '' AND l.declared OFFSET 0)
+          AS has_limits
+      FROM declaration d
+      WHERE d.kind = ANY (kinds) AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker OFFSET 0)
+      GROUP BY d.kind
+      ORDER BY d.kind
+    LOOP
+      IF single.has_limits THEN
+        PERFORM store_strictest_limits(single.names);
+      END IF;
+      PERFORM store_policy(single.names);
+    END LOOP;
+    RETURN;
+  END IF;
+
   kinds := ARRAY(
     SELECT DISTINCT declared[1]
     FROM (SELECT unnest(kinds) UNION SELECT unnest(s.names) FROM kind_state s WHERE s.kind = ANY (kinds)) k (kind), declared_names(k.kind) declared
@@ -129,8 +159,18 @@ AS $venturi_expire_workers$
 DECLARE
   grace   CONSTANT interval := '45 seconds';
   expired CONSTANT text[] := ARRAY(SELECT w.name FROM worker w WHERE w.expires_at <= now() ORDER BY w.name);
+  -- This is seldom true, so most workers start and stop without compiling the functions for it.
+  has_doubts_or_names CONSTANT boolean := EXISTS (
+    SELECT
+    FROM worker w, unnest(w.kinds) own (kind)
+    WHERE w.seen_at = now()
+      AND (EXISTS (SELECT FROM policy p WHERE p.kind = own.kind AND p.is_in_doubt OFFSET 0)
+        OR EXISTS (
+          SELECT FROM kind_state s WHERE s.kind = own.kind AND s.names IS NOT NULL OFFSET 0)));
 BEGIN
-  PERFORM confirm_policies();
+  IF has_doubts_or_names THEN
+    PERFORM confirm_policies();
+  END IF;
   IF expired <> '{}' THEN
     UPDATE worker u SET remove_at = now() + grace WHERE u.name = ANY (ARRAY(
       SELECT w.name FROM worker w
@@ -138,8 +178,13 @@ BEGIN
       FOR UPDATE SKIP LOCKED));
     PERFORM remove_workers();
   END IF;
-  IF continue_moves(kinds_of_caller()) THEN
-    RETURN 0;
+  IF has_doubts_or_names THEN
+    IF continue_moves(kinds_of_caller()) THEN
+      RETURN 0;
+    END IF;
+  END IF;
+  IF expired = '{}' THEN
+    RETURN NULL;
   END IF;
   RETURN (SELECT min(extract(epoch FROM greatest(w.remove_at, now()) - now())) FROM worker w WHERE w.name = ANY (expired));
 END

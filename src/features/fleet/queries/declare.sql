@@ -30,5 +30,9 @@ stored AS (
   -- The code of a worker never changes. This only returns the row.
   ON CONFLICT (kind, worker) DO UPDATE SET names = excluded.names
   RETURNING d.kind)
-SELECT {schema}.expire_workers($3::bool) AS again_in, {schema}.unjoined_kinds($7::text[], $8::text[]) AS unjoined
+SELECT {schema}.expire_workers($3::bool) AS again_in,
+  -- Without former names there is nothing to join, and no need to compile the function.
+  CASE WHEN $7::text[] = $8::text[] THEN '{}'::text[]
+       ELSE {schema}.unjoined_kinds($7::text[], $8::text[])
+  END AS unjoined
 FROM {schema}.apply_declarations(ARRAY(SELECT s.kind FROM stored s))
