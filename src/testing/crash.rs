@@ -6,6 +6,7 @@ use std::sync::Arc;
 use futures_lite::future::block_on;
 
 use super::across::Across;
+use super::reuse::ReusedSchema;
 use super::schema::TestSchema;
 use super::statements;
 use crate::connection::database::Database;
@@ -25,7 +26,7 @@ const MOST_DEAD_JOBS: usize = 10;
 /// Plays a scenario once for each point at which a worker can die, to find effects that a handler repeats or loses.
 ///
 /// The scenario enqueues jobs, runs workers on the given schema, and checks the effects. Its first play records the points: before and
-/// after each step and commit, and before each result and handover. Each further play gets a new schema, and one run is interrupted at one point.
+/// after each step and commit, and before each result and handover. Each further play gets the emptied schema, and one run is interrupted at one point.
 /// Its handler unwinds, so open transactions roll back. The crash counts as a failure, and the job runs again at once if it has an
 /// attempt left.
 ///
@@ -86,7 +87,7 @@ pub struct CrashFailure {
 }
 
 impl CrashTest {
-    /// Creates its schemas in the database that the environment variable `DATABASE_URL` names.
+    /// Creates its schema in the database that the environment variable `DATABASE_URL` names.
     ///
     /// # Errors
     /// As [`Database::from_env`].
@@ -94,7 +95,7 @@ impl CrashTest {
         Ok(Self::within(&Database::from_env()?))
     }
 
-    /// Creates its schemas in this database.
+    /// Creates its schema in this database.
     pub fn within(database: &Database) -> Self {
         Self { database: database.clone(), has_atomic_steps: false }
     }
@@ -147,14 +148,15 @@ impl CrashTest {
         scenario: &mut impl AsyncFnMut(&TestSchema) -> Result<(), TaskError>,
     ) -> Result<CrashReport, CrashFailure> {
         let plan = |target: Option<&Point>| prepare(Crashes::at(target.cloned(), self.has_atomic_steps));
-        let points = self.play(plan(None), scenario).await?;
+        let mut schema = ReusedSchema::within(&self.database);
+        let points = Self::play(&mut schema, plan(None), scenario).await?;
         if points.is_empty() {
             let message = "the scenario has run no job; give its workers `schema.database()`".to_owned();
             return Err(CrashFailure { point: None, message });
         }
         let mut report = CrashReport::default();
         for point in points.iter().filter(|point| point.nth <= VISITS) {
-            let has_crashed = self.play(plan(Some(point)), scenario).await?.contains(point);
+            let has_crashed = Self::play(&mut schema, plan(Some(point)), scenario).await?.contains(point);
             if has_crashed { &mut report.crashed } else { &mut report.not_reached }.push(point.to_string());
         }
         Ok(report)
@@ -162,14 +164,12 @@ impl CrashTest {
 
     /// Returns the points that the runs have come to.
     async fn play(
-        &self,
+        schema: &mut ReusedSchema,
         crashes: Crashes,
         scenario: &mut impl AsyncFnMut(&TestSchema) -> Result<(), TaskError>,
     ) -> Result<Vec<Point>, CrashFailure> {
         let crashes = Arc::new(crashes);
-        let mut database = self.database.clone();
-        database.crashes = Some(Arc::clone(&crashes));
-        let result = match TestSchema::within(&database) {
+        let result = match schema.for_play(&crashes) {
             Ok(schema) => {
                 let play = async { scenario(&schema).await.map_err(|error| error.to_string()) };
                 let play = Box::pin(play);

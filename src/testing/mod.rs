@@ -35,6 +35,7 @@ mod advance;
 mod crash;
 pub(crate) mod drained;
 mod expected;
+mod reuse;
 mod schema;
 pub(crate) mod statements;
 

@@ -12,7 +12,7 @@ use crate::job::task::Task;
 use crate::panic_boundary::log_safely;
 #[cfg(feature = "schedules")]
 use crate::testing::statements::fire_schedule;
-use crate::testing::statements::{execute, migrate, wait_for_jobs};
+use crate::testing::statements::{check_schema, execute, migrate, wait_for_jobs};
 use crate::worker::builder::random_seed;
 
 use super::advance;
@@ -23,8 +23,8 @@ const PREFIX: &str = "venturi_test_";
 
 /// A schema with venturi's tables, for one test.
 ///
-/// Dropping this value drops the schema with everything in it, also when the test panics. Each test can have a schema
-/// of its own, so tests can run at the same time in one database.
+/// Dropping this value drops the schema that it has created, with everything in it, also when the test panics. Each test
+/// can have a schema of its own, so tests can run at the same time in one database.
 ///
 /// Drop workers and queues first. They can't work without the schema, and an open transaction delays the drop by up to
 /// 5 seconds.
@@ -44,6 +44,8 @@ const PREFIX: &str = "venturi_test_";
 #[derive(Debug)]
 pub struct TestSchema {
     database: Database,
+    /// This value has created the schema, and drops it.
+    is_owner: bool,
 }
 
 impl TestSchema {
@@ -61,9 +63,34 @@ impl TestSchema {
     /// As the front-ends' `migrate`. The role needs the privilege to create schemas.
     pub fn within(database: &Database) -> Result<Self, Error> {
         let name = format!("{PREFIX}{:016x}", random_seed());
-        let this = Self { database: database.clone().schema(&name)? };
+        let this = Self { database: database.clone().schema(&name)?, is_owner: true };
         migrate(&this.database)?;
         Ok(this)
+    }
+
+    /// Uses the schema that `database` names, which is migrated already. Dropping this value leaves it as it is.
+    ///
+    /// It is for a test with a database of its own, such as the copy of a template. Never give it the database of a live
+    /// application, because [`advance`](Self::advance) changes all jobs.
+    ///
+    /// ```no_run
+    /// use venturi::Database;
+    /// use venturi::testing::TestSchema;
+    ///
+    /// let schema = TestSchema::existing(&Database::new("postgres://localhost/copy_of_the_template")?)?;
+    /// assert_eq!(schema.name(), "venturi");
+    /// # Ok::<(), venturi::Error>(())
+    /// ```
+    ///
+    /// # Errors
+    /// As `Queue::connect`, such as [`ErrorKind::SchemaMissing`](crate::ErrorKind::SchemaMissing).
+    pub fn existing(database: &Database) -> Result<Self, Error> {
+        check_schema(database)?;
+        Ok(Self::borrowing(database.clone()))
+    }
+
+    pub(super) fn borrowing(database: Database) -> Self {
+        Self { database, is_owner: false }
     }
 
     /// The database with this schema, for the test's queues and workers.
@@ -162,6 +189,9 @@ impl TestSchema {
 
 impl Drop for TestSchema {
     fn drop(&mut self) {
+        if !self.is_owner {
+            return;
+        }
         let drop_it = format!("DROP SCHEMA IF EXISTS {} CASCADE", self.database.schema_name().quoted());
         if let Err(error) = execute(&self.database, &drop_it) {
             // Don't panic. The test may be panicking already, and a second panic would end the process.

@@ -3,6 +3,7 @@
 
 mod lanes;
 mod locks;
+mod reuse;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
@@ -14,6 +15,8 @@ use venturi::{
     Backoff, Database, DedupKey, ErrorKind, JobFilter, JobId, JobStatus, JournalEvent, Outcome, RawJob, Submit, Task,
     TaskError,
 };
+
+use crate::harness::spare::SpareSchema;
 
 const HOUR: Duration = Duration::from_secs(3_600);
 
@@ -53,7 +56,12 @@ fn invite(guest: &str) -> Invite {
     Invite { guest: guest.to_owned() }
 }
 
-fn schema() -> TestSchema {
+fn schema() -> SpareSchema {
+    SpareSchema::new()
+}
+
+/// For the tests of how a schema is created and dropped.
+fn new_schema() -> TestSchema {
     let url = cluster::shared_url().expect("a server");
     TestSchema::within(&Database::new(&url).expect("a DSN")).expect("a schema")
 }
@@ -167,10 +175,14 @@ mod futures {
 
 /// Runs a body with each front-end, each in its own schema.
 fn with_each(body: impl Fn(&TestSchema, &dyn Front)) {
-    let schema_of_threads = schema();
-    body(&schema_of_threads, &threads::Blocking(schema_of_threads.database()));
-    let schema_of_futures = schema();
-    body(&schema_of_futures, &futures::Async(schema_of_futures.database()));
+    for is_async in test_support::front_ends([false, true]) {
+        let schema = schema();
+        if is_async {
+            body(&schema, &futures::Async(schema.database()));
+        } else {
+            body(&schema, &threads::Blocking(schema.database()));
+        }
+    }
 }
 
 #[test]
@@ -295,7 +307,7 @@ fn exists(name: &str) -> bool {
 
 #[test]
 fn a_schema_goes_with_its_test_also_by_a_panic() {
-    let schema = schema();
+    let schema = new_schema();
     let name = schema.name().to_owned();
     assert!(exists(&name));
     let dying = AssertUnwindSafe(move || {
@@ -308,7 +320,7 @@ fn a_schema_goes_with_its_test_also_by_a_panic() {
 
 #[test]
 fn raw_jobs_are_stored_in_their_order_or_say_how_far_they_came() {
-    for is_async in [false, true] {
+    for is_async in test_support::front_ends([false, true]) {
         let schema = schema();
         let enqueue = |jobs: Vec<RawJob>| {
             if is_async {
