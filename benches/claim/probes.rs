@@ -6,7 +6,7 @@ use postgres::types::ToSql;
 use postgres::{Client, Statement};
 
 use super::situations::{OWN, Situation};
-use crate::support::Result;
+use crate::support::{Result, statements};
 
 /// The extra rows that a claim reads first.
 const SPARE: i32 = 4;
@@ -72,21 +72,15 @@ impl Probe {
     }
 
     /// The library's own text.
-    fn text(self, schema: &str) -> String {
-        let text = match self {
-            Self::Claim { .. } | Self::ClaimFrom { .. } => include_str!("../../tests/snapshots/claim.sql"),
-            Self::Stale { .. } => include_str!("../../src/worker/recovery/queries/stale.sql"),
-            Self::Promote { .. } => include_str!("../../tests/snapshots/promote.sql"),
-            Self::NextWork => include_str!("../../src/worker/queries/next_work.sql"),
-            Self::DueSchedules => include_str!("../../src/features/schedule/queries/due_schedules.sql"),
+    fn text(self, schema: &str) -> Result<String> {
+        let name = match self {
+            Self::Claim { .. } | Self::ClaimFrom { .. } => "claim",
+            Self::Stale { .. } => "stale",
+            Self::Promote { .. } => "promote",
+            Self::NextWork => "next_work",
+            Self::DueSchedules => "due_schedules",
         };
-        text.replace("{schema}", schema)
-            .replace("\"venturi\"", schema)
-            .replace("{state.scheduled}", "1")
-            .replace("{state.claimed}", "2")
-            .replace("{event.before_steps}", "12")
-            .replace("{event.step}", "13")
-            .replace("{event.children}", "15")
+        statements::text(name, schema)
     }
 
     /// The parameters, in the order of their numbers in the text.
@@ -155,7 +149,7 @@ impl Prepared {
     pub(crate) fn new(client: &mut Client, probe: Probe, situation: &Situation) -> Result<Self> {
         let kinds: Vec<String> = (0..situation.kinds).map(kind).collect();
         let schema = situation.schema();
-        let statement = client.prepare(&probe.text(&schema))?;
+        let statement = client.prepare(&probe.text(&schema)?)?;
         let rows = match probe {
             Probe::Claim { want } | Probe::ClaimFrom { want } => {
                 // The first row has no job.

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::Settings;
 use crate::support::numbers::{median, microseconds, rounded};
 use crate::support::server::Server;
-use crate::support::{Result, session};
+use crate::support::{Result, session, statements};
 
 const JOBS_OF_SAMPLE: usize = 320;
 
@@ -47,8 +47,7 @@ impl Worker {
              SELECT n % {kinds}, n / {kinds} % 100, -1, 'null', clock_timestamp() FROM generate_series(1, {jobs}) n"
         ))?;
         let mut client = session::open(server)?;
-        let exchange = client
-            .prepare(&include_str!("../../tests/snapshots/exchange_in_lanes.sql").replace("\"venturi\"", &schema))?;
+        let exchange = client.prepare(&statements::text("exchange_in_lanes", &schema)?)?;
         let kinds = (0..kinds).map(|nth| nth.to_string()).collect();
         let mut it = Self { client, exchange, kinds, running: Vec::new(), times: Vec::new() };
         while !it.client.query(&format!("SELECT FROM {schema}.lane_change LIMIT 1"), &[])?.is_empty() {

@@ -11,6 +11,7 @@ pub(crate) mod process;
 pub(crate) mod reference;
 pub(crate) mod server;
 pub(crate) mod session;
+pub(crate) mod statements;
 
 use std::error::Error;
 use std::process::ExitCode;

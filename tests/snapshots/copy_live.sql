@@ -1,4 +1,0 @@
--- copy_live: insert many jobs, under ids that were reserved.
--- Rows: none.  Locks: none on other rows.  Index: writes live_*.
--- For 10,000 rows it takes two thirds of the time of an INSERT. With few rows, reserving ids costs what it saves.
-COPY "venturi".live (id, created_at, visible_at, state, kind, priority, dedup_key, payload, trace, start_by, lane) FROM STDIN (FORMAT binary)
