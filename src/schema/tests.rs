@@ -159,15 +159,19 @@ fn defaults_of_the_role_change_nothing_that_is_created() {
     db.run(&format!("DROP ACCESS METHOD {other}"));
 }
 
-/// Servers before PostgreSQL 17 have no such limit.
+/// Servers before PostgreSQL 17 have no such limit. There, a setting of the test's own stands in for it.
 #[test]
 fn a_migration_may_take_longer_than_the_role_allows_a_transaction() {
     let mut db = Db::without_schema();
-    let limit = "SELECT set_config(name, '1min', false) FROM pg_settings WHERE name = 'transaction_timeout'";
-    db.run(limit);
-    db.run(&format!("BEGIN; {}", migration::lock(&db.schema)));
-    let left: Option<String> = db.value("SELECT current_setting('transaction_timeout', true)");
-    assert!(left.is_none_or(|limit| limit == "0"));
+    let has_limit: bool = db.value("SELECT current_setting('server_version_num')::int >= 170000");
+    let setting = if has_limit { "transaction_timeout" } else { "test.transaction_timeout" };
+    let limit = |db: &mut Db| db.value::<String>(&format!("SELECT current_setting('{setting}')"));
+    db.run(&format!("SET {setting} = '1min'"));
+    let lock = migration::lock(&db.schema).replace("transaction_timeout", setting);
+    db.run(&format!("BEGIN; {lock}"));
+    assert_eq!(limit(&mut db), "0");
+    db.run("COMMIT");
+    assert_eq!(limit(&mut db), "1min", "the session gets its limit back");
 }
 
 #[test]
