@@ -20,18 +20,10 @@ env:
   VENTURI_CHROMIUM: /usr/bin/google-chrome
 
 jobs:
-  quick:
-    if: github.event_name == 'pull_request'
-    runs-on: ubuntu-24.04
-    timeout-minutes: 20
-    steps:
-      - uses: actions/checkout@v7
-      - run: scripts/test --quick
-
   change:
     if: github.event_name == 'pull_request' || github.event_name == 'push'
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v7
       - run: rustup toolchain install "$RUST_OF_LINTS" --profile minimal --component clippy,rustfmt
@@ -60,7 +52,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [checker, planted, chaos, versions]
+        part: [full, adapters, threads, checker, planted, chaos, versions]
     steps:
       - uses: actions/checkout@v7
       - if: matrix.part == 'versions'
