@@ -77,14 +77,10 @@ pub(crate) struct Db {
 
 impl Db {
     pub(crate) fn new() -> Self {
-        let mut db = Self::without_schema();
-        if let Some(spare) = spare_schemas::take(&mut db.client) {
-            db.schema = schema_named(&spare);
-            db.texts = Texts::new(&db.schema);
-        } else {
-            migrate(&mut db.client, &db.schema).unwrap();
-            spare_schemas::register(&mut db.client, db.schema.as_str());
-        }
+        let mut client = session();
+        let schema = spare_schemas::take(&mut client, |name| _ = migrate(&mut session(), &schema_named(name)).unwrap());
+        let schema = schema_named(&schema);
+        let mut db = Self { client, texts: Texts::new(&schema), schema };
         db.texts.learn_distribution(
             db.client.query(&*db.texts.sql(super::citus::IS_DISTRIBUTED), &[]).unwrap().first().map(|row| row.get(0)),
         );
@@ -366,11 +362,11 @@ pub(crate) fn sources(extension: &str) -> Vec<PathBuf> {
     found
 }
 
-/// The SQL files of statements, by name. Parts and the queries of migrations are none.
+/// The SQL files of statements, by name. Parts, and the queries of migrations and of the test kit, are none.
 pub(crate) fn sql_files() -> BTreeMap<String, String> {
     let mut files = BTreeMap::new();
     for path in sources("sql") {
-        if !["parts", "migration"].iter().any(|folder| path.parent().unwrap().ends_with(folder)) {
+        if !["parts", "migration", "reuse"].iter().any(|folder| path.parent().unwrap().ends_with(folder)) {
             let name = path.file_stem().unwrap().to_str().unwrap().to_owned();
             assert!(
                 files.insert(name, std::fs::read_to_string(&path).unwrap()).is_none(),

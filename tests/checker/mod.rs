@@ -69,7 +69,7 @@ type Outcomes<T = ()> = Result<T, Box<dyn std::error::Error + Send + Sync>>;
 const FIXED_SEEDS: Range<u64> = 10..50;
 
 #[test]
-#[ignore = "`.ci/run` plays them with scripts/check-random --fixed"]
+#[ignore = "scripts/check-random --fixed plays them"]
 fn the_fixed_seeds_break_no_rule() -> Outcomes {
     check(&Server::start()?, FIXED_SEEDS, Duration::from_secs(60))
 }

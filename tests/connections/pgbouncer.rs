@@ -26,7 +26,7 @@ macro_rules! pooling {
     };
 }
 
-/// Both front-ends connect through the same driver, so CI tests only futures.
+/// Both front-ends connect through the same driver, so the short tier has only futures.
 mod repeats {
     fn front() -> super::Blocking {
         super::Blocking { mount: crate::suite::mount!(), inside_tokio: false }

@@ -21,7 +21,7 @@ macro_rules! encryption {
     };
 }
 
-/// Both front-ends connect through the same driver, so CI tests only futures.
+/// Both front-ends connect through the same driver, so the short tier has only futures.
 mod repeats {
     fn front() -> super::blocking_front::Blocking {
         super::blocking_front::Blocking { mount: crate::suite::mount!(), inside_tokio: false }

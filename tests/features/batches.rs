@@ -136,7 +136,9 @@ struct Batches {
 type Site = site::Site<Batches>;
 
 fn on_both(test: impl Fn(&mut Site)) {
-    [Front::Threads, Front::Futures].into_iter().for_each(|front| test(&mut Site::new(front)));
+    test_support::front_ends([Front::Threads, Front::Futures])
+        .into_iter()
+        .for_each(|front| test(&mut Site::new(front)));
 }
 
 impl Site {
@@ -338,8 +340,8 @@ fn batches_share_a_limit_among_priorities() {
     // The limit cuts each batch short, or lets it fill while a slot stays free.
     for (size, limit, slots) in [(50, 20, 2), (10, 10, 2)] {
         // The core decides the shares.
-        for front in test_support::size(&[Front::Futures][..], &[Front::Threads, Front::Futures]) {
-            let site = &mut Site::new(*front);
+        for front in test_support::front_ends([Front::Threads, Front::Futures]) {
+            let site = &mut Site::new(front);
             site.queue.set_limits("item", None, Limits::none().in_all(limit)).unwrap();
             let tiers = [Priority::High, Priority::Normal, Priority::Low].into_iter().cycle();
             let jobs = tiers.take(6_000).map(|tier| Submit::new(Item::Lasts).priority(tier));

@@ -197,7 +197,7 @@ fn a_backlog_of_many_lanes_passes_over_one_that_cools_down() {
 fn a_busy_worker_goes_on_without_a_poll_when_a_cooldown_or_a_rate_ends() {
     let (site, moment) = (Site::new(), Duration::from_millis(300));
     site.queue.enqueue(Submit::new(Other::Spins).priority(Priority::Low)).unwrap();
-    for is_async in [false, true] {
+    for is_async in test_support::front_ends([false, true]) {
         let stop = CancellationToken::new();
         let worker = site.start(is_async, 1, Some(stop.clone()));
         let next_call = || site.calls.recv_timeout(PATIENCE).unwrap();

@@ -1,4 +1,4 @@
-//! Each feature as an application uses it, on both front-ends.
+//! Each feature as an application uses it, on one front-end, and on both under `--full`.
 
 mod batches;
 mod busy_keys;

@@ -302,7 +302,7 @@ fn a_follow_up_holds_while_any_live_worker_has_it() {
         }
     }
 
-    let site = sites().next().unwrap();
+    let site = Site::of(false);
     let follow_ups_of_an_older_worker = || {
         site.queue.enqueue(Webhook::Fails).unwrap();
         blocking::Worker::builder(())
@@ -330,7 +330,7 @@ fn a_follow_up_holds_while_any_live_worker_has_it() {
 #[test]
 fn a_policy_outlasts_its_worker_until_another_one_shows_that_it_lives() {
     test_support::not_on_citus!("it calls a function on the coordinator that is meant for the node");
-    let site = sites().next().unwrap();
+    let site = Site::of(false);
     let follow_ups_of_a_cancel = || {
         site.queue.cancel(site.queue.enqueue(Hang).unwrap().id).unwrap();
         drain!(site, Arc::clone(&site.log), .register::<Undo>());

@@ -324,7 +324,7 @@ fn pay(on_threads: bool, mistake: Option<Mistake>) -> (JobStatus, Vec<String>, V
 
 #[test]
 fn steps_and_completions_happen_once() {
-    for on_threads in [true, false] {
+    for on_threads in test_support::front_ends([true, false]) {
         let (status, notes, effects) = pay(on_threads, None);
         assert_eq!(status, JobStatus::Completed);
         assert_eq!([notes, effects], [["after the step", AWKWARD], ["end", "step"]]);
@@ -333,7 +333,7 @@ fn steps_and_completions_happen_once() {
 
 #[test]
 fn a_handler_that_misuses_its_transaction_repeats_no_effect() {
-    for on_threads in [true, false] {
+    for on_threads in test_support::front_ends([true, false]) {
         for (mistake, says, effects) in [
             (Mistake::BareStep, "the session is in no transaction", 0),
             (Mistake::BareCompletion, "the session is in no transaction", 1),

@@ -8,9 +8,9 @@ use std::thread;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use test_support::cluster;
-use venturi::testing::TestSchema;
 use venturi::{CancellationToken, Context, Database, ErrorKind, JobStatus, Outcome, SharedSlots, Task, TaskError};
+
+use crate::harness::spare::SpareSchema;
 
 const SLOTS: usize = 4;
 const JOBS: usize = 60;
@@ -92,9 +92,8 @@ fn in_futures(database: Database, branch: Branch, slots: &SharedSlots) {
 
 #[test]
 fn workers_of_two_schemas_run_no_more_jobs_together_than_there_are_common_slots() {
-    let url = cluster::shared_url().expect("a server");
-    for serve in [on_threads, in_futures] {
-        let schemas = [(); 2].map(|()| TestSchema::within(&Database::new(&url).expect("a DSN")).expect("a schema"));
+    for serve in test_support::front_ends([on_threads, in_futures]) {
+        let schemas = [(); 2].map(|()| SpareSchema::new());
         let queues = schemas.each_ref().map(|it| venturi::blocking::Queue::connect(&it.database()).expect("a queue"));
         for queue in &queues {
             queue.enqueue_many((0..JOBS).map(|_| Invoice)).expect("enqueued");

@@ -8,7 +8,7 @@ use std::time::SystemTime;
 
 use postgres::types::FromSqlOwned;
 use postgres::{Client, NoTls};
-use test_support::cluster;
+use test_support::{cluster, front_ends};
 use venturi::{CancellationToken, Database, JobId, JobInfo, r#async, blocking};
 
 use crate::harness::spare::SpareSchema;
@@ -60,9 +60,14 @@ macro_rules! work {
 }
 pub(super) use work;
 
-/// A new site for each front-end.
+/// A new site for each front-end that the test has in this tier.
 pub(super) fn sites<Own: Default>() -> impl Iterator<Item = Site<Own>> {
-    [false, true].into_iter().map(|is_async| Site::with(is_async, |_| Own::default()))
+    front_ends([false, true]).into_iter().map(Site::of)
+}
+
+/// A site for each of two cases, in either tier. The front-ends take one each.
+pub(super) fn sites_for<Own: Default, Case>(cases: [Case; 2]) -> impl Iterator<Item = (Site<Own>, Case)> {
+    [false, true].into_iter().map(Site::of).zip(cases)
 }
 
 pub(super) fn on_both<Own: Default>(test: impl Fn(&Site<Own>)) {
@@ -96,6 +101,13 @@ impl<Own, Schema> Site<Own, Schema> {
 }
 
 impl<Own> Site<Own> {
+    pub(super) fn of(is_async: bool) -> Self
+    where
+        Own: Default,
+    {
+        Self::with(is_async, |_| Own::default())
+    }
+
     pub(super) fn with(is_async: bool, own: impl FnOnce(&SpareSchema) -> Own) -> Self {
         let schema = SpareSchema::new();
         let own = own(&schema);

@@ -10,12 +10,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, LazyLock, Mutex};
 
 use serde::{Deserialize, Serialize};
-use test_support::cluster;
 use tracing::field::{Field, Visit};
 use tracing::{Subscriber, span};
 use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
 use tracing_subscriber::registry::LookupSpan;
-use venturi::testing::TestSchema;
 use venturi::{CancellationToken, Database, Outcome, PanicPolicy, Priority, Submit, Task, TaskError, Tracing};
 
 type Fields = BTreeMap<String, String>;
@@ -164,8 +162,7 @@ const ENDINGS: [&str; 4] = ["well", "fails", "panics", "also well"];
 /// Runs one job for each way to end, all at once, and checks the spans.
 fn check(name: &str, drain: impl FnOnce(Database, Arc<Meeting>)) {
     let seen = Arc::clone(&SEEN);
-    let url = cluster::shared_url().expect("a server");
-    let schema = TestSchema::within(&Database::new(&url).expect("a DSN")).expect("a schema");
+    let schema = crate::harness::spare::SpareSchema::new();
     let queue = venturi::blocking::Queue::connect(&schema.database()).expect("a queue");
     let tag = |ending: &str| format!("{name}, {ending}:");
     let ids = ENDINGS.map(|ending| {

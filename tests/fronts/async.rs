@@ -42,19 +42,18 @@ mod bare_blocking {
 
 // The calls run without an executor, which shows that none needs one.
 async_front::executors! {
-    tokio_threads_spawning: TokioThreads, Spawned, crate::suite::bodies!(brief);
+    tokio_threads_spawning: TokioThreads, Spawned, crate::suite::bodies!(handlers);
     bare_queue: Bare, Inside, crate::suite::bodies!(queue);
+    bare_engine: Bare, Inside, crate::suite::bodies!(engine);
 }
 
-/// Further executors, and the tests of the core that `blocking.rs` mounts, too.
+/// Further executors, and the long tests of the core that `blocking.rs` mounts, too.
 mod repeats {
     super::async_front::executors! {
-        tokio_threads_spawning: TokioThreads, Spawned, crate::suite::bodies!(handlers);
         bare_blocking: Bare, Threads, crate::suite::bodies!(runs);
         tokio_current: TokioCurrent, Inside, crate::suite::bodies!(brief);
         smol_spawning: Smol, Spawned, crate::suite::bodies!(brief);
         bare: Bare, Inside, crate::suite::bodies!(handlers);
-        bare_engine: Bare, Inside, crate::suite::bodies!(engine);
         slow: TokioThreads, Spawned, crate::suite::bodies!(slow);
     }
 }

@@ -106,14 +106,11 @@ impl Place {
     /// A migrated schema on the shared server. It is a spare one, or else `migrate` makes it.
     pub(crate) fn migrated(migrate: impl FnOnce(&Database)) -> Self {
         let mut place = Self::new(url());
-        let spare = spare_schemas::take(&mut place.own().client);
-        if let Some(schema) = spare {
-            place.run(&format!("SET search_path = \"{schema}\""));
-            (place.name, place.schema) = (schema.clone(), schema);
-        } else {
-            migrate(&place.database());
-            spare_schemas::register(&mut place.own().client, &place.schema);
-        }
+        let schema = spare_schemas::take(&mut place.own().client, |name| {
+            migrate(&place.database().schema(name).expect("a name"));
+        });
+        place.run(&format!("SET search_path = \"{schema}\""));
+        (place.name, place.schema) = (schema.clone(), schema);
         place
     }
 
@@ -283,8 +280,7 @@ impl Place {
 
     /// Gives the schema back or removes it, even if the test's own connection is broken.
     pub(crate) fn clean_up(&self) {
-        // Many tests add this table and change nothing else.
-        let _ = self.own().client.batch_execute("ROLLBACK; SET lock_timeout = '5s'; DROP TABLE IF EXISTS effect");
+        let _ = self.own().client.batch_execute("ROLLBACK");
         if spare_schemas::give_back(&self.schema) {
             return;
         }

@@ -297,10 +297,10 @@ pub(crate) mod waiting;
 /// Mounts tests in a module that has a function `front`.
 ///
 /// * `brief` is for each executor. It has the ways in which `runs` end, `calls` wait, and `transactions` do both.
-/// * `handlers` is for each place where handlers run. It adds the other tests of runs. The second front-end is a repeat.
+/// * `handlers` is for each place where handlers run. It adds the other tests of runs.
 /// * `queue` is for each front-end. It has the other methods of a queue.
-/// * `engine` has what only depends on the core and the server. The second front-end is a repeat.
-/// * `slow` is the same for the tests that take long.
+/// * `engine` is for each front-end, too. It has what only depends on the core and the server.
+/// * `slow` has such tests that take long. The second front-end is a repeat.
 /// * `core` is mounted once. Its tests are about the core and the server, which both front-ends share.
 /// * `large` is the same for tests that cost much.
 macro_rules! bodies {

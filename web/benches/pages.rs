@@ -59,7 +59,7 @@ fn setting(name: &str, usual: u64) -> u64 {
 #[tokio::main]
 async fn main() {
     let (ready, finished) = (setting("READY", 1_000_000), setting("FINISHED", 10_000_000));
-    let place = Place::new("bench").await;
+    let place = Place::new();
     fill(&place, ready, finished);
     println!("{ready} pending and {finished} finished jobs");
     let mut overview = None;

@@ -60,7 +60,7 @@ fn links(page: &str, text: &str) -> Vec<String> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn all_queues_are_shown_together_and_each_link_leads_to_a_page() {
-    let (north, south) = (Place::new("north").await, Place::new("south").await);
+    let (north, south) = (Place::new(), Place::new());
     enqueue(&north.queue, "mail").await;
     enqueue(&south.queue, "mail").await;
     enqueue(&south.queue, "report").await;
@@ -89,7 +89,7 @@ async fn all_queues_are_shown_together_and_each_link_leads_to_a_page() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_menu_leads_to_the_same_page_of_another_queue() {
-    let (north, south) = (Place::new("menu_north").await, Place::new("menu_south").await);
+    let (north, south) = (Place::new(), Place::new());
     let router = router(&[("north", &north), ("south", &south)]);
     for (page, other) in [
         ("north/workers", "south/workers"),
@@ -104,7 +104,7 @@ async fn a_menu_leads_to_the_same_page_of_another_queue() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_queue_that_does_not_answer_hides_no_other() {
-    let (north, empty) = (Place::new("answers").await, Place::empty("silent"));
+    let (north, empty) = (Place::new(), Place::empty("silent"));
     enqueue(&north.queue, "mail").await;
     let router = router(&[("empty", &empty), ("north", &north)]);
     let (status, _, all) = get(&router, "overview").await;
@@ -117,7 +117,7 @@ async fn a_queue_that_does_not_answer_hides_no_other() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_rights_hold_for_all_queues_and_a_change_for_one() {
-    let (north, south) = (Place::new("rights_north").await, Place::new("rights_south").await);
+    let (north, south) = (Place::new(), Place::new());
     let router = router(&[("north", &north), ("south", &south)]);
     for page in ["overview", "north/overview", "south/jobs", "nonsense"] {
         let stranger = Request::get(format!("/admin/queue/{page}")).body(Body::empty()).expect("a request");
@@ -132,7 +132,7 @@ async fn the_rights_hold_for_all_queues_and_a_change_for_one() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_single_queue_looks_as_if_it_had_no_name() {
-    let place = Place::new("single").await;
+    let place = Place::new();
     let (named, plain) = (router(&[("north", &place)]), place.router());
     let without_tokens = |(status, to, text): (_, _, String)| {
         (status, to, String::from_iter(text.split('<').filter(|tag| !tag.contains(r#"name="token""#))))

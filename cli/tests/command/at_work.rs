@@ -9,8 +9,8 @@ const COMPLETED: u8 = 3;
 const DEAD: u8 = 4;
 const CANCELLED: u8 = 5;
 
-fn at_work(name: &str) -> Place {
-    let place = Place::new(name);
+fn at_work() -> Place {
+    let place = Place::new();
     place.run(include_str!("../../../web/tests/at_work.sql"));
     place
 }
@@ -27,7 +27,7 @@ fn end(place: &Place, id: u8, status: u8) {
 
 #[test]
 fn a_pipe_gets_the_items_as_plain_lines_or_joined() {
-    let place = at_work("piped");
+    let place = at_work();
     let lines = place.venturi(&["jobs", "follow", "1", "--timeout", "0s"]);
     assert_eq!(lines.out, "<b>secret\\u{1b}[2J\n{\"rows\":123456789012345678901}\nDear\n Sir\nHello\n Ada\n");
     let remarks = [
@@ -46,7 +46,7 @@ fn a_pipe_gets_the_items_as_plain_lines_or_joined() {
 
 #[test]
 fn json_has_a_line_for_each_update_with_values_as_they_are_stored() {
-    let place = at_work("followed_json");
+    let place = at_work();
     end(&place, 1, COMPLETED);
     let out = place.venturi(&["jobs", "follow", "1", "--json"]).out;
     let updates: Vec<Value> = out.lines().map(|line| serde_json::from_str(line).expect("JSON")).collect();
@@ -61,7 +61,7 @@ fn json_has_a_line_for_each_update_with_values_as_they_are_stored() {
 
 #[test]
 fn the_exit_code_says_how_the_job_has_ended() {
-    let place = at_work("ends");
+    let place = at_work();
     for (id, status, code, says) in
         [(2, COMPLETED, 0, "has completed"), (6, DEAD, 4, "is dead: red"), (7, CANCELLED, 5, "was cancelled")]
     {
@@ -80,7 +80,7 @@ fn the_exit_code_says_how_the_job_has_ended() {
 
 #[test]
 fn a_terminal_has_a_bar_that_moves_until_the_job_ends() {
-    let place = at_work("moving");
+    let place = at_work();
     let mut session = on_terminal(&place, &["jobs", "follow", "1"]);
     let before = session.exp_string("] 3 of 8").expect("a bar");
     assert!(before.contains("secret") && !before.contains("\u{1b}[2J"), "{before:?}");
@@ -93,7 +93,7 @@ fn a_terminal_has_a_bar_that_moves_until_the_job_ends() {
 
 #[test]
 fn a_job_is_shown_with_its_key_progress_output_and_troubled_children() {
-    let place = at_work("shown_at_work");
+    let place = at_work();
     let shown = place.venturi(&["jobs", "show", "1"]).out;
     for text in [
         "once key     doc-7",
@@ -114,7 +114,7 @@ fn a_job_is_shown_with_its_key_progress_output_and_troubled_children() {
 
 #[test]
 fn the_status_tells_scheduled_jobs_apart_and_has_workers_and_cooldowns() {
-    let place = at_work("status_at_work");
+    let place = at_work();
     let shown = place.venturi(&["status"]).out;
     for text in ["1 delayed, 1 retrying, 1 sleeping, 1 waiting", "live workers: 1", "cooldown: page in lane \"acme\""] {
         assert!(shown.contains(text), "no {text} in {shown}");
@@ -127,7 +127,7 @@ fn the_status_tells_scheduled_jobs_apart_and_has_workers_and_cooldowns() {
 
 #[test]
 fn times_are_relative_on_a_terminal_unless_exact_ones_are_wanted() {
-    let place = at_work("times");
+    let place = at_work();
     let shown = |arguments: &[&str]| on_terminal(&place, arguments).exp_eof().expect("the end");
     assert!(shown(&["jobs", "show", "1"]).contains("created      2days "));
     assert!(shown(&["jobs", "show", "1", "--exact-times"]).contains("until 2099-01-31T12:00:00Z"));
@@ -135,7 +135,7 @@ fn times_are_relative_on_a_terminal_unless_exact_ones_are_wanted() {
 
 #[test]
 fn the_search_finds_a_trace_id_in_the_history_and_says_how_to_ask() {
-    let place = Place::new("traces");
+    let place = Place::new();
     place.add_dead();
     place.run("UPDATE {schema}.finished SET trace = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'");
     let found = place.venturi(&["jobs", "search", "4bf92f3577b34da6a3ce929d0e0e4736"]).out;

@@ -6,7 +6,7 @@ use super::place::Place;
 
 #[test]
 fn a_payload_comes_from_the_arguments_a_file_or_standard_input() {
-    let place = Place::new("payload");
+    let place = Place::new();
     let file = std::env::temp_dir().join(format!("{}.json", place.schema));
     fs::write(&file, "{\"from\": \"a file\"}\n").expect("a file");
     let given = ["{\"from\": 1}".to_owned(), format!("@{}", file.display()), "-".to_owned()];
@@ -23,7 +23,7 @@ fn a_payload_comes_from_the_arguments_a_file_or_standard_input() {
 
 #[test]
 fn no_more_of_a_payload_is_read_than_can_be_stored() {
-    let place = Place::new("large");
+    let place = Place::new();
     let file = std::env::temp_dir().join(format!("{}_large.json", place.schema));
     let from_file = format!("@{}", file.display());
     let enqueue =
@@ -54,7 +54,7 @@ fn no_more_of_a_payload_is_read_than_can_be_stored() {
 
 #[test]
 fn a_job_is_as_urgent_and_as_late_as_it_was_given() {
-    let place = Place::new("late");
+    let place = Place::new();
     let enqueue = |more: &[&str]| {
         let all: Vec<&str> = ["enqueue", "mail", "--json"].iter().chain(more).copied().collect();
         let done = place.venturi(&all);
@@ -74,7 +74,7 @@ fn a_job_is_as_urgent_and_as_late_as_it_was_given() {
 
 #[test]
 fn a_key_that_is_pending_is_replaced_kept_or_doubled_as_asked() {
-    let place = Place::new("keys");
+    let place = Place::new();
     let enqueue = |payload: &str, more: &[&str]| {
         let fixed = ["enqueue", "page", "--key", "7", "--payload", payload, "--json"];
         let done = place.venturi(&fixed.iter().chain(more).copied().collect::<Vec<_>>());
@@ -93,7 +93,7 @@ fn a_key_that_is_pending_is_replaced_kept_or_doubled_as_asked() {
 
 #[test]
 fn a_repeated_call_stores_nothing_and_says_so() {
-    let place = Place::new("once");
+    let place = Place::new();
     let enqueue = |more: &[&str]| place.venturi(&[&["enqueue", "hook", "--once", "evt", "--for", "1d"], more].concat());
     let first = enqueue(&["--json"]).json();
     assert_eq!(
@@ -106,7 +106,7 @@ fn a_repeated_call_stores_nothing_and_says_so() {
 
 #[test]
 fn jobs_can_be_unique_or_debounced() {
-    let place = Place::new("unique");
+    let place = Place::new();
     let enqueue = |more: &[&str]| place.venturi(&[&["enqueue", "page", "--json"], more].concat());
     let unique = || enqueue(&["--once", "7", "--until-ended"]).json()["id"].to_string();
     let first = unique();
@@ -133,7 +133,7 @@ fn jobs_can_be_unique_or_debounced() {
 
 #[test]
 fn the_deadline_of_a_job_is_shown() {
-    let place = Place::new("deadline");
+    let place = Place::new();
     let id = place.venturi(&["enqueue", "code", "--due-at", "2999-01-31T12:00:00Z", "--start-within", "10m", "--json"]);
     let id = id.json()["id"].to_string();
     assert_eq!(place.venturi(&["jobs", "show", &id, "--json"]).json()["job"]["start_by"], "2999-01-31T12:10:00Z");
@@ -142,7 +142,7 @@ fn the_deadline_of_a_job_is_shown() {
 
 #[test]
 fn a_job_belongs_to_the_trace_that_is_given() {
-    let place = Place::new("trace");
+    let place = Place::new();
     let context = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
     let job = place.venturi(&["enqueue", "mail", "--trace", context, "--json"]).json()["id"].to_string();
     assert_eq!(place.venturi(&["jobs", "show", &job, "--json"]).json()["job"]["trace"], context);
@@ -154,7 +154,7 @@ fn a_job_belongs_to_the_trace_that_is_given() {
 
 #[test]
 fn an_impossible_job_is_refused_with_exit_code_two() {
-    let place = Place::new("refused");
+    let place = Place::new();
     let long = "k".repeat(201);
     let cases: [&[&str]; 12] = [
         &["enqueue"],

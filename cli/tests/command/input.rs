@@ -14,7 +14,7 @@ pub(crate) fn encodings(text: &str) -> [Vec<u8>; 3] {
 
 #[test]
 fn files_times_and_filters_mean_what_they_say() {
-    let place = Place::new("input");
+    let place = Place::new();
     let file = std::env::temp_dir().join(format!("{}.json", place.schema));
     let from_file = format!("@{}", file.display());
     for bytes in encodings("{\n\t\"to\": \"Zoë 🦀\"\n}\n") {
@@ -40,7 +40,7 @@ fn files_times_and_filters_mean_what_they_say() {
 
 #[test]
 fn a_duration_that_is_ambiguous_or_too_long_is_refused() {
-    let place = Place::new("durations");
+    let place = Place::new();
     for (delay, says) in [("18446744073709551615s 1000ms", "too large"), ("5M", "m for minutes")] {
         let refused = place.venturi(&["enqueue", "mail", "--delay", delay]);
         assert!(refused.code == 2 && refused.err.contains(says), "{}", refused.err);
@@ -49,7 +49,7 @@ fn a_duration_that_is_ambiguous_or_too_long_is_refused() {
 
 #[test]
 fn an_empty_filter_widens_no_change() {
-    let place = Place::new("empty_filter");
+    let place = Place::new();
     place.add_dead();
     for (filter, code) in [("--note", 2), ("--kind", 0), ("--lane", 2), ("--key", 0)] {
         for change in ["delete", "requeue"] {
@@ -64,7 +64,7 @@ fn an_empty_filter_widens_no_change() {
 
 #[test]
 fn json_shows_stored_text_unchanged() {
-    let place = Place::new("exact_json");
+    let place = Place::new();
     let deep = format!("{}{}", "[".repeat(200), "]".repeat(200));
     let text = format!(r#"{{"z": 123456789012345678901, "a": [51.248178375505404, 1e400, "\ud800", {deep}]}}"#);
     assert_eq!(place.venturi(&["enqueue", "mail", "--payload", &text]).code, 0);
@@ -99,7 +99,7 @@ fn a_closed_output_stops_no_work_and_hides_no_exit_code() {
 
 #[test]
 fn an_error_of_the_server_is_printed_once() {
-    let place = Place::new("once_error");
+    let place = Place::new();
     place.run("ALTER TABLE {schema}.live ADD CONSTRAINT no_mail CHECK (kind <> 'mail')");
     let refused = place.venturi(&["enqueue", "mail"]);
     assert_eq!((refused.code, refused.err.matches("violates check constraint").count()), (1, 1), "{}", refused.err);

@@ -6,7 +6,7 @@ use super::place::Place;
 
 #[test]
 fn failures_jobs_timelines_and_missing_workers_are_found() {
-    let place = Place::new("inspection");
+    let place = Place::new();
     place.run(&include_str!("../../../web/tests/example.sql").replace("venturi.", "{schema}."));
     let out = |arguments: &[&str]| place.venturi(arguments).out;
     let document = |arguments: &[&str]| place.venturi(&[arguments, &["--json"]].concat()).json();

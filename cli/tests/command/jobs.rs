@@ -6,7 +6,7 @@ use super::place::Place;
 
 #[test]
 fn a_dead_job_is_listed_shown_requeued_and_cancelled() {
-    let place = Place::new("dead");
+    let place = Place::new();
     place.add_dead();
     let listed = place.venturi(&["dead", "list"]);
     assert!(listed.out.contains("mail") && listed.out.contains("red \\u{1b}[31m"), "{}", listed.out);
@@ -26,7 +26,7 @@ fn a_dead_job_is_listed_shown_requeued_and_cancelled() {
 
 #[test]
 fn many_jobs_are_changed_only_after_a_confirmation() {
-    let place = Place::new("consent");
+    let place = Place::new();
     place.add_dead();
     let bulk: [&[&str]; 6] = [
         &["jobs", "run", "--all"],
@@ -47,7 +47,7 @@ fn many_jobs_are_changed_only_after_a_confirmation() {
 
 #[test]
 fn requeueing_all_takes_the_dead_jobs_unless_a_status_is_given() {
-    let place = Place::new("which");
+    let place = Place::new();
     place.add_dead();
     assert_eq!(place.venturi(&["enqueue", "mail"]).code, 0);
     assert_eq!(place.venturi(&["jobs", "cancel", "--all", "--status", "pending", "--yes"]).code, 0);
@@ -59,7 +59,7 @@ fn requeueing_all_takes_the_dead_jobs_unless_a_status_is_given() {
 
 #[test]
 fn finished_jobs_are_deleted_and_others_say_why_not() {
-    let place = Place::new("delete");
+    let place = Place::new();
     place.add_dead();
     let delete = |arguments: &[&str]| place.venturi(&[&["jobs", "delete"], arguments].concat());
     let pending = place.venturi(&["enqueue", "mail", "--json"]).json()["id"].to_string();
@@ -78,7 +78,7 @@ fn finished_jobs_are_deleted_and_others_say_why_not() {
 
 #[test]
 fn a_waiting_job_is_run_now_and_other_jobs_say_why_not() {
-    let place = Place::new("run");
+    let place = Place::new();
     place.add_dead();
     let run = |arguments: &[&str]| place.venturi(&[&["jobs", "run"], arguments].concat());
     for nth in ["1", "2", "3"] {
@@ -99,7 +99,7 @@ fn a_waiting_job_is_run_now_and_other_jobs_say_why_not() {
 
 #[test]
 fn a_signal_is_sent_and_says_if_the_job_waits_for_another_one() {
-    let place = Place::new("signal");
+    let place = Place::new();
     let id = place.venturi(&["enqueue", "mail", "--delay", "1h", "--json"]).json()["id"].to_string();
     let signal = |name: &str| place.venturi(&["jobs", "signal", &id, name, "true"]).out;
     assert_eq!(signal("early"), "sent\n");
@@ -118,7 +118,7 @@ fn a_signal_is_sent_and_says_if_the_job_waits_for_another_one() {
 
 #[test]
 fn old_jobs_of_one_kind_are_deleted() {
-    let place = Place::new("cleanup_kind");
+    let place = Place::new();
     place.add_dead();
     let clean = |kind: &str| place.venturi(&["cleanup", "--kind", kind, "--dead-older-than", "0s", "--yes"]).out;
     assert_eq!(clean("other"), "deleted: 0 completed, 0 cancelled, 0 dead\n");
@@ -128,7 +128,7 @@ fn old_jobs_of_one_kind_are_deleted() {
 
 #[test]
 fn kinds_are_paused_and_leases_that_ran_out_recovered() {
-    let place = Place::new("kinds");
+    let place = Place::new();
     assert!(place.venturi(&["kinds", "pause", "mail"]).out.contains("no job of this kind yet"));
     assert_eq!(place.venturi(&["kinds", "resume", "mail"]).out, "resumed\n");
     assert_eq!(place.venturi(&["enqueue", "mail"]).code, 0);
@@ -148,7 +148,7 @@ fn kinds_are_paused_and_leases_that_ran_out_recovered() {
 
 #[test]
 fn the_doctor_ends_with_three_when_it_finds_an_error() {
-    let place = Place::new("doctor");
+    let place = Place::new();
     place.run("DROP INDEX {schema}.live_ready");
     let found = place.venturi(&["doctor", "--json"]);
     assert_eq!(found.code, 3, "{}", found.out);
@@ -210,7 +210,7 @@ fn a_standby_is_read_from_and_takes_no_writes() {
 
 #[test]
 fn a_list_and_a_change_find_each_key_that_the_list_shows() {
-    let place = Place::new("keys");
+    let place = Place::new();
     for call in [
         ["a", "--key", "k"].as_slice(),
         &["b", "--once", "k", "--for", "1d"],
@@ -227,7 +227,7 @@ fn a_list_and_a_change_find_each_key_that_the_list_shows() {
 
 #[test]
 fn no_text_of_a_job_rearranges_a_line_and_json_is_unchanged() {
-    let place = Place::new("reversed");
+    let place = Place::new();
     let (text, marks) = ("a\u{202e}\u{61c}\u{2028}b", ['\u{202e}', '\u{61c}', '\u{2028}']);
     let payload = format!("\"{text}\"");
     assert_eq!(place.venturi(&["enqueue", "mail", "--key", text, "--lane", text, "--payload", &payload]).code, 0);
@@ -244,7 +244,7 @@ fn no_text_of_a_job_rearranges_a_line_and_json_is_unchanged() {
 
 #[test]
 fn a_job_says_when_no_worker_serves_its_kind() {
-    let place = Place::new("unserved");
+    let place = Place::new();
     place.run(
         "SELECT {schema}.enqueue('mial'); SELECT {schema}.enqueue('mail'); \
          INSERT INTO {schema}.worker (name, version, kinds, expires_at) VALUES ('ada', '1', '{mail}', now() + interval '1 day')",

@@ -43,7 +43,7 @@ fn changes_are_reported_as_json() {
 
 #[test]
 fn queries_are_answered_as_json() {
-    let place = Place::new("reads");
+    let place = Place::new();
     let id = answer(&place, &["enqueue", "mail"])["id"].to_string();
     let arrays: [&[&str]; 4] = [&["jobs", "list"], &["dead", "list"], &["workers"], &["doctor"]];
     for arguments in arrays {

@@ -4,7 +4,7 @@ use super::place::Place;
 
 #[test]
 fn limits_are_set_listed_changed_and_reset() {
-    let place = Place::new("limits");
+    let place = Place::new();
     let run = |arguments: &[&str]| place.venturi(&[&["limits"], arguments].concat());
     let set = |arguments: &[&str]| run(&[&["set", "sync"], arguments].concat());
     assert_eq!(
@@ -38,7 +38,7 @@ fn limits_are_set_listed_changed_and_reset() {
 
 #[test]
 fn each_declared_rate_is_listed_and_none_is_replaced_in_silence() {
-    let place = Place::new("rates");
+    let place = Place::new();
     place.value::<String>(
         "INSERT INTO {schema}.limits (kind, declared, kind_starts, kind_period, kind_windows)
          SELECT 'sync', true, 1, 2, '{{60,120}}' FROM set_config('venturi.declaring', 'derived', true) RETURNING kind",
@@ -51,7 +51,7 @@ fn each_declared_rate_is_listed_and_none_is_replaced_in_silence() {
 
 #[test]
 fn cooldowns_are_shown_listed_and_lifted() {
-    let place = Place::new("cooldowns");
+    let place = Place::new();
     let job = place.venturi(&["enqueue", "sync", "--lane", "acme", "--json"]).json()["id"].to_string();
     let cool = "INSERT INTO {schema}.lane (kind, lane, cools_until) VALUES ('sync', 'acme', '2099-01-31T12:00:00Z') RETURNING lane";
     place.value::<String>(cool);
@@ -66,7 +66,7 @@ fn cooldowns_are_shown_listed_and_lifted() {
 
 #[test]
 fn a_job_says_which_lane_it_has_and_what_it_waits_for() {
-    let place = Place::new("lanes");
+    let place = Place::new();
     let run = |arguments: &[&str]| place.venturi(arguments);
     assert_eq!(run(&["limits", "set", "sync", "--per-lane", "0"]).code, 0);
     for lane in ["acme", "acme", "bolt"] {
@@ -92,7 +92,7 @@ fn a_job_says_which_lane_it_has_and_what_it_waits_for() {
 
 #[test]
 fn a_lane_that_a_dead_job_has_stopped_is_resumed() {
-    let place = Place::new("stopped");
+    let place = Place::new();
     let run = |arguments: &[&str]| place.venturi(arguments);
     assert_eq!(run(&["limits", "set", "sync", "--ordered", "--on-dead", "stop"]).code, 0);
     place.run(
@@ -110,7 +110,7 @@ fn a_lane_that_a_dead_job_has_stopped_is_resumed() {
 
 #[test]
 fn live_workers_are_listed_and_the_doctor_says_that_their_limits_differ() {
-    let place = Place::new("live_workers");
+    let place = Place::new();
     place.run(
         "INSERT INTO {schema}.worker (name, version, kinds, slots, expires_at) \
          VALUES ('ada', '2', '{sync}', 8, now() + '1 hour'), ('bob', '1', '{import}', 4, now()); \
@@ -128,7 +128,7 @@ fn live_workers_are_listed_and_the_doctor_says_that_their_limits_differ() {
 
 #[test]
 fn the_doctor_names_new_limits_in_the_code_that_older_ones_of_an_operator_hide() {
-    let place = Place::new("hidden_limits");
+    let place = Place::new();
     let deploy = |columns: &str| {
         place.run(&format!(
             "UPDATE {{schema}}.declaration SET {columns}; SELECT {{schema}}.apply_declarations('{{sync}}')"

@@ -22,7 +22,7 @@ fn take(place: &Place) -> Vec<String> {
 
 #[test]
 fn each_line_becomes_a_job_in_its_order() {
-    let place = Place::new("lines");
+    let place = Place::new();
     let file = std::env::temp_dir().join(format!("{}.jsonl", place.schema));
     let enqueue = |bytes: &[u8]| {
         fs::write(&file, bytes).unwrap();
@@ -44,7 +44,7 @@ fn each_line_becomes_a_job_in_its_order() {
 
 #[test]
 fn a_failure_says_exactly_what_is_stored() {
-    let place = Place::new("bad_lines");
+    let place = Place::new();
     let long = format!("1\n\"{}\"\n3\n", "x".repeat(999_999));
     for (text, code, says, stored) in [
         ("1\n\n3\n{\n5\n", 1, ["line 4: ", "lines 1 to 3 are stored as 2 jobs, and none after them"], &["1", "3"][..]),
@@ -97,14 +97,14 @@ fn hold_line_2(place: &Place, child: &mut Child) -> (postgres::Client, String) {
 
 #[test]
 fn a_line_is_stored_while_the_input_pauses_within_the_next_one() {
-    let place = Place::new("streamed");
+    let place = Place::new();
     assert!(importing(&place).wait().unwrap().success());
     assert_eq!(take(&place), ["1", "2"]);
 }
 
 #[test]
 fn ctrl_c_waits_for_the_batch_in_flight_and_says_what_is_stored() {
-    let place = Place::new("interrupted");
+    let place = Place::new();
     for (stored, is_input_closed) in [(&["1"][..], false), (&["1"], true), (&["1", "2"], false)] {
         let mut child = importing(&place);
         let holder = (stored.len() == 2).then(|| hold_line_2(&place, &mut child));
@@ -124,7 +124,7 @@ fn ctrl_c_waits_for_the_batch_in_flight_and_says_what_is_stored() {
 
 #[test]
 fn after_a_lost_connection_the_message_names_the_lines_in_doubt() {
-    let place = Place::new("cut_lines");
+    let place = Place::new();
     let mut child = importing(&place);
     let (_holder, waiting) = hold_line_2(&place, &mut child);
     place.run(&format!("SELECT pg_terminate_backend(pid) {waiting}"));

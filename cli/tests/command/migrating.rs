@@ -41,7 +41,7 @@ fn a_dry_run_says_what_would_be_applied_and_applies_nothing() {
 
 #[test]
 fn the_printed_statements_make_the_same_tables_by_hand() {
-    let (by_hand, by_us) = (Place::empty("by \"hand"), Place::new("by_us"));
+    let (by_hand, by_us) = (Place::empty("by \"hand"), Place::new());
     let script = by_hand.venturi_at("", &["migrate", "--sql"]);
     assert_eq!(script.code, 0, "it connects to nothing: {}", script.err);
     assert_eq!(said_by_psql(&by_hand, &script.out), "", "psql prints no empty tables");
@@ -103,7 +103,7 @@ fn schema_4_is_migrated_by_the_command_and_by_its_script() {
 
 #[test]
 fn a_schema_without_its_record_of_migrations_is_adopted_and_reported() {
-    let place = Place::new("truncated");
+    let place = Place::new();
     place.run("TRUNCATE {schema}.migration");
     let doctor = place.venturi(&["doctor"]);
     assert!(doctor.code == 1 && doctor.err.contains("`migration` is empty"), "{}", doctor.err);
@@ -118,7 +118,7 @@ fn a_schema_without_its_record_of_migrations_is_adopted_and_reported() {
 
 #[test]
 fn a_schema_that_is_newer_is_called_newer() {
-    let place = Place::new("newer");
+    let place = Place::new();
     place.run("INSERT INTO {schema}.migration (version, name, compatible_from) VALUES (77, 'later', 1)");
     let newer = "the schema has version 77, which is newer than this version of venturi and works with it";
     assert_eq!(place.venturi(&["migrate"]).out, format!("{newer}: nothing to do\n"));
@@ -130,7 +130,7 @@ fn a_schema_that_is_newer_is_called_newer() {
 
 #[test]
 fn a_renamed_schema_is_corrected_and_reported() {
-    let place = Place::new("renamed");
+    let place = Place::new();
     let renamed = Place { url: place.url.clone(), schema: format!("{}_later", place.schema) };
     place.run(&format!("ALTER SCHEMA {{schema}} RENAME TO {}", renamed.schema));
     let would = renamed.venturi(&["migrate", "--dry-run"]).out;
@@ -159,7 +159,7 @@ fn a_table_with_the_name_of_an_index_fails_the_migration_without_a_change() {
 
 #[test]
 fn every_command_reports_a_missing_table() {
-    let place = Place::new("lost");
+    let place = Place::new();
     place.run("DROP TABLE {schema}.live CASCADE");
     let failed = place.venturi(&["enqueue", "mail"]);
     assert!(failed.code == 1 && failed.err.contains("`migrate`"), "{}", failed.err);

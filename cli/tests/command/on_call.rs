@@ -5,8 +5,8 @@ use serde_json::json;
 use super::place::Place;
 use super::terminal::{code, on_terminal};
 
-fn place(name: &str) -> Place {
-    let place = Place::new(name);
+fn place() -> Place {
+    let place = Place::new();
     place.run(include_str!("../../../web/tests/on_call.sql"));
     place
 }
@@ -17,7 +17,7 @@ fn words(line: &str) -> String {
 
 #[test]
 fn the_kind_that_has_become_slow_comes_first_with_the_start_of_its_workers() {
-    let place = place("times");
+    let place = place();
     let table = place.venturi(&["times"]).out;
     let lines = Vec::from_iter(table.lines().map(words));
     assert_eq!(lines[1], "send_email 100 560ms 604ms 8ms 9ms 8.0x slower", "{table}");
@@ -32,7 +32,7 @@ fn the_kind_that_has_become_slow_comes_first_with_the_start_of_its_workers() {
 
 #[test]
 fn a_failure_names_its_lanes_and_is_retried_for_one() {
-    let place = place("hit");
+    let place = place();
     assert!(place.venturi(&["failures"]).out.contains("north (2), south (1)"));
     assert_eq!(
         place.venturi(&["failures", "--json"]).json()["groups"][0]["lanes"][1],
@@ -49,7 +49,7 @@ fn a_failure_names_its_lanes_and_is_retried_for_one() {
 
 #[test]
 fn the_status_says_that_an_import_behind_its_limit_needs_no_worker() {
-    let place = place("held");
+    let place = place();
     let status = place.venturi(&["status"]).out;
     assert!(
         status.contains("held back by a limit, a cooldown or its order: crawl; no job waits for a worker"),
@@ -64,7 +64,7 @@ fn the_status_says_that_an_import_behind_its_limit_needs_no_worker() {
 
 #[test]
 fn a_lane_is_erased_only_after_a_yes() {
-    let place = place("erased");
+    let place = place();
     let jobs = || place.value::<i64>("SELECT count(*) FROM {schema}.jobs");
     let contents = "3 jobs (1 of crawl, 2 of upload; 3 unfinished), 1 limit";
     assert_eq!(place.venturi(&["lanes", "erase", "north", "--dry-run"]).out, format!("would be erased: {contents}\n"));
@@ -89,7 +89,7 @@ fn a_lane_is_erased_only_after_a_yes() {
 
 #[test]
 fn an_erasure_that_leaves_a_job_names_it_and_fails() {
-    let place = place("left");
+    let place = place();
     place.run(
         "UPDATE {schema}.live SET state = 2, claimed_by = 'w', claimed_at = now(), claim_expires_at = 'infinity' WHERE lane = 'south'",
     );
@@ -99,7 +99,7 @@ fn an_erasure_that_leaves_a_job_names_it_and_fails() {
 
 #[test]
 fn an_erasure_of_a_mistyped_or_a_shared_lane_is_no_success() {
-    let place = place("mistyped");
+    let place = place();
     place.run("UPDATE {schema}.live SET lane = '/customer/south' WHERE lane = 'south'");
     for (lane, says, found) in [("NORTH", "nothing was found", false), ("south", "\"/customer/south\"", true)] {
         let ended = place.venturi(&["lanes", "erase", lane, "--yes"]);
@@ -113,7 +113,7 @@ fn an_erasure_of_a_mistyped_or_a_shared_lane_is_no_success() {
 
 #[test]
 fn the_job_of_a_killed_worker_is_named_and_freed() {
-    let place = Place::new("abandoned");
+    let place = Place::new();
     place.run(
         "INSERT INTO {schema}.limits (kind, per_lane) VALUES ('push', 1);
          SELECT {schema}.enqueue('push', '1', lane => 'git'), {schema}.enqueue('push', '2', lane => 'git');
@@ -146,7 +146,7 @@ fn the_job_of_a_killed_worker_is_named_and_freed() {
 
 #[test]
 fn a_customer_gets_a_higher_priority_and_a_job_is_postponed() {
-    let place = Place::new("pending");
+    let place = Place::new();
     place.run("SELECT {schema}.enqueue('mail', '1', lane => lane) FROM unnest('{acme,acme,bolt}'::text[]) lane");
     let all = ["jobs", "priority", "--all", "--lane", "acme", "--to", "high"];
     assert_eq!(place.venturi(&all).code, 2);
@@ -161,7 +161,7 @@ fn a_customer_gets_a_higher_priority_and_a_job_is_postponed() {
 
 #[test]
 fn a_missing_lane_is_warned_of_where_the_kind_has_rules_for_lanes() {
-    let place = Place::new("laneless");
+    let place = Place::new();
     place.run("INSERT INTO {schema}.limits (kind, per_lane, in_all) VALUES ('push', 1, NULL), ('mail', NULL, 5)");
     let lines = std::env::temp_dir().join(format!("venturi-laneless-{}", std::process::id()));
     std::fs::write(&lines, "1\n2\n").expect("a file");

@@ -5,8 +5,10 @@ use std::process::{Command, Output, Stdio};
 
 use postgres::types::FromSql;
 use postgres::{Client, NoTls};
+use test_support::spare_schemas;
+use venturi::Database;
 
-/// A schema that is dropped with this value.
+/// A schema that the test has as long as this value.
 pub(crate) struct Place {
     pub(crate) url: String,
     pub(crate) schema: String,
@@ -14,8 +16,7 @@ pub(crate) struct Place {
 
 impl Place {
     pub(crate) fn empty(name: &str) -> Self {
-        let url = std::env::var("DATABASE_URL").expect("run it with scripts/test, which starts a server");
-        Self::at(name, url)
+        Self::at(name, shared_url())
     }
 
     /// A schema on the test's own server, which must live longer.
@@ -23,7 +24,19 @@ impl Place {
         Self { url, schema: format!("cli_{name}_{}", std::process::id()) }
     }
 
-    pub(crate) fn new(name: &str) -> Self {
+    /// A migrated schema, which an earlier test may have used.
+    pub(crate) fn new() -> Self {
+        let url = shared_url();
+        let mut client = Client::connect(&url, NoTls).expect("a connection");
+        let schema = spare_schemas::take(&mut client, |name| {
+            let database = Database::new(&url).and_then(|it| it.schema(name)).expect("a database");
+            venturi::blocking::migrate(&database).expect("tables");
+        });
+        Self { url, schema }
+    }
+
+    /// A migrated schema with the name that [`at`](Self::at) gives one on another server.
+    pub(crate) fn named(name: &str) -> Self {
         let place = Self::empty(name);
         assert_eq!(place.venturi(&["migrate"]).code, 0);
         place
@@ -85,8 +98,14 @@ impl Place {
 
 impl Drop for Place {
     fn drop(&mut self) {
-        self.run("DROP SCHEMA IF EXISTS {schema} CASCADE");
+        if !spare_schemas::give_back(&self.schema) {
+            self.run("DROP SCHEMA IF EXISTS {schema} CASCADE");
+        }
     }
+}
+
+fn shared_url() -> String {
+    std::env::var("DATABASE_URL").expect("run it with scripts/test, which starts a server")
 }
 
 pub(crate) struct Ended {

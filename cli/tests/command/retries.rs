@@ -5,8 +5,8 @@ use serde_json::json;
 use super::place::Place;
 use super::terminal::{code, on_terminal};
 
-fn with_dead_import(name: &str) -> Place {
-    let place = Place::new(name);
+fn with_dead_import() -> Place {
+    let place = Place::new();
     place.run(include_str!("../../../web/tests/dead_import.sql"));
     place
 }
@@ -17,7 +17,7 @@ fn pending(place: &Place) -> i64 {
 
 #[test]
 fn a_retry_brings_back_a_parent_with_its_child_once() {
-    let place = with_dead_import("retry");
+    let place = with_dead_import();
     let retry = || place.venturi(&["jobs", "retry", "11", "--json"]).json();
     assert_eq!(retry(), json!({ "id": 11, "outcome": "requeued", "children": 1, "left_behind": 0 }));
     assert_eq!((retry(), pending(&place)), (json!({ "id": 11, "outcome": "not_needed" }), 2));
@@ -25,7 +25,7 @@ fn a_retry_brings_back_a_parent_with_its_child_once() {
 
 #[test]
 fn a_retry_of_all_takes_children_of_other_kinds_along() {
-    let place = with_dead_import("retry_all");
+    let place = with_dead_import();
     let refused = place.venturi(&["jobs", "retry", "--all", "--status", "completed", "--yes"]);
     assert!(refused.err.contains("only retrying, dead and cancelled jobs"), "{}", refused.err);
     let done = place.venturi(&["jobs", "retry", "--all", "--kind", "import", "--yes", "--json"]).json();
@@ -37,7 +37,7 @@ fn a_retry_of_all_takes_children_of_other_kinds_along() {
 
 #[test]
 fn a_completed_job_starts_over_only_for_a_script_or_after_a_yes() {
-    let place = with_dead_import("start_over");
+    let place = with_dead_import();
     place.run("UPDATE {schema}.finished SET status = 3, outcome = 3");
     let retried = place.venturi(&["jobs", "retry", "12", "--json"]).json();
     assert_eq!(retried, json!({ "id": 12, "outcome": "already_completed" }));
@@ -54,7 +54,7 @@ fn a_completed_job_starts_over_only_for_a_script_or_after_a_yes() {
 
 #[test]
 fn a_retry_of_all_says_which_jobs_stay_dead() {
-    let place = with_dead_import("stay_dead");
+    let place = with_dead_import();
     let children = place.venturi(&["jobs", "retry", "--all", "--parent", "11", "--yes"]).out;
     assert!(children.contains("parents that stay dead until you retry them, too: 1"), "{children}");
     assert_eq!(place.venturi(&["jobs", "cancel", "11", "--json"]).json(), json!({ "id": 11, "outcome": "recorded" }));
@@ -64,7 +64,7 @@ fn a_retry_of_all_says_which_jobs_stay_dead() {
 
 #[test]
 fn a_person_is_asked_before_the_sleep_of_a_chain_ends() {
-    let place = Place::new("end_sleep");
+    let place = Place::new();
     place.run(
         "SELECT {schema}.hand_over({schema}.enqueue('plan'), 'plan', '1', true);
          DELETE FROM {schema}.live WHERE id = 1;

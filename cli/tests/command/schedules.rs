@@ -4,7 +4,7 @@ use super::place::Place;
 
 #[test]
 fn a_schedule_is_stored_listed_paused_and_removed() {
-    let place = Place::new("schedules");
+    let place = Place::new();
     let run = |arguments: &[&str]| place.venturi(&[&["schedules"], arguments].concat());
     let set = ["set", "nightly", "report", "--cron", "30 2 * * *", "--zone", "Europe/Berlin", "--missed", "each 4"];
     assert!(run(&set).out.starts_with("stored\n"));
@@ -37,7 +37,7 @@ fn a_schedule_is_stored_listed_paused_and_removed() {
 
 #[test]
 fn a_schedule_that_makes_no_sense_is_refused_with_the_reason() {
-    let place = Place::new("bad_schedules");
+    let place = Place::new();
     for (times, reason) in [
         (["--cron", "0 0 30 2 *"], "never comes"),
         (["--cron", "0 25 * * *"], "\"0 25 * * *\""),
@@ -56,7 +56,7 @@ fn a_schedule_that_makes_no_sense_is_refused_with_the_reason() {
 
 #[test]
 fn set_prints_the_next_three_times_and_warnings() {
-    let place = Place::new("next_times");
+    let place = Place::new();
     let run = |arguments: &[&str]| place.venturi(&[&["schedules"], arguments].concat());
     let said = run(&["set", "s", "report", "--cron", "0 */90 * * * * 2100", "--zone", "Europe/Berlin"]).out;
     assert!(said.contains("next: 2099-12-31T23:00:00Z, 2100-01-01T00:00:00Z, 2100-01-01T01:00:00Z\n"), "{said}");
@@ -71,7 +71,7 @@ fn set_prints_the_next_three_times_and_warnings() {
 
 #[test]
 fn set_keeps_what_is_not_given() {
-    let place = Place::new("kept_schedules");
+    let place = Place::new();
     let run = |arguments: &[&str]| place.venturi(&[&["schedules"], arguments].concat());
     place.run("INSERT INTO {schema}.schedule (name, kind, times, missed, overlap) VALUES ('s', 'a', '@every 1d', 'each4', false)");
     place.run("UPDATE {schema}.schedule SET next_at = 'epoch'");
@@ -86,7 +86,7 @@ fn set_keeps_what_is_not_given() {
 
 #[test]
 fn set_undoes_no_change_that_it_has_waited_for() {
-    let place = Place::new("raced_schedules");
+    let place = Place::new();
     let until = |sql: &str| while !place.value::<bool>(sql) {};
     let waiter = "EXISTS (SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid)))";
     let stored = "SELECT concat((SELECT concat_ws(' ', times, overlap, payload) FROM {schema}.schedule))";
@@ -108,7 +108,7 @@ fn set_undoes_no_change_that_it_has_waited_for() {
 
 #[test]
 fn set_names_a_problem_that_it_has_left() {
-    let place = Place::new("invalid_schedules");
+    let place = Place::new();
     place.run("INSERT INTO {schema}.schedule (name, kind, times, zone) VALUES ('s', 'a', '@daily', 'Mars/Base')");
     let said = place.venturi(&["schedules", "set", "s", "--payload", "7"]).out;
     assert!(said.contains("problem: there is no time zone \"Mars/Base\""), "{said}");

@@ -5,8 +5,8 @@ use serde_json::json;
 use super::place::Place;
 
 /// Two schemas with tables, and both of them together.
-fn north_and_south(name: &str) -> (Place, Place, Place) {
-    let (north, south) = (Place::new(&format!("{name}_north")), Place::new(&format!("{name}_south")));
+fn north_and_south() -> (Place, Place, Place) {
+    let (north, south) = (Place::new(), Place::new());
     let both = together(&[&north, &south]);
     (north, south, both)
 }
@@ -26,7 +26,7 @@ fn two_commas_stand_for_one_in_a_name() {
 
 #[test]
 fn lists_have_a_column_and_a_field_with_the_schema() {
-    let (north, south, both) = north_and_south("lists");
+    let (north, south, both) = north_and_south();
     north.add_dead();
     south.add_dead();
     assert_eq!(south.venturi(&["enqueue", "report", "--lane", "7"]).code, 0);
@@ -46,7 +46,7 @@ fn lists_have_a_column_and_a_field_with_the_schema() {
 
 #[test]
 fn the_status_begins_with_the_sum_of_each_schema_and_of_all() {
-    let (north, south, both) = north_and_south("sums");
+    let (north, south, both) = north_and_south();
     for (place, kind) in [(&north, "mail"), (&north, "report"), (&south, "mail")] {
         assert_eq!(place.venturi(&["enqueue", kind]).code, 0);
     }
@@ -63,7 +63,7 @@ fn the_status_begins_with_the_sum_of_each_schema_and_of_all() {
 
 #[test]
 fn a_schema_that_fails_is_named_and_hides_no_other() {
-    let (north, empty) = (Place::new("fails_north"), Place::empty("fails_empty"));
+    let (north, empty) = (Place::new(), Place::empty("fails_empty"));
     north.add_dead();
     let both = together(&[&empty, &north]);
     for arguments in [["status"].as_slice(), &["dead", "list"], &["dead", "requeue", "--yes"], &["doctor"]] {
@@ -124,7 +124,7 @@ fn a_command_about_one_job_refuses_several_schemas() {
 
 #[test]
 fn a_schema_behind_the_command_replaces_one_before_it_with_a_warning() {
-    let (north, south) = (Place::empty("replaced"), Place::new("replacing"));
+    let (north, south) = (Place::empty("replaced"), Place::new());
     let done = north.venturi(&["status", "--schema", &south.schema]);
     assert!(done.code == 0 && done.err.contains(&format!("only --schema {} counts", south.schema)), "{}", done.err);
     assert_eq!(south.venturi(&["status"]).err, "");
@@ -133,7 +133,7 @@ fn a_schema_behind_the_command_replaces_one_before_it_with_a_warning() {
 #[test]
 fn several_servers_have_one_view() {
     let server = test_support::cluster::Cluster::start().expect("a second server");
-    let (east, west, coast) = (Place::new("same"), Place::at("same", server.url()), Place::at("coast", server.url()));
+    let (east, west, coast) = (Place::named("same"), Place::at("same", server.url()), Place::at("coast", server.url()));
     let on_both =
         |words: &[&str]| east.venturi(&[&["--database-url", &east.url, "--database-url", &west.url], words].concat());
     assert_eq!((on_both(&["migrate"]).code, coast.venturi(&["migrate"]).code), (0, 0));

@@ -28,8 +28,8 @@ const LISTS: [&[&str]; 15] = [
 ];
 
 /// Each list has rows, and most have long ones.
-fn crowded(name: &str) -> Place {
-    let place = Place::new(name);
+fn crowded() -> Place {
+    let place = Place::new();
     place.run(include_str!("../../../web/tests/at_work.sql"));
     place.run(include_str!("../../../web/tests/on_call.sql"));
     let lane = "株式会社みどり商事の東京本社と大阪支社🎉🎉🎉";
@@ -82,7 +82,7 @@ fn table(shown: &str) -> Vec<&str> {
 
 #[test]
 fn each_row_of_each_list_takes_one_line_of_the_terminal() {
-    let place = crowded("fitting");
+    let place = crowded();
     for list in LISTS {
         let rows = table(&place.venturi(list).out).len();
         assert!(rows > 1, "{list:?} is empty");
@@ -98,7 +98,7 @@ fn each_row_of_each_list_takes_one_line_of_the_terminal() {
 
 #[test]
 fn a_terminal_keeps_what_matters_and_a_pipe_gets_all() {
-    let place = crowded("keeping");
+    let place = crowded();
     let shown = at_width(&place, 80, &["jobs", "list"]);
     for text in [" 9000000000003 ", "pending", "import_the_cont", "…", "add `| cat`"] {
         assert!(shown.contains(text), "no {text} in {shown}");
@@ -112,7 +112,7 @@ fn a_terminal_keeps_what_matters_and_a_pipe_gets_all() {
 
 #[test]
 fn at_80_columns_an_outage_shows_its_cause_and_its_retrying_jobs() {
-    let place = crowded("fitting_outage");
+    let place = crowded();
     place.run(&format!(
         "UPDATE {{schema}}.finished
          SET note = 'Failed to upload the readme of serde: HTTP status server error (502 Bad Gateway) for url (https://example.org/)'

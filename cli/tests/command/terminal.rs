@@ -22,7 +22,7 @@ pub(crate) fn code(session: PtySession) -> i32 {
 
 #[test]
 fn a_bulk_write_is_done_only_after_a_yes() {
-    let place = Place::new("asked");
+    let place = Place::new();
     place.add_dead();
     for answer in ["n", ""] {
         let mut session = on_terminal(&place, &["dead", "requeue"]);
@@ -43,7 +43,7 @@ fn a_bulk_write_is_done_only_after_a_yes() {
 
 #[test]
 fn one_question_is_about_all_schemas() {
-    let (north, south) = (Place::new("asked_north"), Place::new("asked_south"));
+    let (north, south) = (Place::new(), Place::new());
     let schemas = [north.schema.as_str(), &south.schema];
     let both = Place { url: north.url.clone(), schema: schemas.join(",") };
     let mut session = on_terminal(&both, &["cleanup", "--dead-older-than", "0s"]);
@@ -59,7 +59,7 @@ fn one_question_is_about_all_schemas() {
 
 #[test]
 fn a_cleanup_asks_with_the_number_and_shows_how_far_it_is() {
-    let place = Place::new("bar");
+    let place = Place::new();
     place.run(
         "INSERT INTO {schema}.finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome, \
          kind, claimed_by, payload, finished_at) \
@@ -77,7 +77,7 @@ fn a_cleanup_asks_with_the_number_and_shows_how_far_it_is() {
 
 #[test]
 fn a_watched_status_takes_the_place_of_the_one_before_until_it_is_interrupted() {
-    let place = Place::new("watched");
+    let place = Place::new();
     assert_eq!(place.venturi(&["enqueue", "mail"]).code, 0);
     let mut session = on_terminal(&place, &["status", "--watch", "--interval", "100ms"]);
     session.exp_string("mail").expect("the first showing");
@@ -91,7 +91,7 @@ fn a_watched_status_takes_the_place_of_the_one_before_until_it_is_interrupted() 
 
 #[test]
 fn there_is_colour_on_a_terminal_only_and_not_where_it_is_unwanted() {
-    let place = Place::new("colour");
+    let place = Place::new();
     place.add_dead();
     let list = ["dead", "list"];
     assert!(!place.venturi(&list).out.contains('\u{1b}'), "there is no terminal");

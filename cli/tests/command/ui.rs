@@ -52,7 +52,7 @@ impl Drop for Dashboard {
 
 #[test]
 fn the_dashboard_serves_this_machine_and_no_site_that_pretends_to_be_it() {
-    let place = Place::new("ui");
+    let place = Place::new();
     let dashboard = Dashboard::start(&place, "127.0.0.1:0", &[]);
     let (status, page) = dashboard.ask("GET /overview", "host: localhost:7878");
     assert!(status.contains("200") && page.contains("There are no jobs yet"), "{status} {page}");
@@ -66,7 +66,7 @@ fn the_dashboard_serves_this_machine_and_no_site_that_pretends_to_be_it() {
 
 #[test]
 fn the_dashboard_shows_several_schemas() {
-    let (north, south) = (Place::new("ui_north"), Place::new("ui_south"));
+    let (north, south) = (Place::new(), Place::new());
     let both = Place { url: north.url.clone(), schema: format!("{},{}", north.schema, south.schema) };
     let dashboard = Dashboard::start(&both, "127.0.0.1:0", &[]);
     let host = "host: localhost";
@@ -81,7 +81,7 @@ fn the_dashboard_shows_several_schemas() {
 #[test]
 fn the_dashboard_shows_several_servers() {
     let server = Cluster::start().expect("a second server");
-    let (east, west) = (Place::new("ui_servers"), Place::at("ui_servers", server.url()));
+    let (east, west) = (Place::named("ui_servers"), Place::at("ui_servers", server.url()));
     assert_eq!(west.venturi(&["migrate"]).code, 0);
     let dashboard = Dashboard::start(&east, "127.0.0.1:0", &["--database-url", &east.url, "--database-url", &west.url]);
     let (status, _) = dashboard.ask(&format!("POST /{}%402/kind", west.schema), "host: localhost");
@@ -92,7 +92,7 @@ fn the_dashboard_shows_several_servers() {
 
 #[test]
 fn on_other_addresses_changes_need_a_password_or_a_proxy() {
-    let place = Place::new("ui_open");
+    let place = Place::new();
     let host = "host: jobs.example";
     let open = Dashboard::start(&place, "0.0.0.0:0", &["--allow-host=jobs.example"]);
     assert!(open.ask("GET /overview", host).0.contains("200"));

@@ -61,7 +61,7 @@ fn first(lines: &Receiver<String>, fits: impl Fn(&str) -> bool) -> String {
 
 #[test]
 fn each_table_shows_its_time() {
-    let place = Place::new("dated");
+    let place = Place::new();
     assert!(place.venturi(&["status", "--json"]).json()["at"].is_string(), "also of an empty queue");
     let watching = Watching::start(&place, &[]);
     let dated = |line: &str| line.starts_with("20") && line.ends_with("Z, every 100ms");
@@ -92,7 +92,7 @@ fn an_outage_is_reported_and_outlasted() {
 
 #[test]
 fn a_schema_that_is_dropped_is_reported_while_the_others_are_shown() {
-    let (north, south) = (Place::new("watched_north"), Place::new("watched_south"));
+    let (north, south) = (Place::new(), Place::new());
     let both = Place { url: north.url.clone(), schema: format!("{},{}", north.schema, south.schema) };
     let watching = Watching::start(&both, &["--json"]);
     first(&watching.out, |line| line.contains(&north.schema) && line.contains(&south.schema));
@@ -103,7 +103,7 @@ fn a_schema_that_is_dropped_is_reported_while_the_others_are_shown() {
 
 #[test]
 fn watching_ends_when_waiting_cannot_help() {
-    let place = Place::new("ended");
+    let place = Place::new();
     let mut watching = Watching::start(&place, &["--json"]);
     first(&watching.out, |line| line.contains("\"kinds\""));
     place.run("DROP SCHEMA {schema} CASCADE");

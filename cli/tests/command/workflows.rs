@@ -4,8 +4,8 @@ use serde_json::{Value, json};
 
 use super::place::Place;
 
-fn family(name: &str) -> Place {
-    let place = Place::new(name);
+fn family() -> Place {
+    let place = Place::new();
     // The name that would harm a page makes way for one that would harm a terminal.
     place.run(&include_str!("../../../web/tests/family.sql").replace(r#"\"><script>alert(1)</script>"#, r"no\u202e"));
     place
@@ -24,7 +24,7 @@ fn ids(place: &Place, arguments: &[&str]) -> Value {
 
 #[test]
 fn a_job_is_shown_with_its_family_and_all_its_waits() {
-    let place = family("family");
+    let place = family();
     let waits = r#"signal "paid" or signal "no\u{202e}" or children "parts""#;
     assert_eq!(["waits for", "parent", "children"].map(|name| fact(&place, "1", name)), [waits, "-", "0 of 2 done"]);
     assert_eq!(["waits for", "parent", "children"].map(|name| fact(&place, "2", name)), ["due time", "1", "0"]);
@@ -45,7 +45,7 @@ fn a_job_is_shown_with_its_family_and_all_its_waits() {
 
 #[test]
 fn a_wait_without_an_end_has_no_due_time_even_after_a_cancel() {
-    let place = family("endless");
+    let place = family();
     assert_eq!(fact(&place, "1", "due"), "-");
     assert!(fact(&place, "4", "due").ends_with('Z'));
     assert_eq!(place.venturi(&["jobs", "cancel", "1"]).code, 0);
@@ -54,7 +54,7 @@ fn a_wait_without_an_end_has_no_due_time_even_after_a_cancel() {
 
 #[test]
 fn each_filter_can_choose_the_children_of_a_job() {
-    let place = family("parent");
+    let place = family();
     assert_eq!(ids(&place, &["jobs", "list", "--parent", "1"]), json!([3, 2]));
     assert_eq!(ids(&place, &["jobs", "list", "--parent", "4"]), json!([]));
     assert_eq!(place.venturi(&["jobs", "cancel", "5", "--parent", "1"]).code, 2);
@@ -73,7 +73,7 @@ fn each_filter_can_choose_the_children_of_a_job() {
 
 #[test]
 fn a_signal_with_another_name_lists_all_that_are_awaited() {
-    let place = family("several");
+    let place = family();
     let signal = |name: &str| place.venturi(&["jobs", "signal", "1", name]).out;
     assert_eq!(signal("payed"), "sent, but the job waits for the signal \"paid\" or \"no\\u{202e}\" now\n");
     assert_eq!(signal("no\u{202e}"), "sent\n");
@@ -81,7 +81,7 @@ fn a_signal_with_another_name_lists_all_that_are_awaited() {
 
 #[test]
 fn a_signal_finds_its_job_by_kind_and_once_key() {
-    let place = Place::new("signal_key");
+    let place = Place::new();
     assert_eq!(place.venturi(&["enqueue", "order", "--once", "o-7", "--for", "1d"]).code, 0);
     let signal = |words: &[&str]| place.venturi(&[&["jobs", "signal-key"], words].concat());
     let sent = signal(&["order", "o-7", "paid", "12", "--json"]).json();
@@ -100,7 +100,7 @@ fn a_signal_finds_its_job_by_kind_and_once_key() {
 
 #[test]
 fn the_second_signal_of_a_series_reaches_the_job_that_waits_for_it() {
-    let place = Place::new("series");
+    let place = Place::new();
     place.run(include_str!("../../../web/tests/second_approval.sql"));
     assert_eq!(place.venturi(&["jobs", "signal", "1", "approved", "2"]).out, "sent\n");
     assert_eq!(place.venturi(&["jobs", "signal-key", "loan", "2", "approved", "2"]).out, "sent\n");
@@ -108,7 +108,7 @@ fn the_second_signal_of_a_series_reaches_the_job_that_waits_for_it() {
 
 #[test]
 fn the_first_signal_is_pushed_to_a_next_signal_but_not_to_a_choice() {
-    let place = family("choice");
+    let place = family();
     place.run(
         r#"UPDATE {schema}.journal SET waits = CASE job_id
              WHEN 1 THEN '[{"for": "signal", "name": "yes", "in": "a"}, {"for": "signal", "name": "no", "in": "a"}]'
@@ -120,15 +120,15 @@ fn the_first_signal_is_pushed_to_a_next_signal_but_not_to_a_choice() {
     assert_eq!(place.value::<Vec<i64>>(pushed), [4]);
 }
 
-fn dead_import(name: &str) -> Place {
-    let place = Place::new(name);
+fn dead_import() -> Place {
+    let place = Place::new();
     place.run(include_str!("../../../web/tests/dead_import.sql"));
     place
 }
 
 #[test]
 fn a_dead_workflow_takes_pushed_signals_and_shows_the_unread_ones() {
-    let place = dead_import("unread");
+    let place = dead_import();
     let push = || place.venturi(&["jobs", "signal", "11", "message", "3", "--push", "--signal-id", "evt"]).out;
     assert_eq!(push(), "sent, but the job is dead, and gets it only after a requeue\n");
     assert!(push().starts_with("the job has this signal already"));
@@ -142,7 +142,7 @@ fn a_dead_workflow_takes_pushed_signals_and_shows_the_unread_ones() {
 
 #[test]
 fn a_workflow_is_requeued_with_its_children_or_from_a_step_and_a_dry_run_changes_nothing() {
-    let place = dead_import("repair");
+    let place = dead_import();
     let requeue = |words: &[&str]| place.venturi(&[&["jobs", "requeue", "11"], words].concat());
     let plan = requeue(&["--from-step", "<b>charge", "--dry-run"]).out;
     let forgotten = r#"whose effects happen again: "<b>charge", "message 1", "pages""#;
@@ -157,7 +157,7 @@ fn a_workflow_is_requeued_with_its_children_or_from_a_step_and_a_dry_run_changes
 
 #[test]
 fn a_replay_takes_only_waiting_workflows_and_ends_no_sleep() {
-    let place = family("replay");
+    let place = family();
     assert_eq!(place.venturi(&["jobs", "replay", "4"]).out, "ready for a replay\n");
     assert_eq!(place.venturi(&["jobs", "replay", "5", "--json"]).json()["outcome"], "not_waiting");
     assert_eq!(place.venturi(&["jobs", "replay", "--all", "--yes"]).out, "1 ready for a replay, 0 skipped\n");
@@ -166,7 +166,7 @@ fn a_replay_takes_only_waiting_workflows_and_ends_no_sleep() {
 
 #[test]
 fn an_unread_signal_is_set_aside_once() {
-    let place = dead_import("aside");
+    let place = dead_import();
     let set_aside = || place.venturi(&["jobs", "set-aside", "11", "message", "2"]);
     assert_eq!(set_aside().out, "set aside; to let the job go on now, run `jobs retry 11`\n");
     assert!(set_aside().err.contains("job 11 has no unread signal \"message\" with the number 2"));

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use venturi::{ErrorKind, JobFilter, JobStatus, RawJob, RequeueOutcome, Submit, TaskError};
 
-use super::site::{HOUR, MINUTE, Row, SECOND, Setup, sites};
+use super::site::{HOUR, MINUTE, Row, SECOND, Setup, Site, sites, sites_for};
 
 #[test]
 fn no_duplicate_ends_a_retry_after() {
@@ -61,7 +61,7 @@ fn merged_edits_use_up_no_attempts_and_another_payload_starts_afresh() {
 
 #[test]
 fn a_bulk_requeue_brings_back_the_newest_job_of_a_key_even_if_it_works_in_parts() {
-    for (site, part) in sites().zip([100, 1]) {
+    for (site, part) in sites_for([100, 1]) {
         site.api.answer(|_, _| Err(TaskError::permanent("503")));
         let versions = [1, 2, 3].map(|version| {
             let id = site.queue.enqueue(Row::keyed(version)).unwrap().id;
@@ -103,7 +103,7 @@ fn the_newest_job_of_a_key_is_the_one_that_has_got_the_last_task() {
 
 #[test]
 fn an_empty_text_in_a_filter_never_widens_a_bulk_change() {
-    let site = sites().next().unwrap();
+    let site = Site::of(false);
     let futures = futures_lite::future::block_on(venturi::r#async::Queue::connect(&site.schema.database())).unwrap();
     site.enqueue(0..5);
     site.api.go_down();

@@ -2,7 +2,7 @@
 
 use venturi::{Backoff, Batch, JobStatus, TaskError};
 
-use super::site::{HANGS, HOUR, MINUTE, SECOND, Setup, Site, sites};
+use super::site::{HANGS, HOUR, MINUTE, SECOND, Setup, Site, sites, sites_for};
 
 fn reject(site: &Site, bad: &'static [u32], error: fn() -> TaskError) {
     site.api.answer(move |numbers, _| if numbers.iter().any(|it| bad.contains(it)) { Err(error()) } else { Ok(()) });
@@ -26,7 +26,7 @@ fn only_the_job_that_makes_a_call_fail_dies() {
 #[test]
 fn several_bad_jobs_are_found_also_if_the_error_names_a_time() {
     let errors: [fn() -> TaskError; 2] = [|| "400".into(), || TaskError::retryable("400").after(MINUTE)];
-    for (site, error) in sites().zip(errors) {
+    for (site, error) in sites_for(errors) {
         let ids = site.enqueue(0..20);
         reject(&site, &[0, 5, 6, 12, 19], error);
         site.drain_all(Setup::batches(Batch::up_to(100)));

@@ -203,6 +203,10 @@ pub(super) fn sites() -> impl Iterator<Item = Site> {
     site::sites()
 }
 
+pub(super) fn sites_for<Case>(cases: [Case; 2]) -> impl Iterator<Item = (Site, Case)> {
+    site::sites_for(cases)
+}
+
 impl Site {
     pub(super) fn enqueue(&self, numbers: impl IntoIterator<Item = u32>) -> Vec<JobId> {
         let stored = self.queue.enqueue_many(numbers.into_iter().map(Row::new)).unwrap();

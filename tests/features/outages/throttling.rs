@@ -5,11 +5,11 @@ use std::time::SystemTime;
 
 use venturi::{Backoff, JobStatus, Submit};
 
-use super::site::{HOUR, Row, SECOND, Setup, sites};
+use super::site::{HOUR, Row, SECOND, Setup, sites, sites_for};
 
 #[test]
 fn an_exponential_backoff_waits_each_time_and_the_handler_knows_its_last_attempt_and_its_lane() {
-    for (site, lane) in sites().zip([Some("7"), None]) {
+    for (site, lane) in sites_for([Some("7"), None]) {
         let (sender, seen) = channel();
         site.api.answer(move |_, context| {
             assert_eq!(context.lane(), lane);

@@ -22,11 +22,9 @@ fn crash(front: Front, atomic_steps: bool, ops: &[Op]) -> Result<CrashReport, Cr
     })
 }
 
-const FRONTS: [Front; 2] = [Front::Threads, Front::Futures];
-
 #[test]
 fn it_catches_a_charge_outside_a_step_and_names_the_point() {
-    for front in FRONTS {
+    for front in fronts() {
         let failure = crash(front, true, &[Op::Careless("charge".to_owned()), step("mail")]).expect_err("it fails");
         assert_eq!(
             test_support::without_place(&failure.to_string()),
@@ -43,7 +41,7 @@ fn it_repeats_the_work_of_a_step_that_is_not_stored() {
 
 #[test]
 fn a_right_handler_is_interrupted_before_and_after_each_step_and_commit() {
-    for front in FRONTS {
+    for front in fronts() {
         let report = crash(front, true, &[Op::Careless("go".to_owned()), step("charge"), Op::Hold, Op::CompleteIn])
             .expect("it passes");
         let points = [

@@ -193,7 +193,7 @@ pub(super) fn read(
 #[test]
 fn waiting_and_following_go_on_with_the_successor_even_if_completed_jobs_are_discarded() {
     for discards in [false, true] {
-        for front in [Front::Threads, Front::Futures] {
+        for front in fronts() {
             let place = Place::new(front);
             let emit = |text: &str| Op::Emit(text.to_owned());
             let last = then(&[emit("d"), Op::Attach(7), Op::CompleteIn]);

@@ -366,9 +366,13 @@ impl Place {
     }
 }
 
-/// Runs a test with both front-ends.
+fn fronts() -> Vec<Front> {
+    test_support::front_ends([Front::Threads, Front::Futures])
+}
+
+/// Runs a test with both front-ends under `--full`, and otherwise with one.
 fn both(test: fn(&Place)) {
-    for front in [Front::Threads, Front::Futures] {
+    for front in fronts() {
         test(&Place::new(front));
     }
 }

@@ -220,7 +220,7 @@ fn a_restore_of_data_alone_changes_no_row_and_a_paid_order_ships() {
 #[test]
 fn a_job_does_not_complete_without_a_transactional_step_that_the_server_has_lost() {
     for end in [step("last"), Op::CompleteIn] {
-        for front in [Front::Threads, Front::Futures] {
+        for front in fronts() {
             let place = Place::new(front);
             // The second step finds that the first is committed. Only afterwards is that commit lost.
             let job = place.start(&[Op::Forget, step("second"), Op::Stall, end.clone()]);
@@ -257,7 +257,7 @@ fn a_job_enqueues_its_children_again_if_the_server_has_lost_them() {
     test_support::not_on_citus!("it creates a trigger");
     // Right after they were stored, and with the pause.
     for when in ["NEW.event = 15", "NEW.event = 7"] {
-        for front in [Front::Threads, Front::Futures] {
+        for front in fronts() {
             let place = Place::new(front);
             lose_children_once(&place, when);
             place.start(&[Op::Spawn(vec![Flow(vec![step("child")])])]);

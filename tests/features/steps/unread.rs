@@ -112,7 +112,7 @@ fn an_event_that_a_closed_chat_has_answered_does_not_count_for_the_next_one_for_
 #[test]
 fn each_job_that_completes_over_unread_signals_is_reported() {
     for discards in [false, true] {
-        for front in [Front::Threads, Front::Futures] {
+        for front in fronts() {
             let place = Place::new(front);
             let reads_all = [message("a"), message("b")];
             let hands_over = [Op::ContinueAs(Flow(reads_all.to_vec()))];

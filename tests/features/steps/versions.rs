@@ -237,7 +237,7 @@ fn a_marked_step_passes_the_test_across_versions_and_so_does_its_rollback() {
 
 #[test]
 fn the_test_across_versions_finds_a_renamed_charge_and_changed_types_without_any_assertion() {
-    for front in [Front::Threads, Front::Futures] {
+    for front in fronts() {
         let renamed = across::<FIRST, RENAMES_THE_CHARGE>(front, "", false).expect_err("it fails");
         assert!(renamed.message.contains("never asks for the stored step \"charge\""), "{renamed}");
         assert_eq!(renamed.point.as_deref(), Some("checkout: after the step \"charge\" is stored"));

@@ -111,9 +111,9 @@ pub(super) struct Watching;
 /// Its schema may be on a server of the test's own.
 pub(super) type Site = site::Site<Watching, ()>;
 
-/// Runs the test on each front-end, with a worker.
+/// Runs the test on each front-end that it has in this tier, with a worker.
 pub(super) fn on_both(test: impl Fn(&Site)) {
-    for is_async in [false, true] {
+    for is_async in test_support::front_ends([false, true]) {
         on(&SpareSchema::new().database(), &test_support::cluster::shared_url().unwrap(), is_async, &test);
     }
 }

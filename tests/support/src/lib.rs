@@ -8,11 +8,14 @@ pub mod pooler;
 pub mod proxy;
 #[cfg(feature = "spare-schemas")]
 pub mod spare_schemas;
+pub mod tier;
 pub mod wait;
 
 use std::env;
 use std::ffi::OsStr;
 use std::process::Command;
+
+pub use tier::{front_ends, size};
 
 /// Lets a session read backslashes in plain strings as escapes. PostgreSQL 19 and later refuse that, so there it does nothing.
 pub const NONSTANDARD_STRINGS: &str = "SELECT pg_catalog.set_config('standard_conforming_strings', 'off', false)
@@ -27,11 +30,6 @@ pub fn command_outside_package(program: impl AsRef<OsStr>) -> Command {
         command.env_remove(name);
     }
     command
-}
-
-/// The size of a long test: `usual` in CI, and `full` under `scripts/test --full`.
-pub fn size<T>(usual: T, full: T) -> T {
-    if env::var_os("VENTURI_FULL").is_some() { full } else { usual }
 }
 
 /// A text without the place that follows the message of a panic, such as ` (at src/mail.rs:7)`.

@@ -1,123 +1,138 @@
-//! Passes migrated schemas of the shared server from one test to a later one. To make and drop a schema costs about as
-//! much as the rest of a usual test.
+//! The pool of migrated schemas, which all test programs of a run share. To make and drop a schema
+//! costs more than the rest of a usual test.
 //!
-//! A schema is used again only if its test has changed nothing but rows, and has no connection left.
+//! The pool is a folder, with a file for each schema that no test is using. Whoever removes the
+//! file has the schema. It is used again only if its last test has changed no definition of
+//! venturi's, and has no connection left. Without that folder, as under `cargo test`, each schema
+//! is a new one.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
+use std::fs;
+use std::hash::{BuildHasher, RandomState};
+use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use postgres::{Client, Error, NoTls};
+use postgres::{Client, SimpleQueryMessage};
 
-use super::cluster::{PASSWORD, USER, shared_url};
+/// Names the folder of the pool.
+pub const POOL_VARIABLE: &str = "VENTURI_SCHEMA_POOL";
 
-/// The latest spare schemas rest, because the connections of their tests may still be closing.
-const RESTING: usize = 4;
+/// The names of its schemas begin with this.
+const PREFIX: &str = "spare_";
 
-const FINGERPRINT: &str = include_str!("spare_schemas.sql");
+// A `CrashTest` uses its schema again in the same way.
+const FINGERPRINT: &str = include_str!("../../../src/testing/reuse/fingerprint.sql");
+const MEMBERS: &str = include_str!("../../../src/testing/reuse/members.sql");
+const DROP_ADDED: &str = include_str!("../../../src/testing/reuse/drop_added.sql");
+const EMPTY: &str = include_str!("../../../src/testing/reuse/empty.sql");
 
 /// The application names of a test's workers and queues begin with its schema.
-const CONNECTIONS: &str = "SELECT FROM pg_stat_get_activity(NULL) WHERE starts_with(application_name, '{name}')";
+const CONNECTIONS: &str = "SELECT FROM pg_stat_get_activity(NULL) WHERE starts_with(application_name, '{schema}')";
 
-/// Unlike `DELETE`, `TRUNCATE` leaves no dead rows and fires none of our triggers. On Citus, the rows are on another server, so the
-/// size of a table says nothing.
-const EMPTY: &str = "DO $$ DECLARE
-    used regclass;
-    is_citus boolean := to_regclass('pg_dist_node') IS NOT NULL;
-    members oid[] := ARRAY(SELECT objid FROM pg_depend
-        WHERE refclassid = 'pg_namespace'::regclass AND refobjid = '{schema}'::regnamespace);
-BEGIN
-    SET LOCAL lock_timeout = '1s';
-    FOR used IN SELECT oid FROM pg_class WHERE oid = ANY (members) AND relkind = 'r' AND relname NOT IN ('migration', 'id_range') LOOP
-        IF is_citus OR pg_relation_size(used) > 0 THEN EXECUTE format('TRUNCATE %s', used); END IF;
-    END LOOP;
-    PERFORM setval(oid, 1, false) FROM pg_class WHERE oid = ANY (members) AND relkind = 'S';
-END $$";
-
-/// Names of schemas, with their fingerprints from the start of the test. One without a fingerprint is not used again.
-struct Schemas {
-    in_use: BTreeMap<String, Option<String>>,
-    spare: VecDeque<(String, String)>,
-    /// The tests that are still emptying or migrating their schemas.
-    starting: usize,
-}
-
-/// Returns the name of a schema that is like a newly migrated one. Without one, the caller must migrate and [`register`] its own.
-pub fn take(client: &mut Client) -> Option<String> {
-    let (schema, before) = {
-        let mut schemas = schemas();
-        schemas.starting += 1;
-        if schemas.spare.len() > RESTING { schemas.spare.pop_front() } else { None }
-    }?;
-    if is_left(client, &schema) && empty_if_unchanged(client, &schema, &before) {
-        register(client, &schema);
-        Some(schema)
-    } else {
-        drop_schema(client, &schema);
-        None
+/// Returns the name of a schema that is like a newly migrated one. If the pool has none, `migrate`
+/// gets the name for a new one.
+pub fn take(client: &mut Client, migrate: impl FnOnce(&str)) -> String {
+    let schema = take_from_pool(client).unwrap_or_else(|| {
+        let name = new_name();
+        migrate(&name);
+        name
+    });
+    if let Some(state) = folder().and_then(|_| run(client, &schema, &[MEMBERS, FINGERPRINT])) {
+        in_use().insert(schema.clone(), state.join("\n"));
     }
+    schema
 }
 
-/// Notes a newly migrated schema.
-pub fn register(client: &mut Client, schema: &str) {
-    let fingerprint = fingerprint(client, schema).ok();
-    let mut schemas = schemas();
-    schemas.starting -= 1;
-    schemas.in_use.insert(schema.to_owned(), fingerprint);
+/// A name that no schema has.
+pub fn new_name() -> String {
+    format!("{PREFIX}{:016x}", RandomState::new().hash_one(PREFIX))
 }
 
 /// No other test gets this schema, because something may still write to it after its test.
 pub fn retire(schema: &str) {
-    if let Some(fingerprint) = schemas().in_use.get_mut(schema) {
-        *fingerprint = None;
-    }
+    in_use().remove(schema);
 }
 
 /// Ends the use of a schema. Returns false if the caller must drop it.
 pub fn give_back(schema: &str) -> bool {
+    let (Some(folder), Some(state)) = (folder(), in_use().remove(schema)) else { return false };
     if std::thread::panicking() {
-        retire(schema);
+        return false;
     }
-    let mut schemas = schemas();
-    let Some(fingerprint) = schemas.in_use.remove(schema) else { return false };
-    let is_kept = fingerprint.is_some();
-    schemas.spare.extend(fingerprint.map(|it| (schema.to_owned(), it)));
-    // This may be the last test, and nothing must stay in the user's database.
-    if schemas.in_use.is_empty() && schemas.starting == 0 && !is_private_server() {
-        let spare = std::mem::take(&mut schemas.spare);
-        drop(schemas);
-        if let Ok(Ok(mut client)) = shared_url().map(|url| Client::connect(&url, NoTls)) {
-            spare.iter().for_each(|(schema, _)| drop_schema(&mut client, schema));
-        }
+    // Others must not see the file before it is whole.
+    let draft = folder.join(format!("draft_{schema}"));
+    fs::write(&draft, state).and_then(|()| fs::rename(&draft, folder.join(schema))).is_ok()
+}
+
+/// Drops the schemas of a pool, after its last test.
+pub fn drop_all(client: &mut Client, folder: &Path) {
+    for schema in names_in(folder) {
+        drop_schema(client, &schema);
     }
-    is_kept
 }
 
-/// True if no connection has an application name that begins with this one.
-pub fn is_left(client: &mut Client, name: &str) -> bool {
-    client.query_typed(&CONNECTIONS.replace("{name}", name), &[]).is_ok_and(|rows| rows.is_empty())
-}
-
-/// Returns true if the schema still had this fingerprint, and is empty now.
-pub fn empty_if_unchanged(client: &mut Client, schema: &str, before: &str) -> bool {
-    fingerprint(client, schema).is_ok_and(|now| now == before)
-        && client.batch_execute(&EMPTY.replace("{schema}", schema)).is_ok()
-}
-
-pub fn fingerprint(client: &mut Client, schema: &str) -> Result<String, Error> {
-    client.query_typed_one(&FINGERPRINT.replace("{schema}", schema), &[])?.try_get(0)
-}
-
-/// True for a server of `tests/support/src/cluster/`, which is removed after the tests.
-fn is_private_server() -> bool {
-    shared_url().is_ok_and(|url| url.starts_with(&format!("postgres://{USER}:{PASSWORD}@127.0.0.1:")))
-}
-
-fn drop_schema(client: &mut Client, schema: &str) {
+/// Leaves the schema behind if a session keeps it locked, because that fails no test.
+pub fn drop_schema(client: &mut Client, schema: &str) {
     let _ = client.batch_execute(&format!("SET LOCAL lock_timeout = '5s'; DROP SCHEMA IF EXISTS {schema} CASCADE"));
 }
 
-fn schemas() -> MutexGuard<'static, Schemas> {
-    static SCHEMAS: Mutex<Schemas> =
-        Mutex::new(Schemas { in_use: BTreeMap::new(), spare: VecDeque::new(), starting: 0 });
-    SCHEMAS.lock().unwrap_or_else(PoisonError::into_inner)
+fn take_from_pool(client: &mut Client) -> Option<String> {
+    let folder = folder()?;
+    for schema in names_in(&folder) {
+        let file = folder.join(&schema);
+        // Only one test can rename the file.
+        let taken = folder.join(format!("taken_{schema}"));
+        if fs::rename(&file, &taken).is_err() {
+            continue;
+        }
+        if has_connections(client, &schema) {
+            // They are probably closing, so a later test can have the schema.
+            fs::rename(&taken, &file).ok()?;
+            continue;
+        }
+        if empty_if_unchanged(client, &schema, &fs::read_to_string(&taken).ok()?) {
+            fs::remove_file(&taken).ok()?;
+            return Some(schema);
+        }
+        drop_schema(client, &schema);
+    }
+    None
+}
+
+fn has_connections(client: &mut Client, schema: &str) -> bool {
+    !client.query_typed(&CONNECTIONS.replace("{schema}", schema), &[]).is_ok_and(|rows| rows.is_empty())
+}
+
+/// Returns true if the schema is as its state says, and is empty now.
+fn empty_if_unchanged(client: &mut Client, schema: &str, state: &str) -> bool {
+    let Some((members, before)) = state.split_once('\n') else { return false };
+    run(client, schema, &[&DROP_ADDED.replace("{members}", members), FINGERPRINT]).is_some_and(|now| now == [before])
+        && run(client, schema, &[EMPTY]).is_some()
+}
+
+/// Returns the first value of each row. `None` means that a statement has failed.
+fn run(client: &mut Client, schema: &str, statements: &[&str]) -> Option<Vec<String>> {
+    let messages = client.simple_query(&statements.join(";\n").replace("{schema}", schema)).ok()?;
+    let value = |message: &SimpleQueryMessage| match message {
+        SimpleQueryMessage::Row(row) => row.get(0).map(str::to_owned),
+        _ => None,
+    };
+    Some(messages.iter().filter_map(value).collect())
+}
+
+fn folder() -> Option<PathBuf> {
+    std::env::var_os(POOL_VARIABLE).map(PathBuf::from)
+}
+
+fn names_in(folder: &Path) -> Vec<String> {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
+    names.filter(|name| name.starts_with(PREFIX)).collect()
+}
+
+/// The schemas of this program that may go back to the pool, with their state from the start of
+/// their tests: a line for [`MEMBERS`], and one for [`FINGERPRINT`].
+fn in_use() -> MutexGuard<'static, BTreeMap<String, String>> {
+    static IN_USE: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
+    IN_USE.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -9,7 +9,7 @@ use super::visit;
 #[tokio::test(flavor = "multi_thread")]
 async fn new_output_comes_into_sight_and_a_switch_makes_times_exact() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = Place::new("at_work").await;
+    let place = Place::new();
     place.execute(include_str!("../at_work.sql"));
     visit(&mut tab, &place, "ada").await;
     tab.go("job?id=1");

@@ -104,8 +104,8 @@ async fn enter(tab: &mut Tab, routes: Router, user: &str) {
     tab.enter(format!("http://{address}/admin/queue/"), user);
 }
 
-async fn take_all_steps(tab: &mut Tab, name: &str) {
-    let place = Place::new(name).await;
+async fn take_all_steps(tab: &mut Tab) {
+    let place = Place::new();
     place.execute(
         "INSERT INTO {schema}.schedule (name, kind, times) VALUES ('nightly', 'report', '0 7 * * *');
          SELECT {schema}.enqueue('running', '1'), {schema}.enqueue('waiting', '1', delay => 3600);
@@ -145,20 +145,20 @@ async fn an_operator_can_do_everything() {
     // A hidden page does not refresh. A refresh between a deletion and its redirect would get a 404, which the console reports.
     let hide = "Object.defineProperty(document, 'hidden', { value: true })";
     tab.tell("Page.addScriptToEvaluateOnNewDocument", json!({ "source": hide }));
-    take_all_steps(&mut tab, "steps").await;
+    take_all_steps(&mut tab).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_operator_can_do_everything_without_script() {
     let Some(mut tab) = Tab::open() else { return };
     tab.tell("Emulation.setScriptExecutionDisabled", json!({ "value": true }));
-    take_all_steps(&mut tab, "plain").await;
+    take_all_steps(&mut tab).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_link_leads_to_a_page_that_fits_a_phone_and_runs_no_text_of_a_job() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = Place::new("links").await;
+    let place = Place::new();
     let texts = ["send_email", "user%s", "customer-", "sync_account", "acme", "web-", "the ", "nightly"];
     let example = texts.iter().fold(include_str!("../example.sql").replace("venturi.", "{schema}."), |sql, text| {
         sql.replace(&format!("'{text}"), &format!("'{EVIL}{text}"))
@@ -174,7 +174,7 @@ async fn each_link_leads_to_a_page_that_fits_a_phone_and_runs_no_text_of_a_job()
 #[tokio::test(flavor = "multi_thread")]
 async fn the_pages_of_a_workflow_fit_a_phone_and_run_no_name_of_a_signal() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = Place::new("family").await;
+    let place = Place::new();
     place.execute(&include_str!("../family.sql").replace("paid", &"M".repeat(60)));
     tab.set_width(360);
     visit(&mut tab, &place, "ada").await;
@@ -186,7 +186,7 @@ async fn the_pages_of_a_workflow_fit_a_phone_and_run_no_name_of_a_signal() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_pages_of_several_queues_fit_a_phone_with_their_menu() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = Place::new("several").await;
+    let place = Place::new();
     place.execute("SELECT {schema}.enqueue('mail', '1')");
     tab.set_width(360);
     let queues = [("north", place.queue.clone()), (EVIL, place.queue.clone())];

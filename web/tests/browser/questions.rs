@@ -23,7 +23,7 @@ fn sees_all(tab: &Tab, texts: &[&str]) {
 #[tokio::test(flavor = "multi_thread")]
 async fn each_question_is_answered_within_three_clicks() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = Place::new("questions").await;
+    let place = Place::new();
     place.execute(&include_str!("../example.sql").replace("venturi.", "{schema}."));
     tab.set_width(390);
     visit(&mut tab, &place, "ada").await;

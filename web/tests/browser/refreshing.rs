@@ -21,7 +21,7 @@ fn hurry(tab: &Tab) {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_refresh_keeps_input_and_scroll_position_and_says_when_the_server_is_gone() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = Place::new("gone").await;
+    let place = Place::new();
     place.execute("INSERT INTO {schema}.limits (kind, per_lane) SELECT 'kind' || i, 1 FROM generate_series(1, 30) i");
     let is_gone = Arc::new(AtomicBool::new(false));
     let flag = Arc::clone(&is_gone);
@@ -67,7 +67,7 @@ async fn a_refresh_keeps_input_and_scroll_position_and_says_when_the_server_is_g
 #[tokio::test(flavor = "multi_thread")]
 async fn a_page_refreshes_while_it_is_visible_and_no_form_is_in_use() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = Place::new("refresh").await;
+    let place = Place::new();
     visit(&mut tab, &place, "ada").await;
     hurry(&tab);
     tab.go("jobs");
@@ -113,7 +113,7 @@ async fn a_page_refreshes_while_it_is_visible_and_no_form_is_in_use() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_question_about_a_sleep_closes_when_the_next_sleep_begins() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = Place::new("next_sleep").await;
+    let place = Place::new();
     place.execute(include_str!("../family.sql"));
     visit(&mut tab, &place, "ada").await;
     hurry(&tab);

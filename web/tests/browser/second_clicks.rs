@@ -16,8 +16,8 @@ const SEND_THRICE: &str = "
     return Promise.all([send(), send(), send()]).then(all => all.map(it => it.status).sort())";
 
 /// A queue with the dead import 11 and its dead child 12. Its pages don't refresh.
-async fn dead_import(tab: &mut Tab, name: &str) -> Place {
-    let place = Place::new(name).await;
+async fn dead_import(tab: &mut Tab) -> Place {
+    let place = Place::new();
     place.execute(include_str!("../dead_import.sql"));
     let hide = "Object.defineProperty(document, 'hidden', { value: true })";
     tab.tell("Page.addScriptToEvaluateOnNewDocument", json!({ "source": hide }));
@@ -48,7 +48,7 @@ const DEAD: u8 = 4;
 #[tokio::test(flavor = "multi_thread")]
 async fn a_reload_after_a_retry_does_not_start_the_completed_job_over() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = dead_import(&mut tab, "reload").await;
+    let place = dead_import(&mut tab).await;
     tab.go("jobs?status=dead&kind=page");
     tab.fill(&[("id", "yes")]);
     tab.click("Retry ticked");
@@ -62,7 +62,7 @@ async fn a_reload_after_a_retry_does_not_start_the_completed_job_over() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_form_leaves_a_job_alone_that_somebody_else_has_retried() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = dead_import(&mut tab, "colleague").await;
+    let place = dead_import(&mut tab).await;
     let has_changed = "has changed since the page was shown";
     for (page, clicks, end, says) in [
         ("jobs?kind=page", &["Retry ticked"][..], DEAD, has_changed),
@@ -95,7 +95,7 @@ async fn a_form_leaves_a_job_alone_that_somebody_else_has_retried() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_form_that_is_sent_several_times_at_once_acts_once() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = Place::new("thrice").await;
+    let place = Place::new();
     place.execute(include_str!("../family.sql"));
     place.execute("INSERT INTO {schema}.schedule (name, kind, times) VALUES ('nightly', 'report', '0 7 * * *')");
     visit(&mut tab, &place, "ada").await;
@@ -115,7 +115,7 @@ async fn a_form_that_is_sent_several_times_at_once_acts_once() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_group_of_dead_parents_is_retried_with_their_children() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = dead_import(&mut tab, "parents").await;
+    let place = dead_import(&mut tab).await;
     place.execute("UPDATE {schema}.finished SET note = 'it failed'");
     tab.go("failures");
     let link = "return document.querySelector('a.action[href*=\"kind=import\"]').getAttribute('href')";

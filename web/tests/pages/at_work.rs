@@ -2,8 +2,8 @@
 
 use super::shared::Place;
 
-async fn at_work(name: &str) -> Place {
-    let place = Place::new(name).await;
+async fn at_work() -> Place {
+    let place = Place::new();
     place.execute(include_str!("../at_work.sql"));
     place
 }
@@ -18,7 +18,7 @@ pub(crate) fn has_in_order(page: &str, texts: &[&str]) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_job_and_its_row_show_the_progress_and_the_once_key() {
-    let place = at_work("progress").await;
+    let place = at_work().await;
     for page in ["job?id=1", "jobs", "search?text=doc-7"] {
         has_in_order(&place.get("guest", page).await.text, &[r#"<progress value="3" max="8""#, "3 of 8", "doc-7"]);
     }
@@ -29,7 +29,7 @@ async fn a_job_and_its_row_show_the_progress_and_the_once_key() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn output_is_text_with_its_runs_steps_and_gaps() {
-    let place = at_work("output").await;
+    let place = at_work().await;
     let page = place.get("ada", "job?id=1").await.text;
     has_in_order(&page, &["run 1", r"<samp>&lt;b&gt;secret\u{1b}[2J</samp>", "Items are missing here."]);
     has_in_order(&page, &["run 1, step “draft”", "Dear Sir", "run 2, step “draft”", "Hello Ada"]);
@@ -40,7 +40,7 @@ async fn output_is_text_with_its_runs_steps_and_gaps() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn output_and_results_are_hidden_with_the_payloads() {
-    let place = at_work("hidden_output").await;
+    let place = at_work().await;
     place.queue.cancel(5.into()).await.expect("it is pending");
     place.execute(r#"UPDATE {schema}.finished SET attachment = '"secret"'"#);
     for page in ["job?id=1", "job?id=1&output=joined", "job?id=5"] {
@@ -52,7 +52,7 @@ async fn output_and_results_are_hidden_with_the_payloads() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_parent_shows_that_its_children_fail_or_cool_down() {
-    let place = at_work("troubled").await;
+    let place = at_work().await;
     let says = ["0 of 4 done, 1 retrying, 3 cooling down", "state=retrying&amp;parent=1", "2099-01-31 12:00:00 UTC"];
     has_in_order(&place.get("ada", "job?id=1").await.text, &says);
     assert_eq!(place.get("ada", "jobs?parent=1").await.text.matches("cooling down").count(), 3);
@@ -65,7 +65,7 @@ async fn a_parent_shows_that_its_children_fail_or_cool_down() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_overview_tells_waiting_from_scheduled_jobs_and_has_workers_and_cooldowns() {
-    let place = at_work("waiting").await;
+    let place = at_work().await;
     let page = place.get("ada", "overview").await.text;
     has_in_order(&page, &["Scheduled</dt><dd>4<", "Waiting</dt><dd>2<", "Retrying</dt><dd>1<"]);
     has_in_order(&page, &["Workers</a></dt><dd>1 ", "Cooldowns</a></dt><dd>2<", "state=waiting+or+sleeping", "acme"]);
@@ -75,7 +75,7 @@ async fn the_overview_tells_waiting_from_scheduled_jobs_and_has_workers_and_cool
 
 #[tokio::test(flavor = "multi_thread")]
 async fn large_kinds_are_marked_as_cut_off_and_hide_no_small_one() {
-    let place = at_work("cut_off").await;
+    let place = at_work().await;
     place.execute(
         "INSERT INTO {schema}.live (kind, state, visible_at, run_count)
          SELECT 'large' || i % 3, 1, now() + interval '1 hour', 1 FROM generate_series(1, 2700) i",
@@ -87,7 +87,7 @@ async fn large_kinds_are_marked_as_cut_off_and_hide_no_small_one() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_search_finds_a_trace_id_and_says_how_to_ask() {
-    let place = at_work("traces").await;
+    let place = at_work().await;
     for text in ["4bf92f3577b34da6a3ce929d0e0e4736", "document_id+7"] {
         let page = place.get("ada", &format!("search?text={text}")).await.text;
         assert!(page.contains("job?id=1") && !page.contains("How to ask"), "{page}");

@@ -11,7 +11,7 @@ use super::{family, hidden};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_second_signal_of_a_series_reaches_the_job_that_waits_for_it() {
-    let place = Place::new("series").await;
+    let place = Place::new();
     place.execute(include_str!("../second_approval.sql"));
     let by_id = [("id", "1"), ("name", "approved"), ("value", "2")];
     assert_eq!(place.post("ada", "signal", &by_id).await.to, "job?id=1&done=signalled");
@@ -22,7 +22,7 @@ async fn the_second_signal_of_a_series_reaches_the_job_that_waits_for_it() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_refusal_does_not_look_like_a_success() {
-    let place = family("refusal").await;
+    let place = family().await;
     let send = async || {
         let sent = place.post("ada", "signal", &[("id", "1"), ("name", "paid"), ("value", "7")]).await;
         let page = place.get("ada", &sent.to).await.text;
@@ -35,7 +35,7 @@ async fn a_refusal_does_not_look_like_a_success() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_form_acts_again_only_if_a_field_was_changed() {
-    let place = Place::new("back").await;
+    let place = Place::new();
     let token = hidden(&place.get("ada", "enqueue").await.text, "token");
     for (payload, status) in [("1", 303), ("2", 303), ("2", 409), ("1", 409)] {
         let sent = place.post("ada", "enqueue", &[("token", &token), ("kind", "mail"), ("payload", payload)]).await;
@@ -46,7 +46,7 @@ async fn a_form_acts_again_only_if_a_field_was_changed() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_change_that_meets_a_lock_names_it_and_can_be_sent_again() {
-    let place = family("locked").await;
+    let place = family().await;
     let hasty = place.over(&place.database(""), Duration::from_secs(5));
     for (route, id) in [("job", "4"), ("ticked", "5")] {
         let holder = block_in_place(|| {
@@ -67,7 +67,7 @@ async fn a_change_that_meets_a_lock_names_it_and_can_be_sent_again() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_duration_may_have_capitals_but_no_ambiguous_unit() {
-    let place = Place::new("durations").await;
+    let place = Place::new();
     for (delay, status) in [("10M", 400), ("1H", 303), ("10 months", 303), ("18446744073709551615s 1000ms", 400)] {
         let sent = place.post("ada", "enqueue", &[("kind", "mail"), ("payload", "1"), ("delay", delay)]).await;
         assert_eq!(sent.status, status, "{delay}");

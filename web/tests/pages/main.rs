@@ -63,7 +63,7 @@ fn hidden(page: &str, name: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_page_shows_what_is_there_and_escapes_it() {
-    let place = Place::new("pages").await;
+    let place = Place::new();
     let job = RawJob::new("mail", format!("{{\"to\":{EVIL:?}}}")).expect("a job").priority(Priority::High);
     let job = job.lane(EVIL).expect("a lane").dedup_key(EVIL).expect("a key");
     let id = place.queue.enqueue_raw(job).await.expect("it is stored").id;
@@ -96,7 +96,7 @@ async fn each_page_shows_what_is_there_and_escapes_it() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_operator_changes_jobs_kinds_and_limits() {
-    let place = Place::new("actions").await;
+    let place = Place::new();
     let new = [("kind", "mail"), ("payload", "{}"), ("priority", "low"), ("delay", "1h"), ("lane", "x"), ("key", "")];
     let stored = place.post("ada", "enqueue", &new).await;
     let id = stored.to.trim_start_matches("job?id=").trim_end_matches("&done=enqueued").to_owned();
@@ -122,7 +122,7 @@ async fn an_operator_changes_jobs_kinds_and_limits() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_change_of_many_jobs_leaves_out_those_that_came_after_the_question() {
-    let place = Place::new("many").await;
+    let place = Place::new();
     let enqueue = || async { place.queue.enqueue_raw(RawJob::new("mail", "1").expect("a job")).await.expect("stored") };
     enqueue().await;
     enqueue().await;
@@ -138,7 +138,7 @@ async fn a_change_of_many_jobs_leaves_out_those_that_came_after_the_question() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_long_change_and_its_count_go_on_where_the_last_request_stopped() {
-    let place = Place::new("parts").await;
+    let place = Place::new();
     place.execute("INSERT INTO {schema}.live (kind, payload) SELECT 'mail', '1' FROM generate_series(1, 2500)");
     let first = place.get("ada", "change?what=cancel&kind=mail").await.text;
     assert!(first.contains("<strong>1,000+</strong>") && first.contains("Count on"), "{first}");
@@ -167,7 +167,7 @@ async fn a_long_change_and_its_count_go_on_where_the_last_request_stopped() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_changes_that_fit_are_offered_and_jobs_are_deleted_after_a_question() {
-    let place = Place::new("delete").await;
+    let place = Place::new();
     for (status, fits) in [
         ("", ["retry", "run", "cancel"].as_slice()),
         ("pending", &["retry", "run", "cancel"]),
@@ -200,7 +200,7 @@ async fn only_changes_that_fit_are_offered_and_jobs_are_deleted_after_a_question
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_schedule_is_stored_changed_and_removed() {
-    let place = Place::new("schedules").await;
+    let place = Place::new();
     let with = |times: &'static str, more: &[(&'static str, &'static str)]| {
         let fields = [("name", "nightly"), ("kind", "mail"), ("times", times), ("zone", "Europe/Berlin")];
         [&fields, more].concat()
@@ -261,7 +261,7 @@ async fn post_schedule(place: &Place, form: &BTreeMap<String, String>, edits: &[
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_form_of_a_schedule_changes_only_what_was_edited() {
-    let place = Place::new("stale").await;
+    let place = Place::new();
     place.execute(
         "INSERT INTO {schema}.schedule (name, kind, times, payload)
          VALUES ('nightly', 'mail', 'CRON_TZ=Asia/Tokyo 30 2 * * *', E'{\\n\"a\": 1}')",
@@ -293,7 +293,7 @@ async fn the_form_of_a_schedule_changes_only_what_was_edited() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_form_repairs_a_schedule_with_a_large_payload() {
-    let place = Place::new("repair").await;
+    let place = Place::new();
     place.execute(
         "INSERT INTO {schema}.schedule (name, kind, times, missed, payload)
          VALUES ('s', 'mail', '@daily', 'each', to_json(repeat('a,', 400000)))",
@@ -313,7 +313,7 @@ async fn the_form_repairs_a_schedule_with_a_large_payload() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn nonsense_is_answered_in_plain_words_and_what_was_typed_is_still_there() {
-    let place = Place::new("nonsense").await;
+    let place = Place::new();
     for (page, status, says) in [
         ("job?id=abc", 400, "is not the ID of a job"),
         ("job", 400, "is not the ID of a job"),
@@ -361,7 +361,7 @@ async fn a_page_without_tables_or_rights_says_what_to_do_and_recovers() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_server_that_is_away_is_named() {
-    let place = Place::new("away").await;
+    let place = Place::new();
     let nowhere = Database::new("postgres://127.0.0.1:1/nowhere?connect_timeout=1").expect("settings");
     let away = place.over(&nowhere, Duration::from_secs(1));
     let answer = away.get("ada", "overview").await;
@@ -375,7 +375,7 @@ async fn a_server_that_is_away_is_named() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn viewers_strangers_and_other_sites_change_nothing() {
-    let place = Place::new("rights").await;
+    let place = Place::new();
     let pause = [("kind", "mail"), ("to", "pause")];
     let refused = place.post("viewer", "kind", &pause).await;
     assert!(refused.status == StatusCode::FORBIDDEN && refused.text.contains("not change"), "{}", refused.text);
@@ -392,7 +392,7 @@ async fn viewers_strangers_and_other_sites_change_nothing() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_first_address_leads_to_the_overview_under_any_path() {
-    let place = Place::new("first").await;
+    let place = Place::new();
     let first = Request::get("/admin/queue").header("x-user", "ada").body(Body::empty()).expect("a request");
     assert_eq!(place.ask(first).await.to, "queue/overview");
     assert_eq!(place.get("ada", "").await.to, "overview", "with a slash behind the path");
@@ -406,7 +406,7 @@ async fn the_first_address_leads_to_the_overview_under_any_path() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_form_for_limits_keeps_what_it_did_not_show() {
-    let place = Place::new("unseen").await;
+    let place = Place::new();
     let store = async |kind, limits| place.queue.set_limits(kind, None, limits).await.expect("they make sense");
     let set = async |kind: &str, lane: &str, typed: &[(&str, &str)]| {
         let fields = [&[("what", "set"), ("kind", kind), ("lane", lane)], typed].concat();
@@ -434,7 +434,7 @@ async fn the_form_for_limits_keeps_what_it_did_not_show() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_form_for_a_new_job_keeps_a_pending_job_with_the_same_key() {
-    let place = Place::new("same_key").await;
+    let place = Place::new();
     let new = |payload| [("kind", "pay"), ("payload", payload), ("key", "k")];
     place.post("ada", "enqueue", &new("\"first payload\"")).await;
     let second = place.post("ada", "enqueue", &new("null")).await;
@@ -442,15 +442,15 @@ async fn the_form_for_a_new_job_keeps_a_pending_job_with_the_same_key() {
     assert!(page.contains("first payload") && page.contains("Nothing was stored"), "{page}");
 }
 
-async fn family(name: &str) -> Place {
-    let place = Place::new(name).await;
+async fn family() -> Place {
+    let place = Place::new();
     place.execute(include_str!("../family.sql"));
     place
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_workflow_shows_its_family_and_all_its_waits_as_text() {
-    let place = family("family").await;
+    let place = family().await;
     let waits = "the signal <code>paid</code>, or the signal <code>&quot;&gt;&lt;script&gt;alert(1)&lt;/script&gt;</code>, \
                  or the children <code>parts</code>";
     for (page, says) in [
@@ -473,7 +473,7 @@ async fn a_workflow_shows_its_family_and_all_its_waits_as_text() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_awaited_signal_has_a_form() {
-    let place = family("forms").await;
+    let place = family().await;
     let forms = async |user| place.get(user, "job?id=1").await.text.matches("action=\"signal\"").count();
     assert_eq!((forms("ada").await, forms("viewer").await), (2, 0));
     let second = [("id", "1"), ("name", "\"><script>alert(1)</script>"), ("value", "true")];
@@ -483,7 +483,7 @@ async fn each_awaited_signal_has_a_form() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_repair_is_previewed_first_and_names_stay_text() {
-    let place = Place::new("repair").await;
+    let place = Place::new();
     place.execute(include_str!("../dead_import.sql"));
     let page = place.get("ada", "job?id=11").await.text;
     assert!(page.contains("repair?id=11&amp;children=on") && page.contains("Signals that it has not read"), "{page}");
@@ -499,7 +499,7 @@ async fn a_repair_is_previewed_first_and_names_stay_text() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_waiting_workflow_is_replayed_or_gets_a_series() {
-    let place = family("replay").await;
+    let place = family().await;
     assert_eq!(place.post("ada", "job", &[("id", "4"), ("what", "replay")]).await.to, "job?id=4&done=replayed");
     let done = place.post("ada", "change", &[("what", "replay"), ("newest", "5")]).await.text;
     assert!(done.contains("<strong>1</strong> ready for a replay"), "{done}");
@@ -511,7 +511,7 @@ async fn a_waiting_workflow_is_replayed_or_gets_a_series() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_change_of_many_children_keeps_their_parent() {
-    let place = family("children").await;
+    let place = family().await;
     let list = place.get("ada", "jobs?parent=1").await.text;
     assert!(list.contains("change?parent=1&amp;what=cancel") && !list.contains("job?id=5"), "{list}");
     let question = place.get("ada", "change?parent=1&what=cancel").await.text;
@@ -529,7 +529,7 @@ async fn a_change_of_many_children_keeps_their_parent() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_signal_is_sent_by_kind_and_once_key() {
-    let place = Place::new("signal_key").await;
+    let place = Place::new();
     let job = RawJob::new("order", "1").expect("a job").once(EVIL, Duration::from_secs(3_600)).expect("a key");
     place.queue.enqueue_raw(job).await.expect("it is stored");
     let send = async |user: &str, kind: &str, value: &str| {
@@ -555,7 +555,7 @@ async fn a_signal_is_sent_by_kind_and_once_key() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn hidden_payloads_are_neither_listed_nor_searched_nor_shown_as_results() {
-    let place = Place::new("hidden").await;
+    let place = Place::new();
     place.execute(&include_str!("../example.sql").replace("venturi.", "{schema}."));
     for (page, secret) in [
         ("jobs", "ada@example.org"),
@@ -573,7 +573,7 @@ async fn hidden_payloads_are_neither_listed_nor_searched_nor_shown_as_results() 
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_ticked_jobs_are_changed_and_no_sleep_is_ended() {
-    let place = family("ticked").await;
+    let place = family().await;
     let done = place.post("ada", "ticked", &[("id", "4"), ("id", "5"), ("what", "run")]).await.text;
     assert!(done.contains("Job 4</a> keeps waiting") && done.contains("Job 5</a> is ready"), "{done}");
     for wrong in
@@ -588,7 +588,7 @@ async fn only_ticked_jobs_are_changed_and_no_sleep_is_ended() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_healthy_kind_stays_in_the_overview_and_the_last_minute_includes_the_present() {
-    let place = Place::new("healthy").await;
+    let place = Place::new();
     place.execute(
         "INSERT INTO {schema}.throughput VALUES (now() - interval '20 min', 'welcome', 1, 0, 0), (now() - interval '5 h', 'nightly', 4, 0, 0);
          INSERT INTO {schema}.worker (name, version, kinds, expires_at) VALUES ('w', '1', '{idle}', now() + interval '1 h');
@@ -604,7 +604,7 @@ async fn a_healthy_kind_stays_in_the_overview_and_the_last_minute_includes_the_p
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_form_of_an_earlier_release_starts_no_completed_job_over() {
-    let place = Place::new("earlier_form").await;
+    let place = Place::new();
     place.execute(include_str!("../dead_import.sql"));
     place.execute("UPDATE {schema}.finished SET status = 3, outcome = 3");
     let fields = [("id", "12"), ("what", "requeue")];

@@ -7,8 +7,8 @@ use super::at_work::has_in_order;
 use super::hidden;
 use super::shared::Place;
 
-async fn on_call(name: &str) -> Place {
-    let place = Place::new(name).await;
+async fn on_call() -> Place {
+    let place = Place::new();
     place.execute(include_str!("../on_call.sql"));
     place
 }
@@ -19,7 +19,7 @@ async fn jobs(place: &Place) -> usize {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_kind_that_has_become_slow_comes_first_and_has_charts() {
-    let place = on_call("times").await;
+    let place = on_call().await;
     has_in_order(
         &place.get("guest", "times").await.text,
         &["send_email", "8.0× slower", "560ms", "604ms", "archive", "70ms"],
@@ -40,7 +40,7 @@ async fn the_kind_that_has_become_slow_comes_first_and_has_charts() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_failure_names_its_lanes_and_a_backlog_behind_a_limit_is_held_back() {
-    let place = on_call("hit").await;
+    let place = on_call().await;
     let failures = place.get("ada", "failures").await.text;
     has_in_order(&failures, &["north</a>: 2", "south</a>: 1", "lane=south&amp;error=status+503&amp;what=retry"]);
     let question = place.get("ada", "change?kind=upload&state=retrying&lane=south&error=status+503&what=retry").await;
@@ -52,7 +52,7 @@ async fn a_failure_names_its_lanes_and_a_backlog_behind_a_limit_is_held_back() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_lane_is_erased_only_by_an_operator_who_types_its_name() {
-    let place = on_call("erase").await;
+    let place = on_call().await;
     let fields = |confirmed| [("lane", "north"), ("confirmed", confirmed)];
     assert!(place.get("ada", "erase?lane=north").await.text.contains("Erase it for good"));
     assert!(!place.get("viewer", "erase?lane=north").await.text.contains("Erase it for good"));
@@ -84,7 +84,7 @@ async fn a_lane_is_erased_only_by_an_operator_who_types_its_name() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_erasure_of_a_mistyped_or_a_shared_lane_is_no_success() {
-    let place = on_call("mistyped").await;
+    let place = on_call().await;
     place.execute("UPDATE {schema}.live SET lane = '/customer/south' WHERE lane = 'south'");
     for (lane, says) in [("north ", "<h1>Nothing was found</h1>"), ("south", "erase?lane=%2Fcustomer%2Fsouth")] {
         let fields = [("lane", lane), ("confirmed", lane)];
@@ -99,7 +99,7 @@ async fn an_erasure_of_a_mistyped_or_a_shared_lane_is_no_success() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_a_page_that_shows_the_cancel_of_a_dead_job_can_retry_it() {
-    let place = Place::new("cancelled_dead").await;
+    let place = Place::new();
     place.execute(include_str!("../dead_import.sql"));
     let form = |what, seen| [("id", "11"), ("what", what), ("seen", seen)];
     assert_eq!(place.post("ada", "job", &form("cancel", "dead.2")).await.status, StatusCode::SEE_OTHER);
@@ -114,7 +114,7 @@ async fn only_a_page_that_shows_the_cancel_of_a_dead_job_can_retry_it() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn ticked_jobs_are_retried_in_order_and_only_if_they_still_have_their_keys() {
-    let place = Place::new("ticked_keys").await;
+    let place = Place::new();
     place.execute(include_str!("../dead_import.sql"));
     place.execute(
         "UPDATE {schema}.finished SET kind = 'import', parent = NULL, unique_key = 'ada';
@@ -126,7 +126,7 @@ async fn ticked_jobs_are_retried_in_order_and_only_if_they_still_have_their_keys
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_page_names_an_abandoned_job_and_only_an_operator_frees_it() {
-    let place = Place::new("abandoned").await;
+    let place = Place::new();
     place.execute(
         "INSERT INTO {schema}.limits (kind, per_lane) VALUES ('push', 1);
          SELECT {schema}.enqueue('push', '1', lane => 'git'), {schema}.enqueue('push', '2', lane => 'git');
@@ -148,7 +148,7 @@ async fn each_page_names_an_abandoned_job_and_only_an_operator_frees_it() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_form_asks_once_for_a_missing_lane_and_a_script_is_not_held_up() {
-    let place = Place::new("laneless").await;
+    let place = Place::new();
     place.execute("INSERT INTO {schema}.limits (kind, ordered) VALUES ('push', true)");
     let form = |lane, warned_of| [("kind", "push"), ("payload", "1"), ("lane", lane), ("warned_of", warned_of)];
     assert_eq!(hidden(&place.get("ada", "enqueue").await.text, "warned_of"), "");

@@ -9,7 +9,7 @@ const REVERSED: &str = "a\u{202e}b";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn pages_spell_out_what_reverses_text_and_forms_send_it_back_unchanged() {
-    let place = Place::new("reversed").await;
+    let place = Place::new();
     let job = RawJob::new("mail", format!("\"{REVERSED}\"")).expect("a job");
     let job = job.lane(REVERSED).expect("a lane").dedup_key(REVERSED).expect("a key");
     let id = place.queue.enqueue_raw(job).await.expect("it is stored").id;

@@ -6,31 +6,44 @@ use std::time::Duration;
 use axum::Router;
 use axum::http::request::Parts;
 use postgres::{Client, NoTls};
+use test_support::spare_schemas;
 use test_support::wait::PATIENCE;
+use tokio::runtime::Handle;
+use tokio::task::block_in_place;
 use venturi::Database;
 use venturi::r#async::{Queue, migrate};
 use venturi_web::Access;
 
-/// A queue in a schema of its own, which is dropped with this value.
+/// A queue in a schema of its own, which the test has as long as this value.
 pub(crate) struct Place {
     url: String,
     pub(crate) schema: String,
     pub(crate) queue: Queue,
+    /// False if another place has the schema.
+    is_owner: bool,
 }
 
 impl Place {
-    pub(crate) async fn new(name: &str) -> Self {
-        let place = Self::empty(name);
-        migrate(&place.database("")).await.expect("tables");
-        place
+    /// A migrated schema, which an earlier test may have used.
+    pub(crate) fn new() -> Self {
+        let schema = block_in_place(|| {
+            let mut client = Client::connect(&shared_url(), NoTls).expect("a connection");
+            spare_schemas::take(&mut client, |name| {
+                Handle::current().block_on(migrate(&database(&shared_url(), name))).expect("tables");
+            })
+        });
+        Self::in_schema(schema)
     }
 
     /// A place without tables.
     pub(crate) fn empty(name: &str) -> Self {
-        let url = std::env::var("DATABASE_URL").expect("run it with scripts/with-server");
-        let schema = format!("web_{name}_{}", std::process::id());
-        let database = Database::new(&url).expect("a server").schema(&schema).expect("a name");
-        Self { url, schema, queue: Queue::builder(&database).timeout(PATIENCE).lazy() }
+        Self::in_schema(format!("web_{name}_{}", std::process::id()))
+    }
+
+    fn in_schema(schema: String) -> Self {
+        let url = shared_url();
+        let queue = Queue::builder(&database(&url, &schema)).timeout(PATIENCE).lazy();
+        Self { url, schema, queue, is_owner: true }
     }
 
     /// The same place with a queue on this database, whose calls fail after `timeout`.
@@ -39,6 +52,7 @@ impl Place {
             url: self.url.clone(),
             schema: self.schema.clone(),
             queue: Queue::builder(database).timeout(timeout).lazy(),
+            is_owner: false,
         }
     }
 
@@ -46,14 +60,13 @@ impl Place {
     pub(crate) fn database(&self, settings: &str) -> Database {
         let sign = if self.url.contains('?') { '&' } else { '?' };
         let settings = settings.replace(' ', "%20").replace('=', "%3D");
-        let url = format!("{}{sign}options={settings}", self.url);
-        Database::new(&url).expect("a server").schema(&self.schema).expect("a name")
+        database(&format!("{}{sign}options={settings}", self.url), &self.schema)
     }
 
     /// Executes statements that name the schema as `{schema}`.
     pub(crate) fn execute(&self, sql: &str) {
         // The blocking client has a runtime of its own.
-        tokio::task::block_in_place(|| {
+        block_in_place(|| {
             let mut client = Client::connect(&self.url, NoTls).expect("a connection");
             client.batch_execute(&sql.replace("{schema}", &self.schema)).expect("the test's own statements are right");
         });
@@ -77,6 +90,16 @@ pub(crate) fn access(request: &Parts) -> Access {
 
 impl Drop for Place {
     fn drop(&mut self) {
-        self.execute("DROP SCHEMA IF EXISTS {schema} CASCADE");
+        if self.is_owner && !spare_schemas::give_back(&self.schema) {
+            self.execute("DROP SCHEMA IF EXISTS {schema} CASCADE");
+        }
     }
+}
+
+fn shared_url() -> String {
+    std::env::var("DATABASE_URL").expect("run it with scripts/with-server")
+}
+
+fn database(url: &str, schema: &str) -> Database {
+    Database::new(url).expect("a server").schema(schema).expect("a name")
 }

@@ -7,7 +7,7 @@ use std::sync::{Mutex, OnceLock, PoisonError};
 use super::account::Account;
 use super::error::ClusterError;
 use super::psql::without_postgres_variables;
-use super::{DATABASE, FOLDER_VARIABLE, USER, port};
+use super::{DATABASE, FOLDER_VARIABLE, TEMPLATE_VARIABLE, USER, port};
 
 const SCRIPT: &str = include_str!("guardian.sh");
 
@@ -49,10 +49,18 @@ pub(super) struct Guardian {
 impl Guardian {
     /// Starts the guardian. Returns when the folder and its data exist.
     pub(super) fn start(binaries: &Path, account: Account) -> Result<Self, ClusterError> {
-        // A copy costs much less than `initdb`. No server runs on the template, and it goes with this process.
+        Self::start_from(Some(&Self::template(binaries, account)?), binaries, account)
+    }
+
+    /// The folder whose data a new cluster copies, which costs much less than `initdb`.
+    pub(super) fn template(binaries: &Path, account: Account) -> Result<PathBuf, ClusterError> {
+        // No server runs on it, and it goes with this process.
         static TEMPLATE: OnceLock<Result<Guardian, ClusterError>> = OnceLock::new();
+        if let Some(inherited) = std::env::var_os(TEMPLATE_VARIABLE) {
+            return Ok(inherited.into());
+        }
         match TEMPLATE.get_or_init(|| Self::start_from(None, binaries, account)) {
-            Ok(template) => Self::start_from(Some(template.folder()), binaries, account),
+            Ok(template) => Ok(template.folder().to_owned()),
             Err(error) => Err(ClusterError::new(error.to_string())),
         }
     }

@@ -13,7 +13,7 @@ mod psql;
 mod server;
 mod settings;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -38,6 +38,8 @@ pub const DATABASE: &str = "venturi";
 pub const URL_VARIABLE: &str = "DATABASE_URL";
 /// If this variable is set, clusters are made in its folder.
 pub const FOLDER_VARIABLE: &str = "VENTURI_PG_FOLDER";
+/// If this variable is set, clusters copy the [`template`] of another process.
+pub const TEMPLATE_VARIABLE: &str = "VENTURI_PG_TEMPLATE";
 
 /// A restart may wait for the port of the last server, and for the shared memory of its orphaned backends.
 const RESTART_WITHIN: Duration = Duration::from_secs(30);
@@ -55,6 +57,11 @@ pub fn shared_url() -> Result<String, ClusterError> {
         Ok(cluster) => Ok(cluster.url()),
         Err(message) => Err(ClusterError::new(message.clone())),
     }
+}
+
+/// The folder whose data each new cluster copies. It lasts as long as this process.
+pub fn template() -> Result<PathBuf, ClusterError> {
+    Guardian::template(&find_server_binaries()?, Account::for_servers()?)
 }
 
 /// A running PostgreSQL server with its data. Both are removed on drop.

@@ -1,0 +1,107 @@
+//! Chooses the tests of a run and their order, by the arguments and the files in `tests/schedule/`.
+
+use std::cmp::Reverse;
+use std::fs;
+
+use crate::Result;
+use crate::listing::Test;
+
+const FULL: &str = "tests/schedule/full.txt";
+pub(crate) const LONG: &str = "tests/schedule/long.txt";
+
+/// The arguments of `scripts/test`.
+#[derive(Default)]
+pub(crate) struct Selection {
+    pub(crate) is_full: bool,
+    /// Parts of names. These tests run whatever their tier.
+    pub(crate) names: Vec<String>,
+    skipped: Vec<String>,
+}
+
+impl Selection {
+    pub(crate) fn parse(mut arguments: impl Iterator<Item = String>) -> Result<Self> {
+        let mut selection = Self::default();
+        while let Some(argument) = arguments.next() {
+            match argument.as_str() {
+                "--full" => selection.is_full = true,
+                "--skip" => selection.skipped.push(arguments.next().ok_or("--skip needs a name")?),
+                _ => selection.names.push(argument),
+            }
+        }
+        Ok(selection)
+    }
+
+    fn includes(&self, test: &str, full_tier: &[String]) -> bool {
+        let has_any = |parts: &[String]| parts.iter().any(|part| test.contains(part));
+        if has_any(&self.skipped) {
+            false
+        } else if self.names.is_empty() {
+            self.is_full || !has_any(full_tier)
+        } else {
+            has_any(&self.names)
+        }
+    }
+}
+
+/// What [`LONG`] says about a test. One that it does not list is short, and works.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Estimate {
+    pub(crate) seconds: u64,
+    pub(crate) sleeps: bool,
+}
+
+/// The tests that have yet to start, the longest first.
+pub(crate) struct Plan(Vec<(Test, Estimate)>);
+
+impl Plan {
+    pub(crate) fn new(mut tests: Vec<Test>, selection: &Selection) -> Result<Self> {
+        let full_tier = lines_of(FULL)?;
+        let estimates = lines_of(LONG)?.iter().map(|line| estimate(line)).collect::<Result<Vec<_>>>()?;
+        // A renamed test must not change its tier or its place unnoticed.
+        check_names(&tests, full_tier.iter(), FULL)?;
+        check_names(&tests, estimates.iter().map(|(name, _)| name), LONG)?;
+        check_names(&tests, selection.names.iter(), "the command")?;
+
+        tests.retain(|test| selection.includes(&test.name, &full_tier));
+        if tests.is_empty() {
+            return Err("--skip leaves no test".into());
+        }
+        let with_estimate = |test: Test| {
+            let listed = estimates.iter().find(|(name, _)| test.name.contains(name));
+            let estimate = listed.map(|(_, estimate)| *estimate).unwrap_or_default();
+            (test, estimate)
+        };
+        let mut planned: Vec<_> = tests.into_iter().map(with_estimate).collect();
+        planned.sort_by_key(|(_, estimate)| Reverse(estimate.seconds));
+        Ok(Self(planned))
+    }
+
+    /// Takes the longest test for which `fits` is true.
+    pub(crate) fn take(&mut self, fits: impl Fn(Estimate) -> bool) -> Option<(Test, Estimate)> {
+        let position = self.0.iter().position(|(_, estimate)| fits(*estimate))?;
+        Some(self.0.remove(position))
+    }
+}
+
+/// Without comments and empty lines.
+fn lines_of(file: &str) -> Result<Vec<String>> {
+    let text = fs::read_to_string(file).map_err(|error| format!("cannot read {file}: {error}"))?;
+    let lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+    Ok(lines.map(str::to_owned).collect())
+}
+
+fn estimate(line: &str) -> Result<(String, Estimate)> {
+    let malformed = || format!("a line of {LONG} has the seconds, `works` or `sleeps`, and a name, unlike {line:?}");
+    let [seconds, how @ ("works" | "sleeps"), name] = line.split_whitespace().collect::<Vec<_>>()[..] else {
+        return Err(malformed().into());
+    };
+    let seconds = seconds.parse().map_err(|_| malformed())?;
+    Ok((name.to_owned(), Estimate { seconds, sleeps: how == "sleeps" }))
+}
+
+fn check_names<'a>(tests: &[Test], mut names: impl Iterator<Item = &'a String>, source: &str) -> Result<()> {
+    match names.find(|name| !tests.iter().any(|test| test.name.contains(*name))) {
+        Some(name) => Err(format!("{source} has {name:?}, which is in the name of no test").into()),
+        None => Ok(()),
+    }
+}
