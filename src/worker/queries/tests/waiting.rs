@@ -119,3 +119,19 @@ fn answers_tell_the_servers_time() {
         assert!((before..=clock(&mut db)).contains(&told), "{statement:?}");
     }
 }
+
+#[test]
+fn a_job_is_made_ready_at_its_due_time_and_not_a_microsecond_sooner() {
+    let mut db = Db::new();
+    let ids = due(&mut db, 2, 0);
+    // Within a transaction, `now()` stands still.
+    db.run(&format!(
+        "BEGIN;
+         UPDATE {{schema}}.live SET visible_at = now() WHERE id = {};
+         UPDATE {{schema}}.live SET visible_at = now() + interval '1 microsecond' WHERE id = {}",
+        ids[0], ids[1]
+    ));
+    let promote = Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10 };
+    let promoted = ask_inside(&mut db.client, &db.texts, &promote).unwrap();
+    assert_eq!(promoted.jobs, [(ids[0], "a".to_owned())]);
+}
