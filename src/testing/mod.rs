@@ -27,7 +27,7 @@
 //! `docs/guides/testing.md` has examples.
 //!
 //! These helpers need a PostgreSQL server. They block the calling thread, also in async tests. A call takes
-//! some milliseconds, and a new schema some tens.
+//! some tens of milliseconds, and a new schema some hundreds.
 #![deny(clippy::disallowed_methods)]
 
 mod across;
