@@ -6,9 +6,9 @@
 //!
 //! The reference is a new `TestSchema` that is dropped at once. Ratios are taken within a round.
 //!
-//! Settings: `ROUNDS`. The server is private, with `fsync = on`, unless `DATABASE_URL` names another
-//! one. The last line is JSON. Without `--bench`, which cargo adds, it is a short trial that only
-//! shows that it works.
+//! Settings: `ROUNDS`. The server is private, with `fsync = on`, unless `DATABASE_URL` names
+//! another one. The last line is JSON. Without `--bench`, which cargo adds, it is a short trial
+//! that only shows that it works.
 #![allow(
     clippy::disallowed_methods,
     clippy::print_stdout,

@@ -185,8 +185,8 @@ impl<T: Task> Merges for MaybeOwned<'_, T> {
     }
 }
 
-/// Each step has a guard of its own, and the user's values stay outside of the guards. Otherwise a panic would
-/// unwind through them, and a second one in their `Drop` would end the process.
+/// Each step has a guard of its own, and the user's values stay outside of the guards. Otherwise a
+/// panic would unwind through them, and a second one in their `Drop` would end the process.
 fn merge<T: Task>(task: Option<&T>, pending: Pending<T>, own: &Arc<NewJob>, max_payload: usize) -> Merged {
     let merge = match task {
         Some(task) => guarded(|| task.merge(&pending)),

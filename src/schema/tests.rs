@@ -159,7 +159,7 @@ fn defaults_of_the_role_change_nothing_that_is_created() {
     db.run(&format!("DROP ACCESS METHOD {other}"));
 }
 
-/// Servers before PostgreSQL 17 have no such limit. There, a setting of the test's own stands in for it.
+/// Servers before PostgreSQL 17 have no such limit. There, another setting stands in for it.
 #[test]
 fn a_migration_may_take_longer_than_the_role_allows_a_transaction() {
     let mut db = Db::without_schema();

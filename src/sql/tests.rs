@@ -362,7 +362,8 @@ pub(crate) fn sources(extension: &str) -> Vec<PathBuf> {
     found
 }
 
-/// The SQL files of statements, by name. Parts, and the queries of migrations and of the test kit, are none.
+/// The SQL files of statements, by name. Parts are none, and neither are the queries of migrations
+/// and of the test kit.
 pub(crate) fn sql_files() -> BTreeMap<String, String> {
     let mut files = BTreeMap::new();
     for path in sources("sql") {

@@ -23,8 +23,9 @@ const PREFIX: &str = "venturi_test_";
 
 /// A schema with venturi's tables, for one test.
 ///
-/// Dropping this value drops the schema that it has created, with everything in it, also when the test panics. Each test
-/// can have a schema of its own, so tests can run at the same time in one database.
+/// Dropping this value drops the schema that it has created, with everything in it, also when the
+/// test panics. Each test can have a schema of its own, so tests can run at the same time in one
+/// database.
 ///
 /// Drop workers and queues first. They can't work without the schema, and an open transaction delays the drop by up to
 /// 5 seconds.
@@ -68,16 +69,17 @@ impl TestSchema {
         Ok(this)
     }
 
-    /// Uses the schema that `database` names, which is migrated already. Dropping this value leaves it as it is.
+    /// Uses the schema that `database` names, which is migrated already, and never drops it.
     ///
-    /// It is for a test with a database of its own, such as the copy of a template. Never give it the database of a live
-    /// application, because [`advance`](Self::advance) changes all jobs.
+    /// It is for a test with a database of its own, such as the copy of a template. Never give it
+    /// the database of a live application, because [`advance`](Self::advance) changes all jobs.
     ///
     /// ```no_run
     /// use venturi::Database;
     /// use venturi::testing::TestSchema;
     ///
-    /// let schema = TestSchema::existing(&Database::new("postgres://localhost/copy_of_the_template")?)?;
+    /// let copy = Database::new("postgres://localhost/copy_of_the_template")?;
+    /// let schema = TestSchema::existing(&copy)?;
     /// assert_eq!(schema.name(), "venturi");
     /// # Ok::<(), venturi::Error>(())
     /// ```

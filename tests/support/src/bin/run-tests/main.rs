@@ -2,8 +2,8 @@
 //! `run-tests FOLDER [--full] [--skip NAME]… [NAME]…`, with an empty folder for its files.
 //!
 //! Each test is a process of its own, so the tests of all programs can share the threads. They also
-//! share a server and a pool of schemas. `tests/schedule/` says which tests belong to the full tier,
-//! and which take long.
+//! share a server and a pool of schemas. `tests/schedule/` says which tests belong to the full
+//! tier, and which take long.
 #![expect(clippy::disallowed_methods, reason = "it starts threads and processes, and measures their time")]
 
 mod listing;
@@ -74,7 +74,7 @@ fn variables(url: &str, pool: &Path, selection: &Selection) -> Result<Vec<(&'sta
         variables.push((FULL_VARIABLE, "1".into()));
     }
     if selection.names.is_empty() {
-        // Many tests panic on purpose, and the first backtrace of a process costs more than a usual test.
+        // Many tests panic on purpose, and a process takes long for its first backtrace.
         variables.push(("RUST_BACKTRACE", "0".into()));
     }
     Ok(variables)

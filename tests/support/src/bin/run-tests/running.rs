@@ -67,7 +67,8 @@ fn run_one(mut test: Test, estimate: Estimate, log: &Path) -> Ended {
     let began = Instant::now();
     let status = run_into(&mut test.command, log);
     let mut output = String::from_utf8_lossy(&fs::read(log).unwrap_or_default()).into_owned();
-    let has_passed = status.as_ref().is_ok_and(ExitStatus::success);
+    // A test that calls `exit(0)` has not come to its end.
+    let has_passed = status.as_ref().is_ok_and(ExitStatus::success) && output.contains("test result: ok.");
     match status {
         Ok(status) => output += &format!("its process has ended with {status}\n"),
         Err(error) => output += &format!("cannot start it: {error}\n"),
