@@ -25,10 +25,11 @@ const MOST_DEAD_JOBS: usize = 10;
 
 /// Plays a scenario once for each point at which a worker can die, to find effects that a handler repeats or loses.
 ///
-/// The scenario enqueues jobs, runs workers on the given schema, and checks the effects. Its first play records the points: before and
-/// after each step and commit, and before each result and handover. Each further play gets the emptied schema, and one run is interrupted at one point.
-/// Its handler unwinds, so open transactions roll back. The crash counts as a failure, and the job runs again at once if it has an
-/// attempt left.
+/// The scenario enqueues jobs, runs workers on the given schema, and checks the effects. Its first
+/// play records the points: before and after each step and commit, and before each result and
+/// handover. Each further play gets the schema emptied and renamed, and one run is interrupted at
+/// one point. Its handler unwinds, so open transactions roll back. The crash counts as a failure,
+/// and the job runs again at once if it has an attempt left.
 ///
 /// ```no_run
 /// use std::sync::Arc;
@@ -169,8 +170,10 @@ impl CrashTest {
         scenario: &mut impl AsyncFnMut(&TestSchema) -> Result<(), TaskError>,
     ) -> Result<Vec<Point>, CrashFailure> {
         let crashes = Arc::new(crashes);
-        let result = match schema.for_play(&crashes) {
-            Ok(schema) => {
+        let result = match schema.next() {
+            Ok(mut database) => {
+                database.crashes = Some(Arc::clone(&crashes));
+                let schema = TestSchema::borrowing(database);
                 let play = async { scenario(&schema).await.map_err(|error| error.to_string()) };
                 let play = Box::pin(play);
                 match GuardedFuture::new(|| play).await.and_then(|result| result) {

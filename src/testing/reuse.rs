@@ -1,26 +1,22 @@
 //! One schema for all plays of a crash test. To empty it costs a fraction of a new one.
+//!
+//! It gets a new name for each play. A scenario may keep its data elsewhere under that name, or
+//! leave a worker or a pool running. None of these must reach the next play.
 
-use std::sync::{Arc, Weak};
-use std::thread;
-use std::time::Duration;
-
-use super::schema::TestSchema;
+use super::schema::{TestSchema, new_name};
 use super::statements::values;
 use crate::connection::database::Database;
 use crate::error::Error;
-use crate::job::crash::Crashes;
 
-const FINGERPRINT: &str = include_str!("reuse/fingerprint.sql");
 const MEMBERS: &str = include_str!("reuse/members.sql");
+const FINGERPRINT: &str = include_str!("reuse/fingerprint.sql");
+const LOCK: &str = include_str!("reuse/lock.sql");
 const DROP_ADDED: &str = include_str!("reuse/drop_added.sql");
 const EMPTY: &str = include_str!("reuse/empty.sql");
+const RENAME: &str = include_str!("reuse/rename.sql");
 
-/// On Citus, a schema also has sequences on other servers, which [`EMPTY`] would not restart.
+/// On Citus, a schema also has sequences and functions on other servers, so it is not used again.
 const HAS_CITUS: &str = "SELECT to_regclass('pg_dist_node') IS NOT NULL";
-
-/// The thread of a queue ends a moment after the queue is dropped. So many looks wait for that.
-const LOOKS: u32 = 100;
-const PAUSE: Duration = Duration::from_millis(1);
 
 /// Gives each play a schema that is like a new one.
 pub(super) struct ReusedSchema {
@@ -31,8 +27,6 @@ pub(super) struct ReusedSchema {
 /// The schema of the last play.
 struct Used {
     schema: TestSchema,
-    /// Each queue and worker of that play keeps this alive.
-    crashes: Weak<Crashes>,
     /// What [`MEMBERS`] and [`FINGERPRINT`] said before that play. `None` on Citus.
     before: Option<(String, String)>,
 }
@@ -42,48 +36,43 @@ impl ReusedSchema {
         Self { database: database.clone(), last: None }
     }
 
-    /// The schema for a play, whose workers crash by this plan.
-    pub(super) fn for_play(&mut self, crashes: &Arc<Crashes>) -> Result<TestSchema, Error> {
-        let schema = match self.last.take().and_then(Used::emptied) {
-            Some(schema) => schema,
-            None => TestSchema::within(&self.database)?,
+    /// The database of the next play. Its schema lasts until the next call, or the drop of `self`.
+    pub(super) fn next(&mut self) -> Result<Database, Error> {
+        let used = match self.last.take().and_then(Used::emptied) {
+            Some(emptied) => emptied,
+            None => Used::new(&self.database)?,
         };
-        let before = match &run(&schema, &[HAS_CITUS, MEMBERS, FINGERPRINT])?[..] {
-            [has_citus, members, fingerprint] if has_citus == "f" => Some((members.clone(), fingerprint.clone())),
-            _ => None,
-        };
-        let mut database = schema.database();
-        database.crashes = Some(Arc::clone(crashes));
-        self.last = Some(Used { schema, crashes: Arc::downgrade(crashes), before });
-        Ok(TestSchema::borrowing(database))
+        Ok(self.last.insert(used).schema.database())
     }
 }
 
 impl Used {
-    /// `None` means that something of the last play would be left: a worker, a lock, or a change of
-    /// venturi's own tables and functions. The schema is dropped then.
-    fn emptied(self) -> Option<TestSchema> {
-        let (members, before) = self.before.as_ref()?;
-        if !self.has_lost_its_users() {
-            return None;
-        }
-        let now = run(&self.schema, &[&DROP_ADDED.replace("{members}", members), FINGERPRINT, EMPTY]).ok()?;
-        (now.first() == Some(before)).then_some(self.schema)
+    fn new(database: &Database) -> Result<Self, Error> {
+        let schema = TestSchema::within(database)?;
+        let questions = script(schema.name(), &[HAS_CITUS, MEMBERS, FINGERPRINT]);
+        let before = match <[String; 3]>::try_from(values(&schema.database(), &questions)?) {
+            Ok([has_citus, members, fingerprint]) if has_citus == "f" => Some((members, fingerprint)),
+            _ => None,
+        };
+        Ok(Self { schema, before })
     }
 
-    fn has_lost_its_users(&self) -> bool {
-        for _ in 0..LOOKS {
-            if self.crashes.strong_count() == 0 {
-                return true;
-            }
-            #[expect(clippy::disallowed_methods, reason = "the test kit blocks its caller")]
-            thread::sleep(PAUSE);
-        }
-        false
+    /// `None` means that something of the last play would be left: a lock, or a change of venturi's
+    /// own tables and functions. The schema is dropped then.
+    fn emptied(mut self) -> Option<Self> {
+        let (members, before) = self.before.take()?;
+        let name = new_name();
+        let renamed = self.schema.database().schema(&name).ok()?;
+        let reset = script(self.schema.name(), &[LOCK, DROP_ADDED, FINGERPRINT, EMPTY, RENAME]);
+        let reset = reset.replace("{members}", &members).replace("{new_name}", &name);
+        let fingerprints = values(&renamed, &format!("{reset};\n{}", script(&name, &[FINGERPRINT]))).ok()?;
+        self.schema.follow_rename(renamed);
+        let [after_the_play, now] = <[String; 2]>::try_from(fingerprints).ok()?;
+        (after_the_play == before).then_some(Self { schema: self.schema, before: Some((members, now)) })
     }
 }
 
 /// The name of a test schema needs no quotes.
-fn run(schema: &TestSchema, statements: &[&str]) -> Result<Vec<String>, Error> {
-    values(&schema.database(), &statements.join(";\n").replace("{schema}", schema.name()))
+fn script(schema: &str, statements: &[&str]) -> String {
+    statements.join(";\n").replace("{schema}", schema)
 }

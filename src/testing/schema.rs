@@ -63,8 +63,7 @@ impl TestSchema {
     /// # Errors
     /// As the front-ends' `migrate`. The role needs the privilege to create schemas.
     pub fn within(database: &Database) -> Result<Self, Error> {
-        let name = format!("{PREFIX}{:016x}", random_seed());
-        let this = Self { database: database.clone().schema(&name)?, is_owner: true };
+        let this = Self { database: database.clone().schema(&new_name())?, is_owner: true };
         migrate(&this.database)?;
         Ok(this)
     }
@@ -93,6 +92,10 @@ impl TestSchema {
 
     pub(super) fn borrowing(database: Database) -> Self {
         Self { database, is_owner: false }
+    }
+
+    pub(super) fn follow_rename(&mut self, renamed: Database) {
+        self.database = renamed;
     }
 
     /// The database with this schema, for the test's queues and workers.
@@ -187,6 +190,10 @@ impl TestSchema {
         );
         execute(database, &drop_all)
     }
+}
+
+pub(super) fn new_name() -> String {
+    format!("{PREFIX}{:016x}", random_seed())
 }
 
 impl Drop for TestSchema {

@@ -42,9 +42,10 @@ fn session(schema: &TestSchema) -> Result<Client, TaskError> {
 /// Returns how many schemas the plays have had.
 fn schemas_of_plays(is_async: bool, mut leave: impl FnMut(&TestSchema) -> Result<(), TaskError>) -> usize {
     let url = shared_url().expect("a server");
-    let mut names = Vec::new();
+    let (mut names, mut oids) = (BTreeSet::new(), BTreeSet::<u32>::new());
     let played = CrashTest::within(&Database::new(&url).expect("a DSN")).run(|schema| {
-        names.push(schema.name().to_owned());
+        names.insert(schema.name().to_owned());
+        oids.insert(session(schema)?.query_one("SELECT current_schema()::regnamespace::oid", &[])?.get(0));
         let queue = Queue::connect(&schema.database())?;
         let job = queue.enqueue(Submit::new(Charge).once("order 7", HOUR))?;
         assert_eq!((job.id, job.effect), (JobId::from(1), venturi::Effect::Inserted));
@@ -53,11 +54,12 @@ fn schemas_of_plays(is_async: bool, mut leave: impl FnMut(&TestSchema) -> Result
         leave(schema)
     });
     played.expect("each play passes");
-    assert_eq!(names.len(), PLAYS);
+    assert_eq!(names.len(), PLAYS, "each play has a name of its own");
     let mut client = Client::connect(&url, NoTls).expect("a connection");
-    let left = client.query("SELECT FROM pg_namespace WHERE nspname = ANY ($1)", &[&names]).expect("an answer");
+    let left =
+        client.query("SELECT FROM pg_namespace WHERE oid = ANY ($1)", &[&Vec::from_iter(&oids)]).expect("an answer");
     assert!(left.is_empty(), "a schema is left behind");
-    BTreeSet::from_iter(names).len()
+    oids.len()
 }
 
 #[test]
@@ -98,15 +100,32 @@ fn a_play_that_changes_our_tables_leaves_the_next_one_a_new_schema() {
 #[test]
 fn a_worker_that_outlives_its_play_gets_no_job_of_the_next() {
     let stop = CancellationToken::new();
-    let schemas = schemas_of_plays(false, |schema| {
-        let worker = Worker::builder(()).database(schema.database()).register::<Charge>().build()?;
+    schemas_of_plays(false, |schema| {
+        // As an application's configuration would make it.
+        let database = Database::new(&shared_url()?)?.schema(schema.name())?;
+        let worker = Worker::builder(()).database(database).register::<Charge>().build()?;
         let stop = stop.clone();
         #[expect(clippy::disallowed_methods, reason = "the scenario forgets this thread")]
         std::thread::spawn(move || worker.run(stop));
         Ok(())
     });
     stop.cancel();
-    assert_eq!(schemas, PLAYS);
+}
+
+#[test]
+fn a_session_that_outlives_its_play_reaches_no_table_of_the_next() {
+    let mut earlier: Option<(Client, postgres::Statement)> = None;
+    let schemas = schemas_of_plays(false, |schema| {
+        if let Some((mut client, enqueue)) = earlier.take() {
+            client.execute(&enqueue, &[]).expect_err("its schema is gone");
+        }
+        let mut client = session(schema)?;
+        let enqueue = client.prepare("SELECT enqueue('charge')")?;
+        client.execute(&enqueue, &[])?;
+        earlier = Some((client, enqueue));
+        Ok(())
+    });
+    assert_eq!(schemas, 1);
 }
 
 #[test]
