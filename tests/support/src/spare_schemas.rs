@@ -17,8 +17,9 @@ use postgres::{Client, SimpleQueryMessage};
 /// Names the folder of the pool.
 pub const POOL_VARIABLE: &str = "VENTURI_SCHEMA_POOL";
 
-/// The names of its schemas begin with this.
-const PREFIX: &str = "spare_";
+/// The names of its schemas begin with this. So `TestSchema::drop_leftovers` finds those that an
+/// interrupted run has left on a user's server.
+const PREFIX: &str = "venturi_test_";
 
 // A `CrashTest` uses its schema again in the same way.
 const FINGERPRINT: &str = include_str!("../../../src/testing/reuse/fingerprint.sql");

@@ -1,5 +1,5 @@
 //! Runs the tests of all packages in one schedule. `scripts/test` builds and starts it:
-//! `run-tests FOLDER [--full] [--skip NAME]… [NAME]…`, with an empty folder for its files.
+//! `run-tests FOLDER [--full] [--nocapture] [--skip NAME]… [NAME]…`, with an empty folder for its files.
 //!
 //! Each test is a process of its own, so the tests of all programs can share the threads. They also
 //! share a server and a pool of schemas. `tests/schedule/` says which tests belong to the full
@@ -24,6 +24,7 @@ use test_support::spare_schemas::{self, POOL_VARIABLE};
 use test_support::tier::FULL_VARIABLE;
 
 use plan::{Plan, Selection};
+use report::Report;
 use running::Threads;
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
@@ -51,15 +52,19 @@ fn run() -> Result<bool> {
 
     let is_users_server = env::var_os(URL_VARIABLE).is_some_and(|url| !url.is_empty());
     let url = cluster::shared_url()?;
+    // Before the tests, so that a wrong URL is one error and not thousands.
+    Client::connect(&url, NoTls).map_err(|error| format!("cannot use the server in {URL_VARIABLE}: {error:?}"))?;
     let pool = folder.join("pool");
     fs::create_dir(&pool)?;
     let variables = variables(&url, &pool, &selection)?;
 
-    let report = running::run(plan, threads(is_users_server)?, &variables, &folder);
+    let mut report = Report::new(selection.shows_output);
+    running::run(plan, threads(is_users_server)?, &variables, &folder, &mut report);
+    let has_passed = report.conclude();
     if is_users_server {
         spare_schemas::drop_all(&mut Client::connect(&url, NoTls)?, &pool);
     }
-    Ok(report.conclude())
+    Ok(has_passed)
 }
 
 /// What each test finds in its environment.
@@ -72,6 +77,9 @@ fn variables(url: &str, pool: &Path, selection: &Selection) -> Result<Vec<(&'sta
     ];
     if selection.is_full {
         variables.push((FULL_VARIABLE, "1".into()));
+    }
+    if selection.shows_output {
+        variables.push(("RUST_TEST_NOCAPTURE", "1".into()));
     }
     if selection.names.is_empty() {
         // Many tests panic on purpose, and a process takes long for its first backtrace.

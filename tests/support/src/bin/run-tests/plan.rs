@@ -13,6 +13,7 @@ pub(crate) const LONG: &str = "tests/schedule/long.txt";
 #[derive(Default)]
 pub(crate) struct Selection {
     pub(crate) is_full: bool,
+    pub(crate) shows_output: bool,
     /// Parts of names. These tests run whatever their tier.
     pub(crate) names: Vec<String>,
     skipped: Vec<String>,
@@ -24,6 +25,9 @@ impl Selection {
         while let Some(argument) = arguments.next() {
             match argument.as_str() {
                 "--full" => selection.is_full = true,
+                "--nocapture" => selection.shows_output = true,
+                // `cargo test` needs it before its own `--nocapture`, so people type it.
+                "--" => {}
                 "--skip" => selection.skipped.push(arguments.next().ok_or("--skip needs a name")?),
                 _ => selection.names.push(argument),
             }
@@ -60,7 +64,7 @@ impl Plan {
         // A renamed test must not change its tier or its place unnoticed.
         check_names(&tests, full_tier.iter(), FULL)?;
         check_names(&tests, estimates.iter().map(|(name, _)| name), LONG)?;
-        check_names(&tests, selection.names.iter(), "the command")?;
+        check_names(&tests, selection.names.iter().chain(&selection.skipped), "the command")?;
 
         tests.retain(|test| selection.includes(&test.name, &full_tier));
         if tests.is_empty() {
@@ -101,7 +105,7 @@ fn estimate(line: &str) -> Result<(String, Estimate)> {
 
 fn check_names<'a>(tests: &[Test], mut names: impl Iterator<Item = &'a String>, source: &str) -> Result<()> {
     match names.find(|name| !tests.iter().any(|test| test.name.contains(*name))) {
-        Some(name) => Err(format!("{source} has {name:?}, which is in the name of no test").into()),
+        Some(name) => Err(format!("{source} has {name:?}, which is in the name of no test that is not ignored").into()),
         None => Ok(()),
     }
 }

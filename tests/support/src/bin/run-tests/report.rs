@@ -21,6 +21,8 @@ pub(crate) struct Ended {
 
 #[derive(Default)]
 pub(crate) struct Report {
+    /// Also that of the tests that pass.
+    shows_output: bool,
     passed: usize,
     failed: Vec<Ended>,
     /// How many tests have given each reason.
@@ -30,15 +32,21 @@ pub(crate) struct Report {
 }
 
 impl Report {
+    pub(crate) fn new(shows_output: bool) -> Self {
+        Self { shows_output, ..Self::default() }
+    }
+
     pub(crate) fn add(&mut self, test: Ended) {
         let result = if test.has_passed { "ok" } else { "FAILED" };
         println!("test {} ({:.1} s) ... {result}", test.name, test.took.as_secs_f64());
         for (_, reason) in test.output.lines().filter_map(|line| line.split_once(SKIPPED)) {
             *self.skipped.entry(reason.to_owned()).or_default() += 1;
         }
-        if !test.has_passed {
+        if self.shows_output || !test.has_passed {
             // At once, so that nobody has to wait for the other tests.
             println!("{}", test.output);
+        }
+        if !test.has_passed {
             self.failed.push(test);
             return;
         }
@@ -60,8 +68,10 @@ impl Report {
         for test in &self.failed {
             println!("FAILED: {}", test.name);
             // Its whole output may be thousands of lines further up.
-            let from_its_panic = test.output.lines().skip_while(|line| !line.starts_with("---- ")).skip(1);
-            for line in from_its_panic.filter(|line| !line.is_empty()).take(4) {
+            let lines: Vec<&str> = test.output.lines().collect();
+            // Without a panic, the last line says how its process has ended.
+            let panic = lines.iter().rposition(|line| line.contains(" panicked at ") || line.starts_with("Error: "));
+            for line in lines.iter().skip(panic.unwrap_or(lines.len().saturating_sub(1))).take(2) {
                 println!("    {line:.400}");
             }
         }

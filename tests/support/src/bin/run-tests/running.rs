@@ -32,8 +32,13 @@ impl Threads {
     }
 }
 
-pub(crate) fn run(mut plan: Plan, threads: Threads, variables: &[(&str, OsString)], folder: &Path) -> Report {
-    let mut report = Report::default();
+pub(crate) fn run(
+    mut plan: Plan,
+    threads: Threads,
+    variables: &[(&str, OsString)],
+    folder: &Path,
+    report: &mut Report,
+) {
     let mut running = Vec::new();
     let mut started = 0;
     let (sender, ends) = channel();
@@ -46,7 +51,7 @@ pub(crate) fn run(mut plan: Plan, threads: Threads, variables: &[(&str, OsString
             thread::spawn(move || sender.send(run_one(test, estimate, &log)));
         }
         if running.is_empty() {
-            return report;
+            return;
         }
         match ends.recv_timeout(SILENCE) {
             Ok(ended) => {
@@ -70,6 +75,7 @@ fn run_one(mut test: Test, estimate: Estimate, log: &Path) -> Ended {
     // A test that calls `exit(0)` has not come to its end.
     let has_passed = status.as_ref().is_ok_and(ExitStatus::success) && output.contains("test result: ok.");
     match status {
+        Ok(_) if has_passed => {}
         Ok(status) => output += &format!("its process has ended with {status}\n"),
         Err(error) => output += &format!("cannot start it: {error}\n"),
     }
