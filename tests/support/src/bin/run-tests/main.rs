@@ -19,7 +19,7 @@ use std::process::ExitCode;
 use std::{env, fs, thread};
 
 use postgres::{Client, NoTls};
-use test_support::cluster::{self, BINARIES_VARIABLE, TEMPLATE_VARIABLE, URL_VARIABLE};
+use test_support::cluster::{self, BINARIES_VARIABLE, Cluster, TEMPLATE_VARIABLE, URL_VARIABLE};
 use test_support::spare_schemas::{self, POOL_VARIABLE};
 use test_support::tier::FULL_VARIABLE;
 
@@ -50,8 +50,12 @@ fn run() -> Result<bool> {
     let selection = Selection::parse(arguments)?;
     let plan = Plan::new(listing::all_tests()?, &selection)?;
 
-    let is_users_server = env::var_os(URL_VARIABLE).is_some_and(|url| !url.is_empty());
-    let url = cluster::shared_url()?;
+    let users_url = env::var(URL_VARIABLE).ok().filter(|url| !url.is_empty());
+    let is_users_server = users_url.is_some();
+    let (url, _private_server) = match users_url {
+        Some(url) => (url, None),
+        None => start_server().map(|server| (server.url(), Some(server)))?,
+    };
     // Before the tests, so that a wrong URL is one error and not thousands.
     Client::connect(&url, NoTls).map_err(|error| format!("cannot use the server in {URL_VARIABLE}: {error:?}"))?;
     let pool = folder.join("pool");
@@ -65,6 +69,14 @@ fn run() -> Result<bool> {
         spare_schemas::drop_all(&mut Client::connect(&url, NoTls)?, &pool);
     }
     Ok(has_passed)
+}
+
+/// All tests share it, so it needs more connections than the server of a single one.
+fn start_server() -> Result<Cluster> {
+    let server = Cluster::start()?;
+    server.psql("ALTER SYSTEM SET max_connections = 500")?;
+    server.restart()?;
+    Ok(server)
 }
 
 /// What each test finds in its environment.
