@@ -190,6 +190,34 @@ fn assert_effects(mut found: Vec<String>, version: i32, plain: &[&str], of_workf
     assert_eq!(found, expected, "from {version}");
 }
 
+/// Returns the effects of the plain jobs that are ready afterwards.
+fn repeat_the_calls_of_the_release(frozen: &mut Frozen, producer: &Queue, version: i32) -> Vec<&'static str> {
+    producer.enqueue(chore("keyed", 3)).expect("it is merged");
+    producer.enqueue(Submit::new(chore("once", 0)).once("call", HOUR)).expect("a job, or the stored one");
+    producer.enqueue(Submit::new(chore("unique", 0)).once_until_ended("unique").delay(HOUR)).expect("one job");
+    producer.enqueue(Submit::new(chore("debounced", 1)).dedup_key("edit").debounce(HOUR, HOUR)).expect("one job");
+    let mut ready = vec!["ready: 1300 bytes, carry 0", "keyed: 3 bytes, carry 0"];
+    // Releases with once keys have done this call.
+    ready.extend((version == 4).then_some("once: 0 bytes, carry 0"));
+    ready.extend((version >= 31).then_some("apology: declined"));
+    if version >= 37 {
+        assert_eq!(frozen.rows("TABLE frozen_schema.outbox").len(), 1);
+        let push = |message, id| producer.push_signal(Recipient::key::<Chat>("chat"), "message", &message, Some(id));
+        assert_eq!(push("two", "2").expect("an answer"), SignalOutcome::NotNeeded);
+        assert_eq!(push("three", "3").expect("an answer"), SignalOutcome::Sent);
+        ready.extend(["in the outbox: 0 bytes, carry 0", "echo two", "echo three"]);
+    }
+    if version >= 42 {
+        push_old_and_new_signals(producer);
+        ready.extend(["month 4 has payment 4", "month 5 is billed", "month 5 has payment 5"]);
+    }
+    if version >= 46 {
+        assert_eq!(producer.enqueue(refresh("pending")).expect("an answer").effect, venturi::Effect::Kept);
+        ready.push("refresh: pending");
+    }
+    ready
+}
+
 #[test]
 fn each_job_is_finished_once_and_none_early() {
     // The front-ends share all code that reads stored data.
@@ -197,30 +225,7 @@ fn each_job_is_finished_once_and_none_early() {
         let mut frozen = Frozen::of(version);
         frozen.migrate();
         let [producer, operator] = ["producer", "operator"].map(|role| Queue::lazy(&frozen.database(role)));
-        producer.enqueue(chore("keyed", 3)).expect("it is merged");
-        producer.enqueue(Submit::new(chore("once", 0)).once("call", HOUR)).expect("a job, or the stored one");
-        producer.enqueue(Submit::new(chore("unique", 0)).once_until_ended("unique").delay(HOUR)).expect("one job");
-        producer.enqueue(Submit::new(chore("debounced", 1)).dedup_key("edit").debounce(HOUR, HOUR)).expect("one job");
-        let mut ready = vec!["ready: 1300 bytes, carry 0", "keyed: 3 bytes, carry 0"];
-        // Releases with once keys have done this call.
-        ready.extend((version == 4).then_some("once: 0 bytes, carry 0"));
-        ready.extend((version >= 31).then_some("apology: declined"));
-        if version >= 37 {
-            assert_eq!(frozen.rows("TABLE frozen_schema.outbox").len(), 1);
-            let push =
-                |message, id| producer.push_signal(Recipient::key::<Chat>("chat"), "message", &message, Some(id));
-            assert_eq!(push("two", "2").expect("an answer"), SignalOutcome::NotNeeded);
-            assert_eq!(push("three", "3").expect("an answer"), SignalOutcome::Sent);
-            ready.extend(["in the outbox: 0 bytes, carry 0", "echo two", "echo three"]);
-        }
-        if version >= 42 {
-            push_old_and_new_signals(&producer);
-            ready.extend(["month 4 has payment 4", "month 5 is billed", "month 5 has payment 5"]);
-        }
-        if version >= 46 {
-            assert_eq!(producer.enqueue(refresh("pending")).expect("an answer").effect, venturi::Effect::Kept);
-            ready.push("refresh: pending");
-        }
+        let ready = repeat_the_calls_of_the_release(&mut frozen, &producer, version);
         assert_effects(work(&frozen, is_async), version, &ready, &["booking 2.0", "booking 2.1"]);
         if version >= 37 {
             assert_the_chat_has_all_its_output(&producer);
