@@ -1,7 +1,7 @@
 //! The pool of migrated schemas, which all test programs of a run share. To make and drop a schema
 //! costs more than the rest of a usual test.
 //!
-//! The pool is a folder, with a file for each schema that no test is using. Whoever removes the
+//! The pool is a folder, with a file for each schema that no test is using. Whoever renames the
 //! file has the schema. It is used again only if its last test has changed no definition of
 //! venturi's, and has no connection left. Without that folder, as under `cargo test`, each schema
 //! is a new one.
