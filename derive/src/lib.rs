@@ -9,6 +9,7 @@ use quote::quote;
 use syn::{DeriveInput, Expr, Ident, LitStr, Result, Token, Type, bracketed, parse_quote};
 
 mod duration;
+mod limits;
 mod retries;
 
 /// The limit of `Task::KIND`, in bytes.
@@ -26,10 +27,11 @@ fn implement(input: TokenStream) -> Result<TokenStream> {
     for attribute in attrs.iter().filter(|attribute| attribute.path().is_ident("task")) {
         attribute.parse_nested_meta(|option| options.read(&option))?;
     }
-    let Options { kind: Some(kind), formerly, carry, result, methods, .. } = options else {
+    let Options { kind: Some(kind), formerly, carry, result, limits, mut methods, given } = options else {
         let advice = format!("name the kind of this task: #[task(kind = \"{}\")]", snake_case(&ident));
         return Err(syn::Error::new_spanned(ident, advice));
     };
+    methods.extend(limits.method(given.contains("lane"))?);
     let carry = carry.unwrap_or_else(|| parse_quote!(()));
     if !generics.params.is_empty() {
         // What the trait requires depends on the parameters. `derive(Serialize)` needs the crate `serde`, too.
@@ -67,6 +69,7 @@ struct Options {
     formerly: Vec<LitStr>,
     carry: Option<Type>,
     result: Option<Type>,
+    limits: limits::Limits,
     /// The methods and constants that the other options make.
     methods: Vec<TokenStream>,
 }
@@ -94,9 +97,8 @@ impl Options {
                     }
                 });
             }
-            "limits" => {
-                let limits: Expr = option.value()?.parse()?;
-                self.methods.push(quote! { fn limits() -> ::venturi::Limits { #limits } });
+            "limits" | "per_lane" | "in_all" | "ordered" | "rate_per_lane" | "rate_in_all" => {
+                self.limits.read(&name, option)?;
             }
             "attempts" | "attempts_in_a_row"
                 if self.given.iter().any(|it| it.starts_with("attempts") && *it != name) =>
@@ -135,14 +137,24 @@ impl Options {
                     }
                 });
             }
-            _ => {
-                let known = "kind, attempts, attempts_in_a_row, backoff, carry, coalesce, dedup_key, formerly, lane, \
-                             lease, limits, on_dead, on_dead_or_cancelled, priority, result and timeout";
-                return Err(option.error(format!("unknown option; there are {known}")));
-            }
+            _ => return Err(option.error(unknown(&name))),
         }
         if self.given.insert(name) { Ok(()) } else { Err(option.error("this option is given twice; remove one")) }
     }
+}
+
+/// Other queues have some of our options under other names.
+fn unknown(name: &str) -> String {
+    let advice = match name {
+        "rate" | "rate_limit" => "write rate_in_all = \"10/s\" for the whole kind, or rate_per_lane for each lane",
+        "concurrency" => "write in_all = 3 for the whole kind, or per_lane = 3 for each lane",
+        _ => {
+            "there are kind, attempts, attempts_in_a_row, backoff, carry, coalesce, dedup_key, formerly, in_all, lane, \
+             lease, limits, on_dead, on_dead_or_cancelled, ordered, per_lane, priority, rate_in_all, rate_per_lane, \
+             result and timeout"
+        }
+    };
+    format!("unknown option; {advice}")
 }
 
 /// A worker and a queue check the same when they run.

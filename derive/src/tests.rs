@@ -7,6 +7,31 @@ fn mistake(source: &str) -> (String, String) {
 }
 
 #[test]
+fn each_mistake_in_a_limit_is_marked_and_explained() {
+    for (options, marked, says) in [
+        ("ordered", "ordered", "name the lane"),
+        ("in_all = 9, per_lane = 3", "per_lane", "name the lane"),
+        (r#"rate_per_lane = "1/s""#, "rate_per_lane", "name the lane"),
+        ("lane = 1, ordered = true", "ordered", "without a value"),
+        (r#"rate = "10/s""#, "rate", "write rate_in_all"),
+        ("concurrency = 3", "concurrency", "write in_all = 3"),
+        ("rate_in_all = 10", "10", "such as \"10/s\""),
+        (r#"rate_in_all = "10""#, r#""10""#, "such as \"10/s\""),
+        (r#"rate_in_all = "many/s""#, r#""many/s""#, "such as \"10/s\""),
+        (r#"rate_in_all = "10/often""#, r#""10/often""#, "write a duration"),
+        (r#"rate_in_all = "0/s""#, r#""0/s""#, "no job would ever start"),
+        (r#"rate_in_all = "1/0s""#, r#""1/0s""#, "at least 1 ms"),
+        (r#"rate_in_all = "1/2years""#, r#""1/2years""#, "at most a year"),
+        (r#"rate_in_all = "5/s burst 6""#, r#""5/s burst 6""#, "between 1 and 5"),
+        ("in_all = 1, in_all = 2", "in_all = 2", "given twice"),
+    ] {
+        let (found, said) = mistake(&format!("#[task(kind = \"a\", {options})] struct A;"));
+        assert_eq!(found, marked, "{options}: {said}");
+        assert!(said.contains(says), "{options}: {said}");
+    }
+}
+
+#[test]
 fn each_mistake_is_marked_and_explained() {
     let long = format!("#[task(kind = {:?})] struct A;", "x".repeat(101));
     for (source, marked, says) in [

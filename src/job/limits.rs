@@ -61,7 +61,7 @@ pub(crate) enum RateOf {
 
 /// How many jobs may start in a period.
 ///
-/// As text it is `100/1m`, or `100/1m burst 10`. The period is a duration such as `500ms`, `1h30m` or `7d`.
+/// As text it is `100/1m`, `10/s` or `100/1m burst 10`. The period is a duration such as `500ms`, `1h30m` or `7d`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Rate {
@@ -246,7 +246,8 @@ impl FromStr for Rate {
         let number = |digits: &str| digits.parse().map_err(|_| wrong(&format!("{digits:?} is no number of jobs")));
         let (rate, burst) = text.split_once(" burst ").unwrap_or((text, "1"));
         let (starts, period) = rate.split_once('/').ok_or_else(|| wrong("it has no period"))?;
-        let period = parse_duration(period).map_err(|problem| wrong(&problem))?;
+        let one = if period.starts_with(char::is_alphabetic) { "1" } else { "" };
+        let period = parse_duration(&format!("{one}{period}")).map_err(|problem| wrong(&problem))?;
         // A form shows the rate as text, and has to get the same one back.
         if period.subsec_nanos() % 1_000_000 != 0 {
             return Err(wrong("its period has a fraction of a millisecond"));
