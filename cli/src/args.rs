@@ -183,6 +183,9 @@ pub(crate) struct Enqueue {
     /// The kind of the job. It is the `KIND` of its task.
     pub(crate) kind: String,
     /// The payload as JSON. `@FILE` reads a file, and `-` reads standard input.
+    #[arg(value_name = "PAYLOAD", allow_negative_numbers = true, conflicts_with_all = ["payload", "lines"])]
+    pub(crate) payload_argument: Option<String>,
+    /// The same as PAYLOAD.
     #[arg(long, default_value = "null", value_name = "JSON|@FILE|-", allow_hyphen_values = true)]
     pub(crate) payload: String,
     /// Store a job for each line of this file, with the line as its payload. `-` reads standard input.

@@ -19,7 +19,8 @@ pub(crate) const MOST: u64 = 1_000_000;
 pub(crate) const AROUND: u64 = 1_000;
 
 pub(crate) fn enqueue(queue: &Queue, it: &Enqueue, as_json: bool) -> Result<Answer, Failure> {
-    let stored = queue.enqueue_raw(job(it, &payload(&it.payload)?)?)?;
+    let given = it.payload_argument.as_ref().unwrap_or(&it.payload);
+    let stored = queue.enqueue_raw(job(it, &payload(given)?)?)?;
     warn_of_missing_lane(queue, it);
     let said = match stored.effect {
         Effect::Kept if it.coalesce => format!("job {} is equal and pending, and was kept", stored.id),
