@@ -8,8 +8,10 @@
 //! server. So leases are renewed even while a handler keeps the executor busy.
 
 mod batch_task;
+mod dropping;
 mod enqueue;
 mod follow;
+mod function;
 mod in_transaction;
 mod queue;
 mod runner;
@@ -23,13 +25,14 @@ crate::driver::migrate::migrate_functions!(futures);
 
 pub use self::enqueue::{enqueue_raw_with, enqueue_with};
 pub use self::follow::Follow;
+pub use self::function::HandlerFn;
 pub use self::in_transaction::CompleteIn;
 pub use self::queue::{Queue, QueueBuilder};
 pub use self::session::{Session, StepWork};
 pub use self::spawn::BoxFuture;
 #[expect(deprecated, reason = "released programs name it")]
 pub use self::spawn::Spawn;
-pub use self::steps::Steps;
+pub use self::steps::{StepFuture, Steps};
 pub use self::worker::{Worker, WorkerBuilder};
 pub use crate::Context;
 pub use crate::handler::middleware::batches::{AsyncBatchNext as BatchNext, BlockingBatchNext};
@@ -41,3 +44,13 @@ pub use crate::handler::{
 };
 /// The client for jobs in your own transactions, in the version that [`Queue::enqueue_with`] takes.
 pub use tokio_postgres;
+
+/// What most programs need: `use venturi::r#async::prelude::*;`.
+///
+/// anyhow also has a `Context`, which would hide this one. Import that as `use anyhow::Context as _;`.
+pub mod prelude {
+    #[doc(no_inline)]
+    pub use super::{CompleteIn, Handler, Queue, Steps, Worker, migrate};
+    #[doc(no_inline)]
+    pub use crate::{CancellationToken, Context, Database, JobId, Outcome, Priority, Submit, Task, TaskError};
+}

@@ -53,7 +53,10 @@ impl Queue {
     /// when the server rejects the connection. [`ErrorKind::SchemaMissing`](crate::ErrorKind::SchemaMissing) or
     /// [`ErrorKind::SchemaTooOld`](crate::ErrorKind::SchemaTooOld) when `migrate` has to run first.
     /// [`ErrorKind::SchemaTooNew`](crate::ErrorKind::SchemaTooNew) when this program has to be updated first.
-    pub async fn connect(database: &Database) -> Result<Self, Error> {
+    #[rustfmt::skip] // The compiler quotes the next line, with its comment, if the argument has the wrong type.
+    pub async fn connect( // With a pool of sqlx, pass `&venturi_queue_sqlx::database(&pool)?`.
+        database: &Database,
+    ) -> Result<Self, Error> {
         Self::builder(database).connect().await
     }
 
@@ -65,7 +68,10 @@ impl Queue {
     /// If the server rejects the connection or the tables, the first call fails with the error that
     /// [`connect`](Self::connect) would have returned. The next call tries again.
     #[must_use]
-    pub fn lazy(database: &Database) -> Self {
+    #[rustfmt::skip] // The compiler quotes the next line, with its comment, if the argument has the wrong type.
+    pub fn lazy( // With a pool of sqlx, pass `&venturi_queue_sqlx::database(&pool)?`.
+        database: &Database,
+    ) -> Self {
         Self::builder(database).lazy()
     }
 

@@ -8,6 +8,7 @@ use crate::handler::batch::{BatchCall, BatchRuns, Returned};
 use crate::handler::context::{Context, WorkerHandle};
 use crate::handler::current::as_job;
 use crate::handler::ending::{end_batch, outcome};
+use crate::handler::function::lent;
 use crate::handler::middleware::batches::AsyncBatchNext;
 use crate::handler::middleware::{AsyncNext as Next, Layers, unpanicked};
 use crate::handler::outcome::{Outcome, TaskError};
@@ -16,22 +17,61 @@ use crate::handler::run::{DecodedJob, conclude, prepare};
 use crate::handler::steps::RunSteps;
 use crate::handler::{AsyncBatchHandler, AsyncHandler};
 use crate::job::claimed::ClaimedJob;
+use crate::job::task::Task;
 use crate::panic_boundary::{Contained, GuardedFuture, guarded};
+use crate::threads::runner::BlockingRunner;
 
 use super::spawn::BoxFuture;
 
 /// A run of any kind. It begins when it is first polled.
 pub(super) type Run = Pin<Box<dyn Future<Output = RunReport> + Send>>;
 
+/// Runs the jobs of one kind of an async worker.
+pub(super) enum AnyRunner<S> {
+    Future(Runner<S>),
+    Thread(BlockingRunner<S>),
+}
+
 /// Makes the futures for one kind. They never panic, neither when they are polled nor when they are dropped.
 pub(super) enum Runner<S> {
-    Job(fn(ClaimedJob, WorkerHandle, Arc<Contained<S>>) -> Run),
+    Job(Box<MakeRun<S>>),
     Batch(fn(BatchRuns, Arc<Contained<S>>) -> BoxFuture),
+}
+
+type MakeRun<S> = dyn Fn(ClaimedJob, WorkerHandle, Arc<Contained<S>>) -> Run + Send + Sync;
+
+/// The method of a trait, which borrows the task, or a function, which takes it.
+pub(super) trait JobHandler<T: Task, S>: Send + Sync + 'static {
+    fn handle<'a>(
+        &'a self,
+        task: &'a mut Option<T>,
+        context: &'a mut Context<T::Carry>,
+        state: &'a S,
+    ) -> impl Future<Output = Result<Outcome, TaskError>> + Send;
+}
+
+struct TraitMethod;
+
+impl<T: AsyncHandler<S>, S: Sync> JobHandler<T, S> for TraitMethod {
+    async fn handle<'a>(
+        &'a self,
+        task: &'a mut Option<T>,
+        context: &'a mut Context<T::Carry>,
+        state: &'a S,
+    ) -> Result<Outcome, TaskError> {
+        lent(task.as_ref())?.handle(context, state).await
+    }
 }
 
 impl<S: Send + Sync + 'static> Runner<S> {
     pub(super) fn of_jobs<T: AsyncHandler<S>>() -> Self {
-        Self::Job(run::<S, T>)
+        Self::of_handler::<T>(TraitMethod)
+    }
+
+    pub(super) fn of_handler<T: Task>(handler: impl JobHandler<T, S>) -> Self {
+        // What a closure has captured may panic when it is dropped.
+        let handler = Arc::new(Contained::new(handler));
+        Self::Job(Box::new(move |job, worker, state| run(Arc::clone(&handler), job, worker, state)))
     }
 
     pub(super) fn of_batches<T: AsyncBatchHandler<S>>() -> Self {
@@ -71,24 +111,26 @@ where
     })
 }
 
-fn run<S, T>(job: ClaimedJob, worker: WorkerHandle, state: Arc<Contained<S>>) -> Run
+fn run<S, T, H>(handler: Arc<Contained<H>>, job: ClaimedJob, worker: WorkerHandle, state: Arc<Contained<S>>) -> Run
 where
     S: Send + Sync + 'static,
-    T: AsyncHandler<S>,
+    T: Task,
+    H: JobHandler<T, S>,
 {
     Box::pin(async move {
-        let Some(state) = &state.0 else { return RunReport::new(RunEnd::NotStarted) };
-        let report = attempt::<S, T>(job, worker, state).await;
+        let Some((handler, state)) = handler.get().zip(state.get()) else { return RunReport::new(RunEnd::NotStarted) };
+        let report = attempt(handler, job, worker, state).await;
         report.unwrap_or_else(|panic| RunReport::new(RunEnd::Panicked(panic)))
     })
 }
 
 /// Returns the text of the first panic as an error.
-async fn attempt<S, T>(job: ClaimedJob, worker: WorkerHandle, state: &S) -> Result<RunReport, String>
-where
-    S: Sync,
-    T: AsyncHandler<S>,
-{
+async fn attempt<S: Sync, T: Task>(
+    handler: &impl JobHandler<T, S>,
+    job: ClaimedJob,
+    worker: WorkerHandle,
+    state: &S,
+) -> Result<RunReport, String> {
     let DecodedJob { task, context } = match guarded(|| prepare::<T>(&job, worker))? {
         Ok(prepared) => prepared,
         Err(undecodable) => return Ok(RunReport::new(undecodable)),
@@ -96,9 +138,9 @@ where
     // The context is dropped before the task, as below. Both are contained, because dropping an unfinished run drops a
     // future, a context and a task one after the other, and each may panic.
     let (mut task, mut context) = (Contained::new(task), Contained::new(context));
-    let result = match (&task.0, &mut context.0) {
-        (Some(task), Some(context)) => handle(task, job.payload.get(), context, state).await,
-        _ => return Ok(RunReport::new(RunEnd::Discarded)),
+    let result = match &mut context.0 {
+        Some(context) => handle(handler, &mut task.0, job.payload.get(), context, state).await,
+        None => return Ok(RunReport::new(RunEnd::Discarded)),
     };
     let report = match (result, &mut context.0) {
         (Ok(result), Some(context)) => guarded(|| conclude(context, result)),
@@ -109,20 +151,17 @@ where
     report.and_then(|report| dropped.map(|()| report))
 }
 
-async fn handle<S, T>(
-    task: &T,
+async fn handle<S: Sync, T: Task>(
+    handler: &impl JobHandler<T, S>,
+    task: &mut Option<T>,
     payload: &str,
     context: &mut Context<T::Carry>,
     state: &S,
-) -> Result<Result<Outcome, TaskError>, String>
-where
-    S: Sync,
-    T: AsyncHandler<S>,
-{
-    let handle = async |context: &mut Context<T::Carry>| {
+) -> Result<Result<Outcome, TaskError>, String> {
+    let handle = async |task: &mut Option<T>, context: &mut Context<T::Carry>| {
         let (job, steps) = (context.job_id(), context.shared_steps());
         let returned = {
-            let mut handler = pin!(task.handle(context, state));
+            let mut handler = pin!(handler.handle(task, context, state));
             poll_fn(|cx| {
                 let polled = as_job(job, || handler.as_mut().poll(cx));
                 steps.get().filter(|_| polled.is_pending()).into_iter().for_each(RunSteps::handler_is_pending);
@@ -133,10 +172,10 @@ where
         outcome(context, returned).await
     };
     if !context.layers().surround_futures() {
-        return GuardedFuture::new(|| handle(context)).await;
+        return GuardedFuture::new(|| handle(task, context)).await;
     }
     let (run, layers) = context.surroundings(payload);
-    let handler = async { unpanicked(GuardedFuture::new(|| handle(context)).await) };
+    let handler = async { unpanicked(GuardedFuture::new(|| handle(task, context)).await) };
     Ok(Next::new(&run, &layers, handler).run().await)
 }
 

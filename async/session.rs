@@ -23,6 +23,8 @@ use crate::sql::text::Texts;
     message = "`{Self}` is not an async `Session` of venturi",
     label = "venturi can't send its statements through this",
     note = "wrap the transaction in its adapter: `&mut Sqlx(&mut tx)`, `&mut SeaOrm(&tx)` or `&mut DieselAsync(tx)`",
+    note = "they are in the packages `venturi-queue-sqlx`, `venturi-queue-sea-orm` and `venturi-queue-diesel-async`",
+    note = "to enqueue, import the trait `Enqueue` of that package, and call `tx.enqueue(task)`",
     note = "pass a pooled client of tokio-postgres as `&mut *client`, or `&mut **client` with deadpool, and never the pool"
 )]
 pub trait Session: Send {

@@ -30,6 +30,13 @@ use super::session::{InTransaction, Session, StepWork, borrow};
 /// With `impl Future`, the compiler can't prove that a handler is `Send` whose session has a lifetime.
 type Boxed<'a, T> = Pin<Box<dyn Future<Output = Result<T, TaskError>> + Send + 'a>>;
 
+/// The work of [`step`](Steps::step). Each future that is `Send` and returns `Result<T, TaskError>` implements it.
+// With the plain bound, the compiler would blame an async closure of another error type, and not
+// quote the line that names `try_step`.
+pub trait StepFuture<T>: Future<Output = Result<T, TaskError>> + Send {}
+
+impl<T, F: Future<Output = Result<T, TaskError>> + Send> StepFuture<T> for F {}
+
 /// Steps that a job does once, however often it runs, and waits that take no slot.
 ///
 /// Every [`Context`] implements this trait. Bring it into scope to call its methods. Steps and waits may run side by side,
@@ -37,10 +44,9 @@ type Boxed<'a, T> = Pin<Box<dyn Future<Output = Result<T, TaskError>> + Send + '
 ///
 /// ```
 /// # use serde::{Deserialize, Serialize};
-/// # use venturi::{Outcome, Task, TaskError};
 /// use std::time::Duration;
 ///
-/// use venturi::r#async::{Context, Handler, Steps};
+/// use venturi::r#async::prelude::*;
 ///
 /// #[derive(Serialize, Deserialize)]
 /// struct Order {
@@ -53,16 +59,14 @@ type Boxed<'a, T> = Pin<Box<dyn Future<Output = Result<T, TaskError>> + Send + '
 /// #     async fn ship(&self, _: i64, _: &str) -> Result<(), TaskError> { Ok(()) }
 /// # }
 ///
-/// impl Handler<Shop> for Order {
-///     async fn handle(&self, context: &mut Context<()>, shop: &Shop) -> Result<Outcome, TaskError> {
-///         let receipt = context.step("charge", || shop.charge(self.id)).await?;
-///         let day = Duration::from_secs(86_400);
-///         let Some(true) = context.next_signal::<bool>("approval", "approved", day).await? else {
-///             return Err(TaskError::permanent("nobody has approved it"));
-///         };
-///         context.step("ship", || shop.ship(self.id, &receipt)).await?;
-///         Ok(Outcome::completed())
-///     }
+/// async fn fulfil(order: Order, context: &mut Context, shop: &Shop) -> Result<(), TaskError> {
+///     let receipt = context.step("charge", || shop.charge(order.id)).await?;
+///     let day = Duration::from_secs(86_400);
+///     let Some(true) = context.next_signal::<bool>("approval", "approved", day).await? else {
+///         return Err(TaskError::permanent("nobody has approved it"));
+///     };
+///     context.step("ship", || shop.ship(order.id, &receipt)).await?;
+///     Ok(())
 /// }
 /// ```
 ///
@@ -104,6 +108,7 @@ pub trait Steps {
     ///
     /// # Cancellation
     /// If the future is dropped, the step may or may not be stored. The next run finds out.
+    #[rustfmt::skip] // The compiler quotes the bound of `F`, with its comment, if the work has another error.
     fn step<T, F>(
         &self,
         name: &str,
@@ -111,12 +116,12 @@ pub trait Steps {
     ) -> impl Future<Output = Result<T, TaskError>> + Send
     where
         T: Serialize + DeserializeOwned + Send + Sync,
-        F: Future<Output = Result<T, TaskError>> + Send;
+        F: StepFuture<T>; // For an error of anyhow or another type, call `try_step`.
 
     /// As [`step`](Self::step), for work with another error type, such as a function that returns `anyhow::Result`.
     ///
     /// # Errors
-    /// As [`step`](Self::step). Only a [`TaskError`] can be permanent.
+    /// As [`step`](Self::step). An error is permanent if it is or contains a permanent [`TaskError`].
     fn try_step<T, E, F>(
         &self,
         name: &str,
@@ -194,7 +199,7 @@ pub trait Steps {
     /// As [`step_via`](Self::step_via), for work with another error type, such as `anyhow::Error` or the error of your client.
     ///
     /// # Errors
-    /// As [`step_via`](Self::step_via). Only a [`TaskError`] can be permanent.
+    /// As [`step_via`](Self::step_via). An error is permanent if it is or contains a permanent [`TaskError`].
     #[rustfmt::skip] // The compiler quotes the bound of `W`, with its comment, if the closure has the wrong form.
     fn try_step_via<'a, S, T, E, W>(&'a self, session: &'a mut S, name: &'a str, work: W) -> Boxed<'a, T>
     where
@@ -365,7 +370,7 @@ impl<C: Send + Sync> Steps for Context<C> {
     async fn step<T, F>(&self, name: &str, work: impl FnOnce() -> F + Send) -> Result<T, TaskError>
     where
         T: Serialize + DeserializeOwned + Send + Sync,
-        F: Future<Output = Result<T, TaskError>> + Send,
+        F: StepFuture<T>,
     {
         let step = self.steps_for(name)?.begin_step(name)?.join_as_step();
         attend(&step, steps::step(&step, work)).await

@@ -9,6 +9,7 @@ use std::thread::available_parallelism;
 
 use async_channel::Receiver;
 use futures_lite::Stream;
+use futures_lite::future::or;
 use futures_util::stream::FuturesUnordered;
 use log::Level;
 
@@ -16,37 +17,44 @@ use crate::connection::database::Database;
 use crate::driver::health::Health;
 use crate::driver::worker::{BlockingHandlers, Channels, WorkerMessage, start, vanished};
 use crate::error::Error;
-use crate::handler::cancellation::CancellationToken;
+use crate::handler::cancellation::{CancellationToken, cancel_at};
 use crate::handler::middleware::{AsyncMiddleware as Middleware, BlockingMiddleware};
 use crate::handler::{AsyncBatchHandler, AsyncHandler, BlockingBatchHandler, BlockingHandler};
 use crate::job::batch::Batch;
+use crate::job::task::Task;
 use crate::panic_boundary::{Contained, guarded, log_safely};
 use crate::threads::inbox::Inbox;
 use crate::threads::runner::BlockingRunner;
 use crate::threads::runs::NewRun;
 use crate::worker::builder::assemble;
 use crate::worker::kinds::{Registry, Share};
+use crate::worker::remaining::Remaining;
 use crate::worker::settings::Config;
 use crate::worker::shutdown_report::ShutdownReport;
 use crate::worker::{Input, Rules};
 
 use super::batch_task::BatchTask;
-use super::runner::Runner;
-use super::spawn::{BoxFuture, SlotTask, Spawner, keeping};
+use super::dropping::wait_for_release;
+use super::function::HandlerFn;
+use super::runner::{AnyRunner, Runner};
+use super::spawn::{BoxFuture, SlotTask, SpawnedRuns, Spawner, keeping};
 use super::task::JobTask;
 
 /// Claims jobs and runs their handlers as futures, up to `concurrency` at once. Blocking handlers run on threads.
 ///
 /// ```no_run
-/// # use venturi::r#async::{Handler, Worker};
-/// # use venturi::CancellationToken;
-/// # async fn serve<T: Handler<()>>(shutdown: CancellationToken) -> Result<(), venturi::Error> {
-/// let worker = Worker::builder(()).register::<T>().concurrency(16).build()?;
-/// worker.run(shutdown).await?;
+/// # use venturi::r#async::prelude::*;
+/// # #[derive(serde::Serialize, serde::Deserialize, Task)]
+/// # #[task(kind = "send_email")]
+/// # struct SendEmail;
+/// # async fn send_email(_: SendEmail) {}
+/// # async fn serve() -> Result<(), venturi::Error> {
+/// let worker = Worker::recommended(()).register_fn(send_email).spawner(tokio::spawn).build()?;
+/// worker.run_until(tokio::signal::ctrl_c()).await?;
 /// # Ok(())
 /// # }
 /// ```
-pub struct Worker<S> {
+pub struct Worker<S = ()> {
     rules: Rules,
     database: Database,
     health: Health,
@@ -55,18 +63,12 @@ pub struct Worker<S> {
 }
 
 /// Sets up a [`Worker`]. `S` is the application's state. Every handler gets it by reference.
-pub struct WorkerBuilder<S> {
+pub struct WorkerBuilder<S = ()> {
     config: Config,
     database: Option<Database>,
     registry: Registry<AnyRunner<S>>,
     state: Contained<S>,
     spawner: Contained<Spawner>,
-}
-
-/// The function that runs the jobs of a kind.
-enum AnyRunner<S> {
-    Future(Runner<S>),
-    Thread(BlockingRunner<S>),
 }
 
 /// The handlers that are futures.
@@ -84,6 +86,23 @@ impl<S: Send + Sync + 'static> Worker<S> {
         let cores = available_parallelism().map_or(1, usize::from);
         let (config, registry) = (Config::new(cores), Registry::new());
         WorkerBuilder { config, database: None, registry, state: Contained::new(state), spawner: Contained(None) }
+    }
+
+    /// As [`builder`](Self::builder), with the settings that most services need.
+    ///
+    /// | setting | here | with `builder` |
+    /// |---|---|---|
+    /// | [`concurrency`](WorkerBuilder::concurrency) | 16 | half the cores, up to 8 |
+    /// | [`lease`](WorkerBuilder::lease) | 1 minute | 15 minutes |
+    /// | [`backoff`](WorkerBuilder::backoff) | from 10 seconds, doubling up to an hour | from none up to 2 minutes |
+    /// | [`backstop`](WorkerBuilder::backstop) | 60 attempts, which take one to two days | 20, which take minutes |
+    ///
+    /// So the jobs of a killed worker return soon, and retries outlast an outage of a day. Each setting can still be
+    /// changed, and those of a task go first. Finished jobs are kept.
+    pub fn recommended(state: S) -> WorkerBuilder<S> {
+        let mut builder = Self::builder(state);
+        builder.config.set_recommended();
+        builder
     }
 
     /// Runs jobs until `shutdown` is cancelled and all handlers have ended.
@@ -111,17 +130,41 @@ impl<S: Send + Sync + 'static> Worker<S> {
     /// [`ErrorKind::Internal`](crate::ErrorKind::Internal) for a defect.
     ///
     /// # Cancellation
-    /// To stop a worker in good order, cancel `shutdown` and await the future.
+    /// To let running jobs finish, cancel `shutdown` and await the future, or call [`run_until`](Self::run_until).
     ///
     /// If you drop the future before it is first polled, nothing has happened. If you drop it later, its handlers are
-    /// dropped, and spawned ones are aborted. The worker's thread releases the jobs of all handlers that stop within
-    /// `abort_grace`. Other workers can claim the rest when their leases expire. There is no report.
-    pub async fn run(self, shutdown: CancellationToken) -> Result<ShutdownReport, Error> {
+    /// dropped, also spawned ones, and their jobs are released without a failure. The drop blocks until the server has
+    /// taken the releases, because the process may end next. It waits 2 seconds at most, and never for a blocking
+    /// handler. A warning names each job that is still claimed then. There is no report.
+    #[rustfmt::skip] // The compiler quotes the next line, with its comment, if the argument has the wrong type.
+    pub async fn run( // To stop at a future, such as `tokio::signal::ctrl_c()`, call `run_until`.
+        self,
+        shutdown: CancellationToken,
+    ) -> Result<ShutdownReport, Error> {
         let Self { rules, database, health, handlers, blocking } = self;
         let blocking = BlockingHandlers { runners: blocking, state: Arc::clone(&handlers.state) };
         let channels = start(rules, database, blocking, health, shutdown)?;
         let mut worker_loop = WorkerLoop::new(handlers, channels);
         poll_fn(|cx| worker_loop.poll(cx)).await
+    }
+
+    /// As [`run`](Self::run), and the shutdown begins when `stop` is ready. Its output is ignored.
+    ///
+    /// ```no_run
+    /// # async fn serve(worker: venturi::r#async::Worker) -> Result<(), venturi::Error> {
+    /// worker.run_until(tokio::signal::ctrl_c()).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// Any future will do, such as the one for `with_graceful_shutdown` of axum, or `cancelled_owned()` of a token of
+    /// tokio-util.
+    ///
+    /// # Errors
+    /// As [`run`](Self::run).
+    pub async fn run_until(self, stop: impl Future) -> Result<ShutdownReport, Error> {
+        let shutdown = CancellationToken::new();
+        or(cancel_at(stop, shutdown.clone()), self.run(shutdown)).await
     }
 
     /// The health check of this worker, for probes such as those of Kubernetes. It sends no query.
@@ -135,9 +178,50 @@ impl<S: Send + Sync + 'static> Worker<S> {
 }
 
 impl<S: Send + Sync + 'static> WorkerBuilder<S> {
+    /// Lets the worker claim the jobs of a task, and run them with this function or closure.
+    ///
+    /// ```
+    /// # use serde::{Deserialize, Serialize};
+    /// use venturi::r#async::prelude::*;
+    /// # #[derive(Serialize, Deserialize, Task)]
+    /// # #[task(kind = "send_email")]
+    /// # struct SendEmail { to: String }
+    /// # struct Mailer;
+    /// # impl Mailer { async fn send(&self, _: &str) -> std::io::Result<()> { Ok(()) } }
+    ///
+    /// async fn send_email(email: SendEmail, mailer: &Mailer) -> anyhow::Result<()> {
+    ///     anyhow::ensure!(email.to.contains('@'), TaskError::permanent("not an address"));
+    ///     Ok(mailer.send(&email.to).await?)
+    /// }
+    ///
+    /// let builder = Worker::recommended(Mailer).register_fn(send_email);
+    /// ```
+    ///
+    /// It takes these arguments, in this order:
+    ///
+    /// 1. The task, by value. Its type says which jobs are claimed.
+    /// 2. Optionally the [`Context`](crate::Context), as `&mut Context` or `&Context`.
+    /// 3. Optionally the state, by reference or as a clone. If the state is an `Arc<App>`, `&App` will do.
+    ///
+    /// It returns `()` or an [`Outcome`](crate::Outcome), alone or in a `Result`. The error is a
+    /// [`TaskError`](crate::TaskError), a `Box<dyn Error>`, or any error that converts to the former, such as anyhow's.
+    /// The job is then retried, unless the error is or contains a [permanent](crate::TaskError::permanent) one.
+    ///
+    /// An async function runs as a future. Each run gets a clone of an async closure, so let it capture an `Arc` for
+    /// what runs share. **A function that is not async runs on a thread**, as with
+    /// [`register_blocking`](Self::register_blocking), and inside the [`blocking_middleware`](Self::blocking_middleware).
+    #[must_use]
+    pub fn register_fn<T: Task, Form>(mut self, handler: impl HandlerFn<T, S, Form>) -> Self {
+        let runner = handler.into_runner().0;
+        let is_blocking = matches!(runner, AnyRunner::Thread(_));
+        self.registry.add::<T>(runner, Share::Any, is_blocking);
+        self
+    }
+
     /// Lets the worker claim jobs of the kind `T::KIND`, and run them with `T`'s handler.
     #[must_use]
-    pub fn register<T: AsyncHandler<S>>(mut self) -> Self {
+    #[rustfmt::skip] // The compiler quotes the next line, with its comment, if the call has an argument.
+    pub fn register<T: AsyncHandler<S>>(mut self) -> Self { // For a function or closure, call `register_fn`.
         self.registry.add::<T>(AnyRunner::Future(Runner::of_jobs::<T>()), Share::Any, false);
         self
     }
@@ -301,12 +385,15 @@ struct WorkerLoop<S> {
     inbox: Inbox,
     /// The handlers that run here, because there is no spawner.
     local: FuturesUnordered<SlotTask>,
+    spawned: SpawnedRuns,
+    remaining: crossbeam_channel::Receiver<Remaining>,
 }
 
 impl<S: Send + Sync + 'static> WorkerLoop<S> {
     fn new(handlers: AsyncHandlers<S>, channels: Channels) -> Self {
-        let Channels { inbox, messages } = channels;
-        Self { handlers, messages: Box::pin(messages), inbox, local: FuturesUnordered::new() }
+        let Channels { inbox, messages, remaining } = channels;
+        let (local, spawned) = (FuturesUnordered::new(), SpawnedRuns::default());
+        Self { handlers, messages: Box::pin(messages), inbox, local, spawned, remaining }
     }
 
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Result<ShutdownReport, Error>> {
@@ -333,8 +420,9 @@ impl<S: Send + Sync + 'static> WorkerLoop<S> {
             self.local.push(task);
             return;
         };
+        let run = self.spawned.add(task);
         // If it panics, the task is dropped, and reports itself as discarded.
-        if let Err(panic) = guarded(|| spawner(task)) {
+        if let Err(panic) = guarded(|| spawner(run)) {
             log_safely(Level::Error, format_args!("the spawner {panic}"));
         }
     }
@@ -349,6 +437,7 @@ impl<S> Drop for WorkerLoop<S> {
         // Drop the runs that are still in the channel. Otherwise the engine would wait for their reports.
         self.messages.close();
         while self.messages.try_recv().is_ok() {}
+        wait_for_release(&self.remaining, &mut self.spawned);
     }
 }
 

@@ -7,6 +7,7 @@
 
 mod enqueue;
 mod follow;
+mod function;
 mod in_transaction;
 mod queue;
 pub(crate) mod session;
@@ -22,6 +23,7 @@ pub use crate::handler::{BlockingBatchHandler as BatchHandler, BlockingHandler a
 
 pub use enqueue::{enqueue_raw_with, enqueue_with};
 pub use follow::Follow;
+pub use function::HandlerFn;
 pub use in_transaction::CompleteIn;
 /// The client for jobs in your own transactions, in the version that [`Queue::enqueue_with`] takes.
 pub use postgres;
@@ -29,3 +31,13 @@ pub use queue::{Queue, QueueBuilder};
 pub use session::Session;
 pub use steps::Steps;
 pub use worker::{Worker, WorkerBuilder};
+
+/// What most programs need: `use venturi::blocking::prelude::*;`.
+///
+/// anyhow also has a `Context`, which would hide this one. Import that as `use anyhow::Context as _;`.
+pub mod prelude {
+    #[doc(no_inline)]
+    pub use super::{CompleteIn, Handler, Queue, Steps, Worker, migrate};
+    #[doc(no_inline)]
+    pub use crate::{CancellationToken, Context, Database, JobId, Outcome, Priority, Submit, Task, TaskError};
+}

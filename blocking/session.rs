@@ -24,6 +24,7 @@ use crate::sql::text::Texts;
     message = "`{Self}` is not a blocking `Session` of venturi",
     label = "venturi can't send its statements through this",
     note = "wrap the transaction in its adapter: `&mut Diesel(tx)`",
+    note = "it is in the package `venturi-queue-diesel`, whose trait `Enqueue` also has `tx.enqueue(task)`",
     note = "pass a pooled client of postgres as `&mut *client`, and never the pool"
 )]
 pub trait Session {

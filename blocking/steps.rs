@@ -34,10 +34,9 @@ use super::session::{InTransaction, Session, borrow};
 ///
 /// ```
 /// # use serde::{Deserialize, Serialize};
-/// # use venturi::{Outcome, Task, TaskError};
 /// use std::time::Duration;
 ///
-/// use venturi::blocking::{Context, Handler, Steps};
+/// use venturi::blocking::prelude::*;
 ///
 /// #[derive(Serialize, Deserialize)]
 /// struct Order {
@@ -50,16 +49,14 @@ use super::session::{InTransaction, Session, borrow};
 /// #     fn ship(&self, _: i64, _: &str) -> Result<(), TaskError> { Ok(()) }
 /// # }
 ///
-/// impl Handler<Shop> for Order {
-///     fn handle(&self, context: &mut Context<()>, shop: &Shop) -> Result<Outcome, TaskError> {
-///         let receipt = context.step("charge", || shop.charge(self.id))?;
-///         let day = Duration::from_secs(86_400);
-///         let Some(true) = context.next_signal::<bool>("approval", "approved", day)? else {
-///             return Err(TaskError::permanent("nobody has approved it"));
-///         };
-///         context.step("ship", || shop.ship(self.id, &receipt))?;
-///         Ok(Outcome::completed())
-///     }
+/// fn fulfil(order: Order, context: &mut Context, shop: &Shop) -> Result<(), TaskError> {
+///     let receipt = context.step("charge", || shop.charge(order.id))?;
+///     let day = Duration::from_secs(86_400);
+///     let Some(true) = context.next_signal::<bool>("approval", "approved", day)? else {
+///         return Err(TaskError::permanent("nobody has approved it"));
+///     };
+///     context.step("ship", || shop.ship(order.id, &receipt))?;
+///     Ok(())
 /// }
 /// ```
 ///
@@ -98,14 +95,19 @@ pub trait Steps {
     ///
     /// There are errors of its own, too. The result can't be encoded, decoded or stored, the journal is full, or the name is that of a step that is running or stored.
     /// Or the run has to end: after a timeout, a lost claim or a cancel, or at shutdown. Then `work` does not begin. Return these errors like any other.
-    fn step<T>(&self, name: &str, work: impl FnOnce() -> Result<T, TaskError>) -> Result<T, TaskError>
+    #[rustfmt::skip] // The compiler quotes the type of `work`, with its comment, if it has another error.
+    fn step<T>(
+        &self,
+        name: &str,
+        work: impl FnOnce() -> Result<T, TaskError>, // For an error of anyhow or another type, call `try_step`.
+    ) -> Result<T, TaskError>
     where
         T: Serialize + DeserializeOwned;
 
     /// As [`step`](Self::step), for work with another error type, such as a function that returns `anyhow::Result`.
     ///
     /// # Errors
-    /// As [`step`](Self::step). Only a [`TaskError`] can be permanent.
+    /// As [`step`](Self::step). An error is permanent if it is or contains a permanent [`TaskError`].
     fn try_step<T, E>(&self, name: &str, work: impl FnOnce() -> Result<T, E>) -> Result<T, TaskError>
     where
         T: Serialize + DeserializeOwned,
@@ -175,7 +177,7 @@ pub trait Steps {
     /// As [`step_via`](Self::step_via), for work with another error type, such as `anyhow::Error` or the error of your client.
     ///
     /// # Errors
-    /// As [`step_via`](Self::step_via). Only a [`TaskError`] can be permanent.
+    /// As [`step_via`](Self::step_via). An error is permanent if it is or contains a permanent [`TaskError`].
     fn try_step_via<S: Session, T, E>(
         &self,
         session: &mut S,

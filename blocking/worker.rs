@@ -5,20 +5,25 @@ use std::num::NonZero;
 use std::sync::Arc;
 use std::thread::available_parallelism;
 
+use futures_lite::future::{block_on, or};
+
 use crate::connection::database::Database;
 use crate::driver::health::Health;
 use crate::driver::worker::{BlockingHandlers, start};
 use crate::error::Error;
-use crate::handler::cancellation::CancellationToken;
+use crate::handler::cancellation::{CancellationToken, cancel_at};
 use crate::handler::middleware::BlockingMiddleware as Middleware;
 use crate::handler::{BlockingBatchHandler, BlockingHandler};
 use crate::job::batch::Batch;
+use crate::job::task::Task;
 use crate::panic_boundary::Contained;
 use crate::threads::runner::BlockingRunner;
 use crate::worker::kinds::{Registry, Share};
 use crate::worker::settings::Config;
 use crate::worker::shutdown_report::ShutdownReport;
 use crate::worker::{Rules, builder};
+
+use super::function::HandlerFn;
 
 /// Claims jobs and runs each on a thread, up to `concurrency` at once.
 ///
@@ -27,7 +32,7 @@ use crate::worker::{Rules, builder};
 /// A worker has two connections, and a third one if it is busy and has 128 slots or more. The thread `venturi-worker`
 /// serves them. Handlers run on the threads `venturi-handler-1` and so on, which are started when they are needed.
 /// Observers are called on `venturi-observer`.
-pub struct Worker<S> {
+pub struct Worker<S = ()> {
     rules: Rules,
     database: Database,
     health: Health,
@@ -53,6 +58,23 @@ impl<S: Send + Sync + 'static> Worker<S> {
         WorkerBuilder { state, config: Config::new(cores), database: None, registry: Registry::new() }
     }
 
+    /// As [`builder`](Self::builder), with the settings that most services need.
+    ///
+    /// | setting | here | with `builder` |
+    /// |---|---|---|
+    /// | [`concurrency`](WorkerBuilder::concurrency) | 16 | half the cores, up to 8 |
+    /// | [`lease`](WorkerBuilder::lease) | 1 minute | 15 minutes |
+    /// | [`backoff`](WorkerBuilder::backoff) | from 10 seconds, doubling up to an hour | from none up to 2 minutes |
+    /// | [`backstop`](WorkerBuilder::backstop) | 60 attempts, which take one to two days | 20, which take minutes |
+    ///
+    /// So the jobs of a killed worker return soon, and retries outlast an outage of a day. Each setting can still be
+    /// changed, and those of a task go first. Finished jobs are kept.
+    pub fn recommended(state: S) -> WorkerBuilder<S> {
+        let mut builder = Self::builder(state);
+        builder.config.set_recommended();
+        builder
+    }
+
     /// Runs jobs until `shutdown` is cancelled and all handlers have ended. Blocks the calling thread.
     ///
     /// A lost connection, a restarted server or a failed statement does not end it. It connects again and continues.
@@ -74,11 +96,31 @@ impl<S: Send + Sync + 'static> Worker<S> {
     /// [`ErrorKind::SchemaTooNew`](crate::ErrorKind::SchemaTooNew). Later:
     /// [`ErrorKind::Internal`](crate::ErrorKind::Internal) for a defect in venturi. Then running handlers are
     /// cancelled, and it doesn't wait for them.
-    pub fn run(self, shutdown: CancellationToken) -> Result<ShutdownReport, Error> {
+    #[rustfmt::skip] // The compiler quotes the next line, with its comment, if the argument has the wrong type.
+    pub fn run( // To stop at a future, call `run_until`.
+        self,
+        shutdown: CancellationToken,
+    ) -> Result<ShutdownReport, Error> {
+        block_on(self.work(shutdown))
+    }
+
+    /// As [`run`](Self::run), and the shutdown begins when `stop` is ready. Its output is ignored.
+    ///
+    /// The calling thread polls `stop`, so that future must not need an executor. Those of channels and tokens don't.
+    /// A panic of `stop` begins the shutdown, too, but this call then doesn't wait for its end.
+    ///
+    /// # Errors
+    /// As [`run`](Self::run).
+    pub fn run_until(self, stop: impl Future) -> Result<ShutdownReport, Error> {
+        let shutdown = CancellationToken::new();
+        block_on(or(cancel_at(stop, shutdown.clone()), self.work(shutdown)))
+    }
+
+    async fn work(self, shutdown: CancellationToken) -> Result<ShutdownReport, Error> {
         let Self { rules, database, health, handlers } = self;
         // Keeps the state until the worker is gone, so that it is dropped last and on this thread.
         let _state = Arc::clone(&handlers.state);
-        start(rules, database, handlers, health, shutdown)?.stopped()
+        start(rules, database, handlers, health, shutdown)?.stopped().await
     }
 
     /// The health check of this worker, for probes such as those of Kubernetes. It sends no query.
@@ -103,7 +145,7 @@ impl<S> fmt::Debug for Worker<S> {
 }
 
 /// Sets up a [`Worker`]. [`Worker::builder`] returns it.
-pub struct WorkerBuilder<S> {
+pub struct WorkerBuilder<S = ()> {
     state: Contained<S>,
     config: Config,
     database: Option<Database>,
@@ -111,9 +153,44 @@ pub struct WorkerBuilder<S> {
 }
 
 impl<S: Send + Sync + 'static> WorkerBuilder<S> {
+    /// Lets the worker claim the jobs of a task, and run them with this function or closure.
+    ///
+    /// ```
+    /// # use serde::{Deserialize, Serialize};
+    /// use venturi::blocking::prelude::*;
+    /// # #[derive(Serialize, Deserialize, Task)]
+    /// # #[task(kind = "send_email")]
+    /// # struct SendEmail { to: String }
+    /// # struct Mailer;
+    /// # impl Mailer { fn send(&self, _: &str) -> std::io::Result<()> { Ok(()) } }
+    ///
+    /// fn send_email(email: SendEmail, mailer: &Mailer) -> anyhow::Result<()> {
+    ///     anyhow::ensure!(email.to.contains('@'), TaskError::permanent("not an address"));
+    ///     Ok(mailer.send(&email.to)?)
+    /// }
+    ///
+    /// let builder = Worker::recommended(Mailer).register_fn(send_email);
+    /// ```
+    ///
+    /// It takes these arguments, in this order:
+    ///
+    /// 1. The task, by value. Its type says which jobs are claimed.
+    /// 2. Optionally the [`Context`](crate::Context), as `&mut Context` or `&Context`.
+    /// 3. Optionally the state, by reference or as a clone. If the state is an `Arc<App>`, `&App` will do.
+    ///
+    /// It returns `()` or an [`Outcome`](crate::Outcome), alone or in a `Result`. The error is a
+    /// [`TaskError`](crate::TaskError), a `Box<dyn Error>`, or any error that converts to the former, such as anyhow's.
+    /// The job is then retried, unless the error is or contains a [permanent](crate::TaskError::permanent) one.
+    #[must_use]
+    pub fn register_fn<T: Task, Form>(mut self, handler: impl HandlerFn<T, S, Form>) -> Self {
+        self.registry.add::<T>(handler.into_runner().0, Share::Any, true);
+        self
+    }
+
     /// Lets the worker claim jobs of the kind `T::KIND`, and run them with `T`'s handler.
     #[must_use]
-    pub fn register<T: BlockingHandler<S>>(mut self) -> Self {
+    #[rustfmt::skip] // The compiler quotes the next line, with its comment, if the call has an argument.
+    pub fn register<T: BlockingHandler<S>>(mut self) -> Self { // For a function or closure, call `register_fn`.
         self.registry.add::<T>(BlockingRunner::of_jobs::<T>(), Share::Any, true);
         self
     }

@@ -9,8 +9,7 @@
 //!
 //! ```no_run
 //! use serde::{Deserialize, Serialize};
-//! use venturi::r#async::{Handler, Queue, Worker, migrate};
-//! use venturi::{CancellationToken, Context, Database, Error, Outcome, Task, TaskError};
+//! use venturi::r#async::prelude::*;
 //!
 //! #[derive(Serialize, Deserialize, Task)]
 //! #[task(kind = "send_email")]
@@ -18,22 +17,26 @@
 //!     to: String,
 //! }
 //!
-//! impl Handler<()> for SendEmail {
-//!     async fn handle(&self, _context: &mut Context<()>, _state: &()) -> Result<Outcome, TaskError> {
-//!         println!("to {}", self.to);
-//!         Ok(Outcome::completed())
-//!     }
+//! async fn send_email(email: SendEmail) -> anyhow::Result<()> {
+//!     println!("to {}", email.to);
+//!     Ok(())
 //! }
 //!
 //! #[tokio::main]
-//! async fn main() -> Result<(), Error> {
-//!     let database = Database::from_env()?; // reads DATABASE_URL
-//!     migrate(&database).await?; // runs the migrations
+//! async fn main() -> anyhow::Result<()> {
+//!     tracing_subscriber::fmt().init(); // shows failures on the terminal
+//!     let database = Database::from_env()?; // reads DATABASE_URL, as the worker does
+//!     migrate(&database).await?; // creates the tables
 //!     Queue::connect(&database).await?.enqueue(SendEmail { to: "ada@example.org".into() }).await?;
-//!     let worker = Worker::builder(()).database(database).register::<SendEmail>().spawner(tokio::spawn).build()?;
-//!     worker.run(CancellationToken::new()).await.map(drop) // works until the token is cancelled
+//!
+//!     let worker = Worker::recommended(()).register_fn(send_email).spawner(tokio::spawn).build()?;
+//!     worker.run_until(tokio::signal::ctrl_c()).await?;
+//!     Ok(())
 //! }
 //! ```
+//!
+//! [`register_fn`](blocking::WorkerBuilder::register_fn) says what a handler can take and return. A task can also be its own
+//! handler, with the trait [`Handler`](blocking::Handler).
 //!
 //! # What it can do
 //!
@@ -301,6 +304,11 @@ pub use self::schedule::*;
 #[doc(hidden)]
 pub use self::{admin::*, enqueue::*, lanes::*, monitor::*, progress::*, work::*, workflow::*};
 
+// Many programs try this path first, and the compiler would not suggest the right one.
+#[cfg(feature = "async")]
+#[doc(hidden)]
+pub use r#async::prelude;
+
 #[cfg(any(test, fuzzing))]
 #[doc(hidden)]
 #[path = "../tests/fuzzing/mod.rs"]
@@ -340,7 +348,11 @@ pub mod fuzzing;
 /// | `priority` | [`priority`](Task::priority), such as `Priority::High` or `self.priority` | normal |
 /// | `coalesce`, without a value | [`COALESCE`](Task::COALESCE): drop a task if an equal job is pending | each task is a job |
 /// | `dedup_key` | [`dedup_key`](Task::dedup_key), such as `self.page` | none |
-/// | `lane`, `limits` | [`lane`](Task::lane) and [`limits`](Task::limits) | none |
+/// | `lane` | [`lane`](Task::lane), such as `self.customer` | none |
+/// | `per_lane`, `in_all` | how many jobs run at once, [in each lane](Limits::per_lane) or [in all](Limits::in_all) | no limit |
+/// | `rate_per_lane`, `rate_in_all` | how many [start in a period](Limits::rate_per_lane), such as `"10/s"` or `"100/1m burst 10"` | no limit |
+/// | `ordered`, without a value | the jobs of each lane run [one at a time, in order](Limits::ordered) | no order |
+/// | `limits` | any [`Limits`], to which the five options above add | none |
 ///
 /// For a merge, write the `impl` yourself.
 ///

@@ -67,6 +67,11 @@ impl<T> Contained<T> {
         Self(Some(value))
     }
 
+    /// `None` means that it has ended.
+    pub(crate) fn get(&self) -> Option<&T> {
+        self.0.as_ref()
+    }
+
     /// Drops the value, and returns the message if it panicked.
     pub(crate) fn end(&mut self) -> Result<(), String> {
         catch(&mut || drop(self.0.take()))

@@ -107,7 +107,8 @@ fn start(payload: &str, drops: &Arc<Drops>) -> Run {
         info: crate::handler::context::WorkerInfo::for_tests(),
         stopwatch: crate::threads::inbox::stopwatch(),
     };
-    run::<Arc<Drops>, Mine>(job, worker, Arc::new(Contained::new(Arc::clone(drops))))
+    let Runner::Job(run) = Runner::of_jobs::<Mine>() else { panic!("it runs single jobs") };
+    run(job, worker, Arc::new(Contained::new(Arc::clone(drops))))
 }
 
 fn planned(plan: Plan, task_panics: bool) -> String {

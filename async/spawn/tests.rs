@@ -12,7 +12,11 @@ use crate::threads::gate::Gate;
 use crate::threads::inbox::Inbox;
 
 /// A run that ends at its first poll.
-fn short_run() -> SlotTask {
+fn short_run() -> Arc<SpawnedRun> {
+    SpawnedRuns::default().add(short_task())
+}
+
+fn short_task() -> SlotTask {
     let inbox = Inbox::new(drop, WorkerInfo::for_tests());
     let gate = Arc::<Gate>::default();
     let report_guard = inbox.worker(RunId { job: 7, run: 1 }, CancellationToken::new(), &gate).report_guard;
@@ -58,4 +62,15 @@ fn what_a_spawner_returns_for_a_run_that_has_ended_is_dropped_at_once() {
         })(short_run());
         drops.try_recv().unwrap();
     }
+}
+
+#[test]
+fn the_worker_forgets_runs_that_have_ended_and_can_drop_the_others() {
+    let mut spawned = SpawnedRuns::default();
+    let waiting = spawned.add(short_task());
+    (0..1_000).for_each(|_| drop(spawned.add(short_task())));
+    assert!(spawned.0.len() <= 4, "{}", spawned.0.len());
+    spawned.drop_all();
+    assert!(waiting.task.lock().is_none());
+    block_on(poll_fn(|cx| waiting.poll(cx)));
 }

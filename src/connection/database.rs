@@ -358,7 +358,7 @@ impl SchemaName {
         Err(refused(format!("the schema's name {problem}; choose another name")))
     }
 
-    fn known(name: &str) -> Self {
+    pub(crate) fn known(name: &str) -> Self {
         Self { name: name.to_owned(), is_distributed: Arc::default() }
     }
 

@@ -48,6 +48,11 @@ impl<M> Inputs<M> {
         .await
     }
 
+    /// True if a message has arrived that `wait` has not returned yet.
+    pub(super) fn has_message(&self) -> bool {
+        self.inbox.as_ref().is_some_and(|inbox| !inbox.is_empty())
+    }
+
     fn gather(&mut self, links: &mut [LinkDriver], cx: &mut Context<'_>, news: &mut Vec<Incoming<M>>) {
         for (nth, link) in links.iter_mut().enumerate() {
             while let Poll::Ready(it) = link.poll(cx) {

@@ -71,7 +71,9 @@ macro_rules! migrate_functions {
         /// way that this code can't work with. [`ErrorKind::SchemaDamaged`](crate::ErrorKind::SchemaDamaged) when
         /// tables, columns or functions are missing that the schema's version should have, or when tables of these
         /// names have no recorded version, and match none.
-        pub $($async)? fn migrate(database: &$crate::connection::database::Database) -> Result<(), $crate::error::Error> {
+        pub $($async)? fn migrate( // With a pool of sqlx, pass `&venturi_queue_sqlx::database(&pool)?`.
+            database: &$crate::connection::database::Database,
+        ) -> Result<(), $crate::error::Error> {
             $($block_on)* ($crate::driver::migrate::migrate(database)) $($await)*
         }
 

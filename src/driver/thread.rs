@@ -39,7 +39,7 @@ pub(crate) fn now() -> Instant {
     Instant::now()
 }
 
-/// The time of day on this machine. The doctor compares it with the server's.
+/// The time of day on this machine. The doctor compares it with the server's, and a test without a server has no other.
 #[expect(clippy::disallowed_methods, reason = "the doctor compares it, and nothing stores it")]
 pub(crate) fn wall() -> SystemTime {
     SystemTime::now()

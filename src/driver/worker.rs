@@ -15,6 +15,7 @@ use crate::features::registry;
 use crate::handler::cancellation::{CancelHook, CancellationToken};
 use crate::handler::context::{Policies, WorkerInfo};
 use crate::panic_boundary::{Contained, log_safely, note_places};
+use crate::text;
 use crate::threads::inbox::Inbox;
 use crate::threads::observers::EventSink;
 use crate::threads::pool::Pool;
@@ -22,6 +23,7 @@ use crate::threads::runner::BlockingRunner;
 use crate::threads::runs::{NewRun, RunHandles};
 use crate::time::later;
 use crate::worker::engine::Engine;
+use crate::worker::remaining::Remaining;
 use crate::worker::shutdown_report::ShutdownReport;
 use crate::worker::status::HealthStatus;
 use crate::worker::{Input, Link, Output, Rules, Start};
@@ -53,14 +55,17 @@ pub(crate) struct Channels {
     #[cfg_attr(not(feature = "async"), allow(dead_code, reason = "only a future can be dropped, and says so"))]
     pub(crate) inbox: Inbox,
     pub(crate) messages: Receiver<WorkerMessage>,
+    /// After [`Input::Abandoned`], what is still claimed. It is closed when waiting helps no more.
+    #[cfg_attr(not(feature = "async"), allow(dead_code, reason = "only a future can be dropped"))]
+    pub(crate) remaining: crossbeam_channel::Receiver<Remaining>,
 }
 
 impl Channels {
-    /// Blocks until the worker has stopped. For a worker whose handlers all run on threads.
+    /// Waits until the worker has stopped. For a worker whose handlers all run on threads.
     #[cfg(feature = "blocking")]
-    pub(crate) fn stopped(self) -> Result<ShutdownReport, Error> {
+    pub(crate) async fn stopped(self) -> Result<ShutdownReport, Error> {
         loop {
-            match self.messages.recv_blocking() {
+            match self.messages.recv().await {
                 Ok(WorkerMessage::Stopped(result)) => return result,
                 // Can't happen without async handlers. Dropped runs report themselves as discarded.
                 Ok(WorkerMessage::Start(_) | WorkerMessage::StartBatch(_)) => {}
@@ -95,6 +100,7 @@ pub(crate) fn start<S: Send + Sync + 'static>(
     // Not bounded, because each run sends at most one message and two inputs.
     let (inputs, receiver) = async_channel::unbounded();
     let (outbox, messages) = async_channel::unbounded();
+    let (tell_remaining, remaining) = crossbeam_channel::unbounded();
     // Sending fails only when the worker has ended and needs no more inputs.
     let inbox = Inbox::new(
         move |input| drop(inputs.try_send(input)),
@@ -119,6 +125,8 @@ pub(crate) fn start<S: Send + Sync + 'static>(
             inputs: Inputs::new(receiver),
             new_runs: Vec::new(),
             messages: own_outbox,
+            is_abandoned: false,
+            remaining: Some(tell_remaining),
             health: own_health,
             shutdown,
             _hook: hook,
@@ -126,12 +134,20 @@ pub(crate) fn start<S: Send + Sync + 'static>(
         driver.run()
     };
     // The driver and its connections are dropped before this is called.
-    let end = move |result| {
+    let end = move |result: Result<ShutdownReport, Error>| {
+        // Nobody may look at the result, as after `tokio::spawn(worker.run(shutdown))`.
+        if let Err(error) = &result {
+            log_end(error);
+        }
         health.report(now(), HealthStatus::Stopped, false, None);
         drop(outbox.try_send(WorkerMessage::Stopped(result)));
     };
-    thread::start("venturi-worker", make, end)?;
-    Ok(Channels { inbox, messages })
+    thread::start("venturi-worker", make, end).inspect_err(log_end)?;
+    Ok(Channels { inbox, messages, remaining })
+}
+
+fn log_end(error: &Error) {
+    log_safely(Level::Error, format_args!("the worker has ended, and runs no jobs: {}", text::chain(error)));
 }
 
 fn event_sink(rules: &Rules) -> EventSink {
@@ -164,6 +180,10 @@ struct WorkerDriver<S> {
     /// Runs that are sent to the caller with the next message.
     new_runs: Vec<NewRun>,
     messages: Sender<WorkerMessage>,
+    /// The future of `run` was dropped.
+    is_abandoned: bool,
+    /// `None` means that nobody waits for it any more.
+    remaining: Option<crossbeam_channel::Sender<Remaining>>,
     events: EventSink,
     health: Health,
     shutdown: CancellationToken,
@@ -189,6 +209,9 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
                 self.perform(output);
             }
             self.hand_over();
+            if self.is_abandoned {
+                self.tell_remaining();
+            }
             let deadline = self.engine.deadline();
             self.health.report(time, self.engine.status(), self.engine.is_stuck(), deadline);
             let incoming = self.inputs.wait(&mut self.links, deadline).await;
@@ -204,6 +227,7 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
                 let input = into_input(it);
                 match input {
                     Input::Finished(id, _) => self.runs.remove(id),
+                    Input::Abandoned => self.is_abandoned = true,
                     Input::Connected(Link::Watch, _, route) if self.wants_to_listen && !route.can_listen() => {
                         log_safely(Level::Warn, format_args!("{CANNOT_LISTEN}. {LISTEN_ELSEWHERE}"));
                     }
@@ -214,7 +238,22 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
         }
     }
 
+    /// Whoever has dropped the future of `run` waits for this, because the process may end next.
+    fn tell_remaining(&mut self) {
+        let Some(sender) = &self.remaining else { return };
+        let remaining = self.engine.remaining();
+        // An unread message may say that a run was taken back before its thread began.
+        let is_last = remaining.has_only_threads() && !self.inputs.has_message();
+        if sender.send(remaining).is_err() || is_last {
+            self.remaining = None;
+        }
+    }
+
     async fn end(mut self) {
+        // The engine has warned of each job that it has left claimed.
+        if let Some(sender) = &self.remaining {
+            drop(sender.send(Remaining::default()));
+        }
         let deadline = later(now(), END_WITHIN);
         let requests: Vec<_> = self.links.iter_mut().filter_map(LinkDriver::end).collect();
         self.pool.end_by(deadline);

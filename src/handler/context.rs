@@ -37,7 +37,7 @@ use crate::text::{self, Json};
 use crate::time::Stopwatch;
 use crate::worker::queries::settle::Settled;
 
-#[cfg(test)]
+#[cfg(any(test, feature = "testing"))]
 use crate::connection::database::SchemaName;
 
 pub(crate) const COMPLETING: &str = "completing a job in its handler's transaction";
@@ -87,10 +87,14 @@ impl WorkerInfo {
     /// For tests that need no database.
     #[cfg(test)]
     pub(crate) fn for_tests() -> Self {
-        let texts = Texts::new(&SchemaName::new("venturi").unwrap());
+        Self::without_worker(&SchemaName::known("venturi"))
+    }
+
+    #[cfg(any(test, feature = "testing"))]
+    pub(crate) fn without_worker(schema: &SchemaName) -> Self {
         Self(Arc::new(WorkerParts {
             name: "here".into(),
-            texts,
+            texts: Texts::new(schema),
             layers: Layers::default(),
             policies: Policies::new(),
             crashes: None,
@@ -103,7 +107,7 @@ impl WorkerInfo {
 /// `C` is the carry of the task. The handler may change it. The change is stored when the run ends with a pause or a
 /// retryable error. It is lost when the run panics, times out or is released. To store the carry earlier, call
 /// [`checkpoint`](Self::checkpoint).
-pub struct Context<C> {
+pub struct Context<C = ()> {
     facts: JobFacts,
     worker: WorkerHandle,
     carry: C,

@@ -10,6 +10,8 @@ pub(crate) mod context;
 pub(crate) mod crash;
 pub(crate) mod current;
 pub(crate) mod ending;
+#[cfg(feature = "driver")]
+pub(crate) mod function;
 pub(crate) mod middleware;
 pub(crate) mod outcome;
 pub(crate) mod output;
@@ -34,9 +36,9 @@ use outcome::{Outcome, TaskError};
 #[cfg(feature = "driver")]
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be run by a blocking worker whose state is `{S}`",
-    note = "implement `venturi::blocking::Handler<{S}>` for it"
+    note = "implement `venturi::blocking::Handler<{S}>` for it, or pass a function to `register_fn`"
 )]
-pub trait BlockingHandler<S>: Task {
+pub trait BlockingHandler<S = ()>: Task {
     /// Does the work of one run.
     ///
     /// # Errors
@@ -60,9 +62,9 @@ pub trait BlockingHandler<S>: Task {
 #[cfg(feature = "async")]
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be run by an async worker whose state is `{S}`",
-    note = "implement `venturi::r#async::Handler<{S}>` for it"
+    note = "implement `venturi::r#async::Handler<{S}>` for it, or pass a function to `register_fn`"
 )]
-pub trait AsyncHandler<S>: Task {
+pub trait AsyncHandler<S = ()>: Task {
     /// Does the work of one run.
     ///
     /// # Errors
@@ -100,7 +102,7 @@ pub trait AsyncHandler<S>: Task {
     message = "`{Self}` cannot be run in batches by a blocking worker whose state is `{S}`",
     note = "implement `venturi::blocking::BatchHandler<{S}>` for it"
 )]
-pub trait BlockingBatchHandler<S>: Task {
+pub trait BlockingBatchHandler<S = ()>: Task {
     /// Does the work of these jobs. There is at least one.
     ///
     /// Give each job its outcome with [`BatchJob::end`](crate::BatchJob::end), or complete them with `complete_in`. A job without an
@@ -139,7 +141,7 @@ pub trait BlockingBatchHandler<S>: Task {
     message = "`{Self}` cannot be run in batches by an async worker whose state is `{S}`",
     note = "implement `venturi::r#async::BatchHandler<{S}>` for it"
 )]
-pub trait AsyncBatchHandler<S>: Task {
+pub trait AsyncBatchHandler<S = ()>: Task {
     /// Does the work of these jobs. There is at least one.
     ///
     /// Give each job its outcome with [`BatchJob::end`](crate::BatchJob::end), or complete them with `complete_in`. A job without an

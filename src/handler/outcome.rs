@@ -1,16 +1,15 @@
 //! The result of a handler: an outcome or an error.
 
+mod wrapped;
+
 use std::error::Error as StdError;
 use std::fmt;
-use std::iter::successors;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use crate::handler::steps::attempts::StepFailed;
 use crate::job::retry_after::RetryAfter;
 use crate::limits::MAX_DELAY;
-use crate::text;
 
 /// The result of a run that did not fail.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,9 +59,12 @@ impl Outcome {
 /// The error of a failed run.
 ///
 /// `?` and `into()` turn any error, `&str`, `String` or `anyhow::Error` into a retryable `TaskError`. The journal gets
-/// the message of the error and of all its sources. Only a [`StepFailed`] becomes permanent.
+/// the message of the error and of all its sources. A [`StepFailed`](crate::workflow::StepFailed) becomes permanent.
 ///
-/// Because of this conversion, this type can't be a [`std::error::Error`] itself. Call [`source`](Self::source) to get
+/// `?` also turns it into an `anyhow::Error` or a `Box<dyn Error>`. It keeps its meaning there, also under anyhow's
+/// `context`. So a handler with these errors can run steps and waits, and fail with `bail!(TaskError::permanent("…"))`.
+///
+/// Because of the first conversion, this type can't be a [`std::error::Error`] itself. Call [`source`](Self::source) to get
 /// the one inside.
 ///
 /// ```
@@ -202,14 +204,7 @@ impl TaskError {
 
 impl<E: Into<Box<dyn StdError + Send + Sync>>> From<E> for TaskError {
     fn from(source: E) -> Self {
-        /// The sources of an error may form a circle.
-        const MOST_SOURCES: usize = 32;
-        let source: Box<dyn StdError + Send + Sync> = source.into();
-        let outermost: &(dyn StdError + 'static) = &*source;
-        let mut causes = successors(Some(outermost), |error| (*error).source()).take(MOST_SOURCES);
-        // Each replay gets the same `StepFailed`, so a retry would change nothing.
-        let is_final = causes.any(<dyn StdError>::is::<StepFailed>);
-        Self::new(source, is_final)
+        Self::of_any(source.into())
     }
 }
 
@@ -222,7 +217,7 @@ impl fmt::Debug for TaskError {
 /// The error and its sources, outermost first.
 impl fmt::Display for TaskError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&text::chain(&*self.source))
+        f.write_str(&wrapped::message(&*self.source))
     }
 }
 

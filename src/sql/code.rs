@@ -121,6 +121,7 @@ groups! {
         REPLACED = 1,
         OTHER_KIND = 2,
         OLDER = 3,
+        NO_WORKER = 4,
     }
 
     /// The answers of `settle.sql` and `complete.sql`.

@@ -17,6 +17,7 @@
 //! # Ok::<(), venturi::Error>(())
 //! ```
 //!
+//! * [`context`] lets a unit test call a handler that takes a `Context`.
 //! * [`TestSchema`] creates the tables in a schema of the test's own, and drops the schema at the test's end. It can
 //!   also let time pass, so that scheduled jobs become due.
 //! * `Worker::drain`, `run_next` and `run_one` of both front-ends run jobs and return when they are done.
@@ -26,12 +27,13 @@
 //!
 //! `docs/guides/testing.md` has examples.
 //!
-//! These helpers need a PostgreSQL server. They block the calling thread, also in async tests. A call takes
+//! Apart from `context`, these helpers need a PostgreSQL server. They block the calling thread, also in async tests. A call takes
 //! some tens of milliseconds, and a new schema some hundreds.
 #![deny(clippy::disallowed_methods)]
 
 mod across;
 mod advance;
+mod context;
 mod crash;
 pub(crate) mod drained;
 mod expected;
@@ -41,6 +43,7 @@ pub(crate) mod statements;
 
 pub use crate::worker::drain::Ran;
 pub use across::{Across, Deployment};
+pub use context::context;
 pub use crash::{CrashFailure, CrashReport, CrashTest};
 pub use drained::Drained;
 pub use expected::Expected;

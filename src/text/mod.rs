@@ -109,16 +109,23 @@ pub(crate) fn escaped_json(json: &Json) -> Option<Json> {
 
 /// Joins an error and its sources as `outer: inner: innermost`. A source is left out if its text is already there.
 pub(crate) fn chain(error: &(dyn Error + 'static)) -> String {
-    let mut text = error.to_string();
-    let mut source = error.source();
-    for _ in 0..MAX_CHAIN {
-        let Some(inner) = source else { break };
-        let said = inner.to_string();
+    joined(causes(error))
+}
+
+/// The error itself, and then its sources. They may form a circle, so their number is limited.
+pub(crate) fn causes<'a>(error: &'a (dyn Error + 'static)) -> impl Iterator<Item = &'a (dyn Error + 'static)> {
+    std::iter::successors(Some(error), |error| (*error).source()).take(MAX_CHAIN + 1)
+}
+
+/// As [`chain`], for some of the causes.
+pub(crate) fn joined<'a>(mut causes: impl Iterator<Item = &'a (dyn Error + 'static)>) -> String {
+    let mut text = causes.next().map(ToString::to_string).unwrap_or_default();
+    for cause in causes {
+        let said = cause.to_string();
         if !text.contains(&said) {
             text.push_str(": ");
             text.push_str(&said);
         }
-        source = inner.source();
     }
     text
 }

@@ -6,6 +6,9 @@ use crate::handler::batch::{BatchCall, BatchRuns, Returned};
 use crate::handler::context::{Context, WorkerHandle};
 use crate::handler::current::as_job;
 use crate::handler::ending::{end_batch, outcome};
+use crate::handler::function::arguments::Call;
+use crate::handler::function::lent;
+use crate::handler::function::returned::IntoOutcome;
 use crate::handler::middleware::batches::BlockingBatchNext;
 use crate::handler::middleware::{BlockingNext, Layers, unpanicked};
 use crate::handler::outcome::{Outcome, TaskError};
@@ -13,18 +16,42 @@ use crate::handler::report::{ReportGuard, RunEnd, RunReport};
 use crate::handler::run::{DecodedJob, conclude, prepare};
 use crate::handler::{BlockingBatchHandler, BlockingHandler};
 use crate::job::claimed::ClaimedJob;
-use crate::panic_boundary::guarded;
+use crate::job::task::Task;
+use crate::panic_boundary::{Contained, guarded};
 
 /// Runs the jobs of one kind. It never panics.
 pub(crate) enum BlockingRunner<S> {
-    Job(fn(&ClaimedJob, WorkerHandle, &S) -> RunReport),
+    Job(Box<RunJob<S>>),
     /// The reports that are left are sent when their guards are dropped.
     Batch(fn(BatchRuns, &S) -> Vec<ReportGuard>),
 }
 
+type RunJob<S> = dyn Fn(&ClaimedJob, WorkerHandle, &S) -> RunReport + Send + Sync;
+
+/// The method of a trait, which borrows the task, or a function, which takes it.
+type JobHandler<'a, T, S> =
+    &'a dyn Fn(&mut Option<T>, &mut Context<<T as Task>::Carry>, &S) -> Result<Outcome, TaskError>;
+
 impl<S> BlockingRunner<S> {
     pub(crate) fn of_jobs<T: BlockingHandler<S>>() -> Self {
-        Self::Job(run::<S, T>)
+        Self::Job(Box::new(|job, worker, state| {
+            run::<S, T>(job, worker, state, &|task, context, state| lent(task.as_ref())?.handle(context, state))
+        }))
+    }
+
+    pub(crate) fn of_function<T: Task, F, Arguments, Output>(function: F) -> Self
+    where
+        F: Send + Sync + 'static,
+        for<'a> &'a F: Call<'a, T, S, Arguments, Returned: IntoOutcome<Output>>,
+    {
+        // What a closure has captured may panic when it is dropped.
+        let function = Contained::new(function);
+        Self::Job(Box::new(move |job, worker, state| {
+            let Some(function) = function.get() else { return RunReport::new(RunEnd::NotStarted) };
+            run::<S, T>(job, worker, state, &|task, context, state| {
+                Call::call(function, lent(task.take())?, context, state).into_outcome()
+            })
+        }))
     }
 
     pub(crate) fn of_batches<T: BlockingBatchHandler<S>>() -> Self {
@@ -46,33 +73,40 @@ fn run_batch<S, T: BlockingBatchHandler<S>>(runs: BatchRuns, state: &S) -> Vec<R
     block_on(end_batch(call, Returned::new(returned)))
 }
 
-fn run<S, T: BlockingHandler<S>>(job: &ClaimedJob, worker: WorkerHandle, state: &S) -> RunReport {
-    attempt::<S, T>(job, worker, state).unwrap_or_else(|panic| RunReport::new(RunEnd::Panicked(panic)))
+fn run<S, T: Task>(job: &ClaimedJob, worker: WorkerHandle, state: &S, handler: JobHandler<'_, T, S>) -> RunReport {
+    attempt(job, worker, state, handler).unwrap_or_else(|panic| RunReport::new(RunEnd::Panicked(panic)))
 }
 
 /// Returns the text of the first panic as an error.
 ///
 /// Each step has a guard of its own. If task and carry were dropped while a panic unwinds, a second panic in their
 /// `Drop` would end the process.
-fn attempt<S, T: BlockingHandler<S>>(job: &ClaimedJob, worker: WorkerHandle, state: &S) -> Result<RunReport, String> {
+fn attempt<S, T: Task>(
+    job: &ClaimedJob,
+    worker: WorkerHandle,
+    state: &S,
+    handler: JobHandler<'_, T, S>,
+) -> Result<RunReport, String> {
     let DecodedJob { task, mut context } = match guarded(|| prepare::<T>(job, worker))? {
         Ok(prepared) => prepared,
         Err(undecodable) => return Ok(RunReport::new(undecodable)),
     };
-    let result = handle(&task, job.payload.get(), &mut context, state);
+    let mut task = Some(task);
+    let result = handle(handler, &mut task, job.payload.get(), &mut context, state);
     let report = result.and_then(|result| guarded(|| conclude(&mut context, result)));
     let dropped: Result<(), String> = [guarded(|| drop(context)), guarded(|| drop(task))].into_iter().collect();
     report.and_then(|report| dropped.map(|()| report))
 }
 
-fn handle<S, T: BlockingHandler<S>>(
-    task: &T,
+fn handle<S, T: Task>(
+    handler: JobHandler<'_, T, S>,
+    task: &mut Option<T>,
     payload: &str,
     context: &mut Context<T::Carry>,
     state: &S,
 ) -> Result<Result<Outcome, TaskError>, String> {
-    let handle = |context: &mut Context<T::Carry>| {
-        let returned = as_job(context.job_id(), || task.handle(context, state));
+    let mut handle = |context: &mut Context<T::Carry>| {
+        let returned = as_job(context.job_id(), || handler(task, context, state));
         block_on(outcome(context, returned))
     };
     if !context.layers().surround_threads() {

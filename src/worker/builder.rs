@@ -8,7 +8,7 @@ use crate::worker::Rules;
 use crate::worker::kinds::Kinds;
 use crate::worker::settings::{Config, worker_name};
 
-/// The setters of a builder that has a field `config: Config` and a field `database: Option<Database>`.
+/// The setters of a builder that has the fields `config: Config`, `database: Option<Database>` and `registry`.
 ///
 /// There is one text for both front-ends, so they always have the same settings.
 #[cfg(feature = "driver")]
@@ -16,7 +16,11 @@ macro_rules! builder_setters {
     () => {
         /// The database whose queue this worker serves. Default: the one in `DATABASE_URL`.
         #[must_use]
-        pub fn database(mut self, database: $crate::connection::database::Database) -> Self {
+        pub fn database(
+            // With a pool of sqlx, pass `venturi_queue_sqlx::database(&pool)?`.
+            mut self,
+            database: $crate::connection::database::Database,
+        ) -> Self {
             self.database = Some(database);
             self
         }
@@ -27,6 +31,28 @@ macro_rules! builder_setters {
         #[must_use]
         pub fn concurrency(mut self, concurrency: usize) -> Self {
             self.config.set_concurrency(concurrency);
+            self
+        }
+
+        /// Runs at most `max` jobs of this task at once, however its handler is registered. 0 counts as 1.
+        ///
+        /// Use it for a kind that needs a scarce resource. The limit holds for this worker alone. `build` rejects it for
+        /// a task that is not registered, runs in batches, or has reserved slots.
+        #[must_use]
+        #[doc(alias = "limit")]
+        pub fn cap<T: $crate::job::task::Task>(mut self, max: usize) -> Self {
+            self.registry.kinds.set_share(T::KIND, $crate::worker::kinds::Share::AtMost(max));
+            self
+        }
+
+        /// Keeps this many slots free for the jobs of this task, however its handler is registered. They can use the
+        /// other slots, too.
+        ///
+        /// Use it for jobs that must not wait behind many others, such as receipts behind charges. `build` rejects it
+        /// for a task that is not registered, runs in batches, or has a cap.
+        #[must_use]
+        pub fn reserve<T: $crate::job::task::Task>(mut self, slots: usize) -> Self {
+            self.registry.kinds.set_share(T::KIND, $crate::worker::kinds::Share::AtLeast(slots));
             self
         }
 
@@ -226,8 +252,39 @@ macro_rules! builder_setters {
         #[cfg(feature = "schedules")]
         #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
         #[must_use]
-        pub fn schedule(mut self, schedule: $crate::features::registry::Schedule) -> Self {
-            self.config.features.schedules.given.push(schedule);
+        pub fn schedule(
+            // Complete a `ScheduleBuilder` with `.of(task)`.
+            mut self,
+            schedule: $crate::features::registry::Schedule,
+        ) -> Self {
+            self.config.features.schedules.given.push(Ok(schedule));
+            self
+        }
+
+        /// Enqueues `task` at the times of a cron expression, such as `"0 7 * * mon-fri"`. Register its handler, too.
+        ///
+        /// It is short for [`schedule`](Self::schedule) with [`Schedule::cron`](crate::Schedule::cron). The name
+        /// identifies the schedule in the database. Times are in UTC, unless the expression begins with a zone, as in
+        /// `"CRON_TZ=Europe/Berlin 0 7 * * *"`. `build` rejects an expression that is not valid.
+        #[cfg(feature = "schedules")]
+        #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
+        #[must_use]
+        pub fn cron<'a, T: $crate::job::task::Task>(
+            mut self,
+            name: &str,
+            expression: &str,
+            task: impl Into<$crate::job::submit::Submit<'a, T>>,
+        ) -> Self {
+            let schedule = $crate::features::registry::Schedule::cron(name, expression).map(|times| times.of(task));
+            self.config.features.schedules.given.push(schedule.map_err(|error| error.to_string()));
+            self
+        }
+
+        /// No call of this compiles. Without it, the compiler would not say that a feature is missing.
+        #[cfg(not(feature = "schedules"))]
+        #[doc(hidden)]
+        #[must_use]
+        pub fn cron(self, _name: &str, _expression: &str, _task: impl $crate::worker::builder::NeedsSchedules) -> Self {
             self
         }
 
@@ -253,6 +310,15 @@ macro_rules! builder_setters {
 }
 #[cfg(feature = "driver")]
 pub(crate) use builder_setters;
+
+/// No type has this trait.
+#[cfg(all(feature = "driver", not(feature = "schedules")))]
+#[expect(unnameable_types, reason = "it only carries a message")]
+#[diagnostic::on_unimplemented(
+    message = "`cron` needs the feature `schedules` of venturi",
+    label = "add \"schedules\" to the features of venturi in Cargo.toml"
+)]
+pub trait NeedsSchedules {}
 
 /// Checks the settings, and turns them into the engine's rules.
 pub(crate) fn assemble(

@@ -12,6 +12,7 @@ use super::lease::{reconcile::Reconciler, renew::Renewer};
 use super::notice::{Admission, Directive, Notice};
 use super::notify::{Notifier, subscription::Subscription};
 use super::notify::{outbox::OutboxBeats, peers::Peers};
+use super::remaining::Remaining;
 use super::runs::{cancellations::Cancelling, stall::StallDetector};
 use super::status::HealthStatus;
 use super::{Input, Link, Output, Rules};
@@ -151,6 +152,11 @@ impl Engine {
     /// True if no slot will be free until a handler returns that should have done so, or if slots may be lost.
     pub(crate) fn is_stuck(&self) -> bool {
         self.bookkeeping.is_broken() || self.cx.is_running() && self.cx.runs.has_only_hung_slots(self.cx.now)
+    }
+
+    pub(crate) fn remaining(&mut self) -> Remaining {
+        let cx = &self.cx;
+        Remaining::new(cx, self.duties.iter().any(|duty| duty.delays_stop(cx)))
     }
 
     #[cfg(test)]

@@ -3,6 +3,7 @@
 use std::any::type_name;
 use std::collections::BTreeMap;
 use std::iter::once;
+use std::mem::discriminant;
 use std::time::Duration;
 
 use crate::error::{Error, ErrorKind};
@@ -105,6 +106,17 @@ pub(crate) enum Share {
     Batches(Batch),
 }
 
+impl Share {
+    fn in_words(self) -> &'static str {
+        match self {
+            Self::Any => "no limit",
+            Self::AtMost(_) => "a cap",
+            Self::AtLeast(_) => "reserved slots",
+            Self::Batches(_) => "batches",
+        }
+    }
+}
+
 /// The kinds of a worker. `R` runs the handler of a kind, whatever its type.
 pub(crate) struct Registry<R> {
     pub(crate) kinds: Kinds,
@@ -114,6 +126,8 @@ pub(crate) struct Registry<R> {
 /// The kinds without their runners, so that their checks are compiled only once.
 pub(crate) struct Kinds {
     entries: Vec<Entry>,
+    /// The calls of `cap` and `reserve`, in their order. They may come before the kind is registered.
+    shares: Vec<(&'static str, Share)>,
 }
 
 struct Entry {
@@ -138,7 +152,7 @@ struct Policies {
 
 impl<R> Registry<R> {
     pub(crate) fn new() -> Self {
-        Self { kinds: Kinds { entries: Vec::new() }, runners: Vec::new() }
+        Self { kinds: Kinds { entries: Vec::new(), shares: Vec::new() }, runners: Vec::new() }
     }
 
     pub(crate) fn add<T: Task>(&mut self, runner: R, share: Share, blocking: bool) {
@@ -168,6 +182,10 @@ impl<R> Registry<R> {
 }
 
 impl Kinds {
+    pub(crate) fn set_share(&mut self, kind: &'static str, share: Share) {
+        self.shares.push((kind, share));
+    }
+
     /// Checks the kinds and reads their settings.
     pub(crate) fn rules(&self, config: &Config) -> Result<Vec<KindRule>, Error> {
         if self.entries.is_empty() {
@@ -177,12 +195,35 @@ impl Kinds {
             ));
         }
         self.check_distinct()?;
-        let rules: Vec<KindRule> = self.entries.iter().map(|entry| entry.rule(config)).collect::<Result<_, _>>()?;
+        self.check_shares_are_registered()?;
+        let rule = |entry: &Entry| entry.rule(self.share_of(entry)?, config);
+        let rules: Vec<KindRule> = self.entries.iter().map(rule).collect::<Result<_, _>>()?;
         if config.shared_slots.is_some() {
             check_not_shared(&rules)?;
         }
         check_reserved(&rules, config.concurrency)?;
         Ok(rules)
+    }
+
+    fn check_shares_are_registered(&self) -> Result<(), Error> {
+        let is_registered = |kind: &str| self.entries.iter().any(|entry| entry.kind == kind);
+        let Some((kind, share)) = self.shares.iter().find(|(kind, _)| !is_registered(kind)) else { return Ok(()) };
+        let what = format!("the kind {kind:?} has {}, but no handler; register one", share.in_words());
+        Err(Error::new(ErrorKind::Config, what))
+    }
+
+    /// A later number replaces an earlier one, as with any setter.
+    fn share_of(&self, entry: &Entry) -> Result<Share, Error> {
+        let mut share = entry.share;
+        for (kind, later) in self.shares.iter().filter(|(kind, _)| *kind == entry.kind) {
+            if share != Share::Any && discriminant(&share) != discriminant(later) {
+                let (one, other) = (share.in_words(), later.in_words());
+                let what = format!("the kind {kind:?} has both {one} and {other}; a kind can have only one of them");
+                return Err(Error::new(ErrorKind::Config, what));
+            }
+            share = *later;
+        }
+        Ok(share)
     }
 
     fn check_distinct(&self) -> Result<(), Error> {
@@ -206,7 +247,7 @@ impl Kinds {
 }
 
 impl Entry {
-    fn rule(&self, config: &Config) -> Result<KindRule, Error> {
+    fn rule(&self, share: Share, config: &Config) -> Result<KindRule, Error> {
         names(self.kind, self.formerly).try_for_each(check_kind)?;
         let policies = guarded(self.policies).map_err(|panic| {
             Error::new(
@@ -242,9 +283,9 @@ impl Entry {
             attempts: policies.attempts.or(policies.attempts_in_a_row),
             in_a_row: policies.attempts_in_a_row.is_some(),
             follow_up: policies.follow_up,
-            cap: if let Share::AtMost(most) = self.share { Some(most.max(1)) } else { None },
-            reserved: if let Share::AtLeast(slots) = self.share { slots } else { 0 },
-            batch: if let Share::Batches(batch) = self.share { Some(batch) } else { None },
+            cap: if let Share::AtMost(most) = share { Some(most.max(1)) } else { None },
+            reserved: if let Share::AtLeast(slots) = share { slots } else { 0 },
+            batch: if let Share::Batches(batch) = share { Some(batch) } else { None },
             limits: policies.limits,
             blocking: self.blocking,
         })

@@ -24,6 +24,7 @@ pub(crate) mod promotion;
 pub(crate) mod quarantine;
 pub(crate) mod queries;
 pub(crate) mod recovery;
+pub(crate) mod remaining;
 pub(crate) mod requests;
 pub(crate) mod runs;
 mod server_clock;

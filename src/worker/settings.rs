@@ -42,6 +42,15 @@ pub(crate) const DEFAULT_PRIORITY_RATIO: Option<u32> = Some(4);
 /// The name is stored in every claimed row and in the journal.
 pub(crate) const MAX_CLAIMED_BY: usize = 200;
 
+/// Most handlers wait for the network, so the cores don't limit them.
+const RECOMMENDED_CONCURRENCY: usize = 16;
+/// The jobs of a killed worker return soon, and a failover of half a minute loses no claim.
+const RECOMMENDED_LEASE: Duration = Duration::from_secs(60);
+/// The first and the longest delay. A job runs within an hour after an outage.
+const RECOMMENDED_BACKOFF: (Duration, Duration) = (Duration::from_secs(10), Duration::from_secs(3_600));
+/// They take more than a day, even if jitter halves each delay.
+const RECOMMENDED_ATTEMPTS: u32 = 60;
+
 /// The result of a run whose handler panicked.
 #[non_exhaustive]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -127,6 +136,15 @@ impl Config {
             drain: None,
             layers: Layers::default(),
         }
+    }
+
+    /// These replace the defaults. So the concurrency is no limit of the application's for shared slots.
+    pub(crate) fn set_recommended(&mut self) {
+        let (first, longest) = RECOMMENDED_BACKOFF;
+        self.concurrency = RECOMMENDED_CONCURRENCY;
+        self.lease = RECOMMENDED_LEASE;
+        self.backoff = Backoff::exponential(first, longest);
+        self.backstop = Some(RECOMMENDED_ATTEMPTS);
     }
 
     /// Zero counts as 1. [`validate`](Self::validate) refuses more than [`MAX_CONCURRENCY`].
@@ -288,6 +306,15 @@ fn clean_host(host: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_recommended_retries_take_one_to_two_days() {
+        let mut config = Config::new(2);
+        config.set_recommended();
+        let full: Duration = (1..config.backstop.unwrap()).map(|failures| config.backoff.delay(failures, 0.0, 1)).sum();
+        let hours = [1.0 - config.jitter, 1.0].map(|part| full.mul_f64(part).as_secs() / 3_600);
+        assert_eq!(hours, [25, 51]);
+    }
 
     fn config() -> Config {
         Config::new(4)

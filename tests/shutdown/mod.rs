@@ -1,4 +1,5 @@
 //! The promises of `docs/operate/shutdown.md`.
 
 mod contract;
+mod dropping;
 mod processes;

@@ -149,6 +149,16 @@ impl Scheduler {
                 ScheduleAnswer::Older => {
                     "a definition with a higher revision is stored, so that of this worker is not used".to_owned()
                 }
+                ScheduleAnswer::NoWorker(kind) => {
+                    let problem = format!(
+                        "no running worker has a handler for its kind {kind}, so its jobs would wait; register one"
+                    );
+                    if cx.rules.kind_index(&kind).is_some() || !self.warned.insert((schedule.clone(), problem.clone()))
+                    {
+                        continue;
+                    }
+                    problem
+                }
             };
             cx.out.observe(Event::ScheduleProblem { schedule, problem });
         }

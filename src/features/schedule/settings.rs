@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use super::queries::NewSchedule;
 use super::{Schedule, refused, timetable};
-use crate::error::Error;
+use crate::error::{Error, ErrorKind};
 
 #[derive(Clone, Debug)]
 pub(crate) struct ScheduleSettings {
-    /// The schedules as the builder got them.
-    pub(crate) given: Vec<Schedule>,
+    /// The schedules as the builder got them, or why `cron` could not make one.
+    pub(crate) given: Vec<Result<Schedule, String>>,
     /// The same, after [`check`](Self::check).
     pub(crate) checked: Arc<[NewSchedule]>,
     /// Whether this worker stores the jobs of due schedules. Only tests change it.
@@ -28,6 +28,7 @@ impl ScheduleSettings {
     pub(crate) fn check(&mut self) -> Result<(), Error> {
         let mut names = BTreeSet::new();
         let checked = std::mem::take(&mut self.given).into_iter().map(|schedule| {
+            let schedule = schedule.map_err(|problem| Error::new(ErrorKind::Config, problem))?;
             if names.insert(schedule.name.clone()) {
                 NewSchedule::try_from(schedule)
             } else {

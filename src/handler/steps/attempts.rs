@@ -62,4 +62,22 @@ impl fmt::Display for StepFailed {
     }
 }
 
-impl std::error::Error for StepFailed {}
+impl std::error::Error for StepFailed {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        Some(&FailedForGood)
+    }
+}
+
+/// The source of each [`StepFailed`]. It can be found even where that error itself can't be downcast,
+/// as in the box of an `anyhow::Error`.
+#[derive(Debug)]
+pub(crate) struct FailedForGood;
+
+/// These words are in the message of the step, so a note doesn't repeat them.
+impl fmt::Display for FailedForGood {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("failed for good")
+    }
+}
+
+impl std::error::Error for FailedForGood {}

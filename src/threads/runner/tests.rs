@@ -122,7 +122,8 @@ fn report_of(payload: &str, carry: Option<&str>) -> RunReport {
         carry: carry.map(json),
     };
     let (token, report_guard) = (CancellationToken::new(), ReportGuard::new(|_| ()));
-    run::<(), Script>(
+    let BlockingRunner::Job(run) = BlockingRunner::of_jobs::<Script>() else { panic!("it runs single jobs") };
+    run(
         &job,
         WorkerHandle {
             token,

@@ -3,6 +3,7 @@
 -- Rows: one per schedule that needs a word: name text, kind text (the stored one), and
 --   answer smallint   1 replaced just now, although the revision is the same   2 it belongs to another kind
 --                     3 the stored one has a higher revision
+--                     4 no live worker has its kind, as far as the table says
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits.  Index: schedule_pkey.
 WITH given AS MATERIALIZED (
   SELECT g.* FROM unnest($1::text[], $2::text[], $3::int[], $4::text[]) g (name, kind, revision, declared)),
@@ -28,5 +29,10 @@ CROSS JOIN LATERAL (SELECT s.* FROM {schema}.schedule s WHERE s.name = g.name OF
 CROSS JOIN LATERAL (
   SELECT CASE WHEN s.conflict_at = now() THEN {schedule.replaced}
               WHEN s.kind <> g.kind AND coalesce(s.revision, 1) <= g.revision THEN {schedule.other_kind}
-              WHEN s.revision > g.revision AND s.declared <> g.declared THEN {schedule.older} END AS answer) a
+              WHEN s.revision > g.revision AND s.declared <> g.declared THEN {schedule.older}
+              WHEN NOT EXISTS (
+                SELECT FROM {schema}.worker w
+                WHERE w.expires_at > now()
+                  AND g.kind COLLATE "C" = ANY (w.kinds))
+                THEN {schedule.no_worker} END AS answer) a
 WHERE a.answer IS NOT NULL

@@ -268,6 +268,8 @@ pub(crate) enum ScheduleAnswer {
     OtherKind(String),
     /// The stored schedule has a higher revision, and stays.
     Older,
+    /// No worker that has declared its kinds has this one. The asking worker may not have done so yet.
+    NoWorker(String),
 }
 
 impl Operation for DeclareSchedules {
@@ -293,6 +295,7 @@ impl Operation for DeclareSchedules {
                 code::schedule::REPLACED => ScheduleAnswer::Replaced,
                 code::schedule::OTHER_KIND => ScheduleAnswer::OtherKind(get(row, "kind")?),
                 code::schedule::OLDER => ScheduleAnswer::Older,
+                code::schedule::NO_WORKER => ScheduleAnswer::NoWorker(get(row, "kind")?),
                 other => return Err(ReadError::new(format!("answer {other} to a schedule"))),
             };
             Ok(Declared { schedule: get(row, "name")?, answer })

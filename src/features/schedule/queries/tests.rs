@@ -17,7 +17,9 @@ fn at_times(times: &str) -> NewSchedule {
 
 impl Db {
     fn declare(&mut self, schedule: NewSchedule) -> Option<ScheduleAnswer> {
-        self.ask(DeclareSchedules { schedules: [schedule].into(), store: true }).into_iter().next().map(|it| it.answer)
+        let answers = self.ask(DeclareSchedules { schedules: [schedule].into(), store: true });
+        // No worker runs in these tests.
+        answers.into_iter().map(|it| it.answer).find(|answer| !matches!(answer, ScheduleAnswer::NoWorker(_)))
     }
 
     /// As an operator does it.
