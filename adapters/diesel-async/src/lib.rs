@@ -4,17 +4,17 @@
 //! use diesel::sql_query;
 //! use diesel_async::pooled_connection::bb8::Pool;
 //! use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
-//! use venturi::r#async::{CompleteIn, Queue, Steps};
+//! use venturi::r#async::{CompleteIn, Steps};
 //! use venturi::{Context, Outcome, TaskError};
-//! use venturi_queue_diesel_async::DieselAsync;
+//! use venturi_queue_diesel_async::{DieselAsync, Enqueue};
 //! # #[derive(serde::Serialize, serde::Deserialize)]
 //! # struct Ship { order: i64 }
 //! # impl venturi::Task for Ship { const KIND: &'static str = "ship"; type Carry = (); }
 //!
-//! async fn order(connection: &mut AsyncPgConnection, queue: &Queue) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+//! async fn order(connection: &mut AsyncPgConnection) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
 //!     connection.transaction(async |tx| {
 //!         sql_query("INSERT INTO orders (id) VALUES (7)").execute(tx).await?;
-//!         queue.enqueue_with(&mut DieselAsync(tx), Ship { order: 7 }).await?;
+//!         tx.enqueue(Ship { order: 7 }).await?;
 //!         Ok(())
 //!     }).await
 //! }
@@ -99,6 +99,7 @@
 //! each connection. Send and return enums as text there (`$1::mood`, `mood::text`), because the statements that look up a type
 //! stay prepared even without the cache.
 
+mod enqueue;
 mod sqlstate;
 
 use std::fmt;
@@ -111,6 +112,7 @@ use diesel_async::{AnsiTransactionManager, AsyncConnectionCore, AsyncPgConnectio
 use venturi::r#async::Session;
 use venturi::session::{ClientError, Rows, Statement};
 
+pub use crate::enqueue::Enqueue;
 use crate::sqlstate::with_sqlstate;
 
 /// Lends a connection to venturi, with the transaction that it is in: `DieselAsync(tx)`.

@@ -3,17 +3,17 @@
 //! ```
 //! use diesel::connection::SimpleConnection;
 //! use diesel::{Connection, PgConnection, RunQueryDsl, sql_query};
-//! use venturi::blocking::{CompleteIn, Queue, Steps};
+//! use venturi::blocking::{CompleteIn, Steps};
 //! use venturi::{Context, Outcome, TaskError};
-//! use venturi_queue_diesel::Diesel;
+//! use venturi_queue_diesel::{Diesel, Enqueue};
 //! # #[derive(serde::Serialize, serde::Deserialize)]
 //! # struct Ship { order: i64 }
 //! # impl venturi::Task for Ship { const KIND: &'static str = "ship"; type Carry = (); }
 //!
-//! fn order(connection: &mut PgConnection, queue: &Queue) -> Result<(), Box<dyn std::error::Error>> {
+//! fn order(connection: &mut PgConnection) -> Result<(), Box<dyn std::error::Error>> {
 //!     connection.transaction(|tx| {
 //!         sql_query("INSERT INTO orders (id) VALUES (7)").execute(tx)?;
-//!         queue.enqueue_with(&mut Diesel(tx), Ship { order: 7 })?;
+//!         tx.enqueue(Ship { order: 7 })?;
 //!         Ok(())
 //!     })
 //! }
@@ -77,6 +77,7 @@
 //! If PgBouncer keeps no prepared statements, your own queries need `set_prepared_statement_cache_size(CacheSize::Disabled)` on
 //! each connection.
 
+mod enqueue;
 mod sqlstate;
 
 use std::fmt;
@@ -88,6 +89,7 @@ use diesel::{PgConnection, QueryableByName, RunQueryDsl, sql_query};
 use venturi::blocking::Session;
 use venturi::session::{ClientError, Rows, Statement};
 
+pub use crate::enqueue::Enqueue;
 use crate::sqlstate::with_sqlstate;
 
 /// Lends a connection to venturi, with the transaction that it is in: `Diesel(tx)`.

@@ -2,17 +2,17 @@
 //!
 //! ```
 //! use sea_orm::{ConnectionTrait, DatabaseConnection, TransactionTrait};
-//! use venturi::r#async::{CompleteIn, Queue, Steps};
+//! use venturi::r#async::{CompleteIn, Steps};
 //! use venturi::{Context, Outcome, TaskError};
-//! use venturi_queue_sea_orm::SeaOrm;
+//! use venturi_queue_sea_orm::{Enqueue, SeaOrm};
 //! # #[derive(serde::Serialize, serde::Deserialize)]
 //! # struct Ship { order: i64 }
 //! # impl venturi::Task for Ship { const KIND: &'static str = "ship"; type Carry = (); }
 //!
-//! async fn order(db: &DatabaseConnection, queue: &Queue) -> Result<(), Box<dyn std::error::Error>> {
+//! async fn order(db: &DatabaseConnection) -> Result<(), Box<dyn std::error::Error>> {
 //!     let tx = db.begin().await?;
 //!     tx.execute_unprepared("INSERT INTO orders (id) VALUES (7)").await?;
-//!     queue.enqueue_with(&mut SeaOrm(&tx), Ship { order: 7 }).await?;
+//!     tx.enqueue(Ship { order: 7 }).await?;
 //!     Ok(tx.commit().await?)
 //! }
 //!
@@ -86,11 +86,28 @@
 //!
 //! The types must exist, so run your migrations over another connection. This hook replaces that of `set_schema_search_path`.
 
+mod enqueue;
+
 use std::ops::Deref;
 
 use sea_orm::{ConnectionTrait, DatabaseTransaction, DbBackend, DbErr, RuntimeErr, Value};
 use venturi::r#async::Session;
 use venturi::session::{ClientError, Rows, Statement};
+
+pub use crate::enqueue::Enqueue;
+
+/// The database of this connection, for `migrate`, queues and workers. They open connections of their own.
+///
+/// It has the settings of the pool, as [`venturi_queue_sqlx::database`] describes.
+///
+/// # Errors
+/// As that function.
+///
+/// # Panics
+/// If the connection is not to PostgreSQL.
+pub fn database(db: &sea_orm::DatabaseConnection) -> Result<venturi::Database, venturi::Error> {
+    venturi_queue_sqlx::database(db.get_postgres_connection_pool())
+}
 
 /// Lends a transaction to venturi: `SeaOrm(&tx)`.
 ///

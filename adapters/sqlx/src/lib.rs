@@ -2,21 +2,20 @@
 //!
 //! ```
 //! use sqlx::PgPool;
-//! use venturi::r#async::{CompleteIn, Queue, Steps};
-//! use venturi::{Context, Outcome, TaskError};
-//! use venturi_queue_sqlx::Sqlx;
+//! use venturi::r#async::prelude::*;
+//! use venturi_queue_sqlx::{Enqueue, Sqlx};
 //! # #[derive(serde::Serialize, serde::Deserialize)]
 //! # struct Ship { order: i64 }
 //! # impl venturi::Task for Ship { const KIND: &'static str = "ship"; type Carry = (); }
 //!
-//! async fn order(pool: &PgPool, queue: &Queue) -> Result<(), Box<dyn std::error::Error>> {
+//! async fn order(pool: &PgPool) -> Result<(), Box<dyn std::error::Error>> {
 //!     let mut tx = pool.begin().await?;
 //!     let order = sqlx::query_scalar("INSERT INTO orders DEFAULT VALUES RETURNING id").fetch_one(&mut *tx).await?;
-//!     queue.enqueue_with(&mut Sqlx(&mut tx), Ship { order }).await?;
+//!     tx.enqueue(Ship { order }).await?;
 //!     Ok(tx.commit().await?)
 //! }
 //!
-//! async fn handle(context: &mut Context<()>, pool: &PgPool) -> Result<Outcome, TaskError> {
+//! async fn ship(_: Ship, context: &mut Context, pool: &PgPool) -> Result<(), TaskError> {
 //!     let mut tx = pool.begin().await?;
 //!     context.step_via(&mut Sqlx(&mut tx), "reserve", async |tx| {
 //!         sqlx::query("UPDATE stock SET pieces = pieces - 1").execute(&mut **tx).await?;
@@ -27,8 +26,12 @@
 //!     let mut tx = pool.begin().await?;
 //!     sqlx::query("INSERT INTO parcels DEFAULT VALUES").execute(&mut *tx).await?;
 //!     context.complete_via(&mut Sqlx(&mut tx)).await?;
-//!     tx.commit().await?;
-//!     Ok(Outcome::completed())
+//!     Ok(tx.commit().await?)
+//! }
+//!
+//! fn worker(pool: PgPool) -> Result<Worker<PgPool>, venturi::Error> {
+//!     let database = venturi_queue_sqlx::database(&pool)?;
+//!     Worker::recommended(pool).database(database).register_fn(ship).spawner(tokio::spawn).build()
 //! }
 //! ```
 //!
@@ -56,8 +59,12 @@
 //!
 //! If PgBouncer keeps no prepared statements, your own queries need a transaction, too, and `.persistent(false)`.
 
+mod database;
+mod enqueue;
 mod session;
 
+pub use database::database;
+pub use enqueue::Enqueue;
 pub use session::Sqlx;
 
 /// The SQL of venturi holds no input but the quoted name of the schema.

@@ -12,7 +12,6 @@ use crate::trusted;
 ///
 /// It derefs to the connection, so `&mut **tx` is an executor in the work of a step.
 // It is no `Executor` itself. In sqlx 0.9, the required methods of that trait depend on the application's features.
-// It is no `Executor` itself. In sqlx 0.9, the required methods of that trait depend on the application's features.
 #[derive(Debug)]
 pub struct Sqlx<'a>(pub &'a mut PgConnection);
 
