@@ -2,31 +2,29 @@
 #![allow(clippy::print_stdout, reason = "it talks to people")]
 
 use serde::{Deserialize, Serialize};
-use venturi::blocking::{Handler, Queue, Worker, migrate};
-use venturi::{CancellationToken, Context, Database, Outcome, Task, TaskError};
+use venturi::blocking::prelude::*;
 
-/// The data of a job, stored as JSON. If its worker is killed, another one runs it after the lease.
 #[derive(Serialize, Deserialize, Task)]
-#[task(kind = "send_email", lease = "30s")]
+#[task(kind = "send_email")]
 struct SendEmail {
     to: String,
 }
 
-impl Handler<()> for SendEmail {
-    fn handle(&self, _context: &mut Context<()>, _state: &()) -> Result<Outcome, TaskError> {
-        println!("to {}", self.to);
-        Ok(Outcome::completed())
-    }
+fn send_email(email: SendEmail) -> anyhow::Result<()> {
+    println!("to {}", email.to);
+    Ok(())
 }
 
-fn main() -> Result<(), Box<dyn std::error::Error>> {
+fn main() -> anyhow::Result<()> {
+    tracing_subscriber::fmt().init(); // shows failures on the terminal
     let shutdown = CancellationToken::new();
     let token = shutdown.clone();
     ctrlc::set_handler(move || token.cancel())?;
 
-    let database = Database::from_env()?; // reads DATABASE_URL
+    let database = Database::from_env()?; // reads DATABASE_URL, as the worker does
     migrate(&database)?; // creates the tables
     Queue::connect(&database)?.enqueue(SendEmail { to: "ada@example.org".into() })?;
-    Worker::builder(()).database(database).register::<SendEmail>().build()?.run(shutdown)?;
+
+    Worker::recommended(()).register_fn(send_email).build()?.run(shutdown)?;
     Ok(())
 }

@@ -2,34 +2,27 @@
 #![allow(clippy::print_stdout, reason = "it talks to people")]
 
 use serde::{Deserialize, Serialize};
-use venturi::r#async::{Handler, Queue, Worker, migrate};
-use venturi::{CancellationToken, Context, Database, Outcome, Task, TaskError};
+use venturi::r#async::prelude::*;
 
-/// The data of a job, stored as JSON. If its worker is killed, another one runs it after the lease.
 #[derive(Serialize, Deserialize, Task)]
-#[task(kind = "send_email", lease = "30s")]
+#[task(kind = "send_email")]
 struct SendEmail {
     to: String,
 }
 
-impl Handler<()> for SendEmail {
-    async fn handle(&self, _context: &mut Context<()>, _state: &()) -> Result<Outcome, TaskError> {
-        println!("to {}", self.to);
-        Ok(Outcome::completed())
-    }
+async fn send_email(email: SendEmail) -> anyhow::Result<()> {
+    println!("to {}", email.to);
+    Ok(())
 }
 
 #[tokio::main]
-async fn main() -> Result<(), Box<dyn std::error::Error>> {
-    let shutdown = CancellationToken::new();
-    let token = shutdown.clone();
-    ctrlc::set_handler(move || token.cancel())?;
-
-    let database = Database::from_env()?; // reads DATABASE_URL
+async fn main() -> anyhow::Result<()> {
+    tracing_subscriber::fmt().init(); // shows failures on the terminal
+    let database = Database::from_env()?; // reads DATABASE_URL, as the worker does
     migrate(&database).await?; // creates the tables
     Queue::connect(&database).await?.enqueue(SendEmail { to: "ada@example.org".into() }).await?;
-    // Any executor will do. The spawner makes each run a task of its own there.
-    let worker = Worker::builder(()).database(database).register::<SendEmail>().spawner(tokio::spawn).build()?;
-    worker.run(shutdown).await?;
+
+    let worker = Worker::recommended(()).register_fn(send_email).spawner(tokio::spawn).build()?;
+    worker.run_until(tokio::signal::ctrl_c()).await?;
     Ok(())
 }

@@ -214,7 +214,8 @@ fn every_page_of_the_manual_is_in_its_index() {
 /// Whether `scripts/release/check-manual` builds the block. A doctest has no sqlx, and would leave out a test function.
 fn is_built_for_a_release(document: &Path, block: &str) -> bool {
     let needs_a_package = block.contains("sqlx") || block.contains("#[tokio::test]");
-    document == Path::new(TUTORIAL) || document.starts_with("docs/guides") && needs_a_package
+    let is_guide = document.starts_with("docs/guides") || document == Path::new("README.md");
+    document == Path::new(TUTORIAL) || is_guide && needs_a_package
 }
 
 #[test]
@@ -255,7 +256,9 @@ fn resolve(folder: &Path, manifest: &str) -> Result<(), String> {
         }
     };
     let manifest: String = manifest.lines().map(by_path).collect();
-    let package = "[package]\nname = \"reader\"\nedition = \"2024\"\n\n[workspace]\n\n";
+    // It ends as that of `cargo new` does, for a block without a heading.
+    let heading = if manifest.starts_with('[') { "" } else { "[dependencies]\n" };
+    let package = format!("[package]\nname = \"reader\"\nedition = \"2024\"\n\n[workspace]\n\n{heading}");
     fs::create_dir_all(folder.join("src")).expect("a folder");
     fs::write(folder.join("src/main.rs"), "fn main() {}\n").expect("a program");
     fs::write(folder.join("Cargo.toml"), format!("{package}{manifest}")).expect("a manifest");

@@ -54,7 +54,7 @@ fn the_first_programs_run_their_job_and_stop_gracefully() -> Outcome {
         let mut program = Example::start(name)?;
         program.hear("to ada@example.org")?;
         program.wait_for("SELECT count(*) FROM venturi.jobs WHERE status = 'completed'", 1)?;
-        program.terminate()?;
+        program.signal("INT")?;
         assert_eq!(program.end()?, Some(0));
     }
     Ok(())
@@ -247,8 +247,12 @@ impl Example {
     }
 
     fn terminate(&self) -> Outcome {
-        let status =
-            Command::new("sh").args(["-c", "kill -s TERM \"$1\"", "sh", &self.child.id().to_string()]).status()?;
+        self.signal("TERM")
+    }
+
+    fn signal(&self, name: &str) -> Outcome {
+        let pid = self.child.id().to_string();
+        let status = Command::new("sh").args(["-c", r#"kill -s "$1" "$2""#, "sh", name, &pid]).status()?;
         if status.success() { Ok(()) } else { Err("it is gone already".into()) }
     }
 

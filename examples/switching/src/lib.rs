@@ -12,7 +12,7 @@ use crate::glue::{Queued, Sentry};
 use crate::jobs::{ArchiveEdit, ArchiveNote, BuildSitemap};
 
 pub fn worker(database: Database, pool: PgPool) -> WorkerBuilder<PgPool> {
-    Worker::builder(pool)
+    Worker::recommended(pool)
         .database(database)
         .middleware(Sentry(sentry::Hub::current()))
         .register::<Queued<ArchiveEdit>>()
