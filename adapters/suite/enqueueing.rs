@@ -5,11 +5,25 @@ use venturi::{Effect, ErrorKind, JobStatus, SignalOutcome, Submit};
 use super::stage::{End, Stage, execute};
 use super::tasks::{Lines, Order};
 use super::worker::{Returned, Worker};
+use crate::Enqueue;
 use crate::front::{self, wait};
 
 const ORDERED: &str = "INSERT INTO effect (what) VALUES ('ordered')";
 /// One more than a statement takes.
 const MANY: usize = 10_001;
+
+#[test]
+fn a_transaction_enqueues_without_a_queue() {
+    let stage = Stage::new();
+    for end in [End::RollBack, End::Commit] {
+        stage.transaction(end, |tx| {
+            wait(tx.0.enqueue(Order::plain())).unwrap();
+            wait(tx.0.enqueue(Submit::new(&Order::plain()).lane("acme"))).unwrap();
+            assert_eq!(stage.count_jobs(), 0);
+        });
+    }
+    assert_eq!(stage.sql("SELECT concat(kind, ' ', lane) FROM venturi.jobs ORDER BY id"), ["order ", "order acme"]);
+}
 
 #[test]
 fn a_job_appears_with_the_commit() {

@@ -15,3 +15,5 @@ mod pool;
 mod suite;
 #[path = "../../../suite/unprepared.rs"]
 mod unprepared;
+
+use venturi_queue_diesel_async::Enqueue;

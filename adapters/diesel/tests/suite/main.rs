@@ -17,3 +17,5 @@ mod suite;
 mod tool;
 #[path = "../../../suite/unprepared.rs"]
 mod unprepared;
+
+use venturi_queue_diesel::Enqueue;

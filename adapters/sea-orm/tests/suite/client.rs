@@ -70,3 +70,11 @@ pub(crate) async fn complete(
     context.complete_via_with(&mut SeaOrm(&tx), note).await?;
     Ok(tx.commit().await?)
 }
+
+#[test]
+fn the_database_of_a_connection_has_its_jobs() {
+    let stage = crate::suite::stage::Stage::new();
+    let database = venturi_queue_sea_orm::database(&stage.connection.blocking_lock()).unwrap();
+    let id = stage.enqueue(crate::suite::tasks::Order::plain());
+    assert!(venturi::blocking::Queue::connect(&database).unwrap().job(id).unwrap().is_some());
+}

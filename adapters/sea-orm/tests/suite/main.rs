@@ -10,3 +10,5 @@ mod plans;
 mod pool;
 #[path = "../../../suite/mod.rs"]
 mod suite;
+
+use venturi_queue_sea_orm::Enqueue;

@@ -2,6 +2,7 @@
 #![expect(clippy::unwrap_used, reason = "a failed preparation fails the test")]
 
 mod client;
+mod database;
 #[path = "../../../suite/futures.rs"]
 mod front;
 #[path = "../../../suite/migrations.rs"]
@@ -17,4 +18,4 @@ mod tool;
 mod unprepared;
 
 use sqlx::AssertSqlSafe as trusted;
-use venturi_queue_sqlx::Sqlx;
+use venturi_queue_sqlx::{Enqueue, Sqlx, database};

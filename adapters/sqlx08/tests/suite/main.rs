@@ -3,6 +3,8 @@
 
 #[path = "../../../sqlx/tests/suite/client.rs"]
 mod client;
+#[path = "../../../sqlx/tests/suite/database.rs"]
+mod database;
 #[path = "../../../suite/futures.rs"]
 mod front;
 #[path = "../../../suite/migrations.rs"]
@@ -21,4 +23,4 @@ mod unprepared;
 
 use std::convert::identity as trusted;
 
-use venturi_queue_sqlx08::Sqlx;
+use venturi_queue_sqlx08::{Enqueue, Sqlx, database};
