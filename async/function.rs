@@ -4,7 +4,7 @@
 use std::marker::PhantomData;
 
 use crate::handler::context::Context;
-use crate::handler::function::arguments::Call;
+use crate::handler::function::arguments::CallWith;
 use crate::handler::function::lent;
 use crate::handler::function::returned::IntoOutcome;
 use crate::handler::outcome::{Outcome, TaskError};
@@ -38,9 +38,9 @@ impl<F, T, S, Arguments, Mode, Output> HandlerFn<T, S, (Arguments, Mode, Output)
 where
     T: Task,
     S: 'static,
-    F: for<'a> Call<'a, T, S, Arguments>,
-    <F as Call<'static, T, S, Arguments>>::Returned: ChoosesMode<Mode>,
-    Mode: Runs<F, T, S, Arguments, Output>,
+    F: for<'a> CallWith<'a, T, S, Arguments>,
+    <F as CallWith<'static, T, S, Arguments>>::Returned: ChoosesMode<Mode>,
+    Mode: MakesRunner<F, T, S, Arguments, Output>,
 {
     fn into_runner(self) -> Sealed<S> {
         Mode::runner(self)
@@ -69,17 +69,17 @@ impl<R: Future> ChoosesMode<AsFuture> for R {}
 #[diagnostic::do_not_recommend]
 impl<R: IntoOutcome<Output>, Output> ChoosesMode<OnThread<Output>> for R {}
 
-pub trait Runs<F, T, S, Arguments, Output> {
+pub trait MakesRunner<F, T, S, Arguments, Output> {
     fn runner(function: F) -> Sealed<S>;
 }
 
 /// An async closure that uses its captures is only `FnOnce`, so each run gets a clone.
-impl<F, T, S, Arguments, Output> Runs<F, T, S, Arguments, Output> for AsFuture
+impl<F, T, S, Arguments, Output> MakesRunner<F, T, S, Arguments, Output> for AsFuture
 where
     T: Task,
     S: Send + Sync + 'static,
     F: Clone + Send + Sync + 'static,
-    F: for<'a> Call<'a, T, S, Arguments, Returned: Future<Output: IntoOutcome<Output>> + Send>,
+    F: for<'a> CallWith<'a, T, S, Arguments, Returned: Future<Output: IntoOutcome<Output>> + Send>,
     Arguments: 'static,
     Output: 'static,
 {
@@ -89,11 +89,11 @@ where
     }
 }
 
-impl<F, T, S, Arguments, Output> Runs<F, T, S, Arguments, ()> for OnThread<Output>
+impl<F, T, S, Arguments, Output> MakesRunner<F, T, S, Arguments, ()> for OnThread<Output>
 where
     T: Task,
     F: Send + Sync + 'static,
-    for<'a> &'a F: Call<'a, T, S, Arguments, Returned: IntoOutcome<Output>>,
+    for<'a> &'a F: CallWith<'a, T, S, Arguments, Returned: IntoOutcome<Output>>,
 {
     fn runner(function: F) -> Sealed<S> {
         Sealed(AnyRunner::Thread(BlockingRunner::of_function::<T, F, Arguments, Output>(function)))
@@ -107,7 +107,7 @@ where
     T: Task,
     S: Sync,
     F: Clone + Send + Sync + 'static,
-    F: for<'a> Call<'a, T, S, Arguments, Returned: Future<Output: IntoOutcome<Output>> + Send>,
+    F: for<'a> CallWith<'a, T, S, Arguments, Returned: Future<Output: IntoOutcome<Output>> + Send>,
     Arguments: 'static,
     Output: 'static,
 {

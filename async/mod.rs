@@ -8,7 +8,6 @@
 //! server. So leases are renewed even while a handler keeps the executor busy.
 
 mod batch_task;
-mod dropping;
 mod enqueue;
 mod follow;
 mod function;
@@ -51,6 +50,7 @@ pub use tokio_postgres;
 pub mod prelude {
     #[doc(no_inline)]
     pub use super::{CompleteIn, Handler, Queue, Steps, Worker, migrate};
+    pub use crate::work::ErrorContext as _;
     #[doc(no_inline)]
     pub use crate::{CancellationToken, Context, Database, JobId, Outcome, Priority, Submit, Task, TaskError};
 }

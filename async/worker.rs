@@ -9,15 +9,15 @@ use std::thread::available_parallelism;
 
 use async_channel::Receiver;
 use futures_lite::Stream;
-use futures_lite::future::or;
 use futures_util::stream::FuturesUnordered;
 use log::Level;
 
 use crate::connection::database::Database;
 use crate::driver::health::Health;
+use crate::driver::stopping::{Releases, run_until};
 use crate::driver::worker::{BlockingHandlers, Channels, WorkerMessage, start, vanished};
 use crate::error::Error;
-use crate::handler::cancellation::{CancellationToken, cancel_at};
+use crate::handler::cancellation::CancellationToken;
 use crate::handler::middleware::{AsyncMiddleware as Middleware, BlockingMiddleware};
 use crate::handler::{AsyncBatchHandler, AsyncHandler, BlockingBatchHandler, BlockingHandler};
 use crate::job::batch::Batch;
@@ -28,13 +28,11 @@ use crate::threads::runner::BlockingRunner;
 use crate::threads::runs::NewRun;
 use crate::worker::builder::assemble;
 use crate::worker::kinds::{Registry, Share};
-use crate::worker::remaining::Remaining;
 use crate::worker::settings::Config;
 use crate::worker::shutdown_report::ShutdownReport;
 use crate::worker::{Input, Rules};
 
 use super::batch_task::BatchTask;
-use super::dropping::wait_for_release;
 use super::function::HandlerFn;
 use super::runner::{AnyRunner, Runner};
 use super::spawn::{BoxFuture, SlotTask, SpawnedRuns, Spawner, keeping};
@@ -137,7 +135,7 @@ impl<S: Send + Sync + 'static> Worker<S> {
     /// taken the releases, because the process may end next. It waits 2 seconds at most, and never for a blocking
     /// handler. A warning names each job that is still claimed then. There is no report.
     #[rustfmt::skip] // The compiler quotes the next line, with its comment, if the argument has the wrong type.
-    pub async fn run( // To stop at a future, such as `tokio::signal::ctrl_c()`, call `run_until`.
+    pub async fn run( // To stop at Ctrl-C or another future, call `run_until(tokio::signal::ctrl_c())`.
         self,
         shutdown: CancellationToken,
     ) -> Result<ShutdownReport, Error> {
@@ -163,8 +161,7 @@ impl<S: Send + Sync + 'static> Worker<S> {
     /// # Errors
     /// As [`run`](Self::run).
     pub async fn run_until(self, stop: impl Future) -> Result<ShutdownReport, Error> {
-        let shutdown = CancellationToken::new();
-        or(cancel_at(stop, shutdown.clone()), self.run(shutdown)).await
+        run_until(stop, |shutdown| self.run(shutdown)).await
     }
 
     /// The health check of this worker, for probes such as those of Kubernetes. It sends no query.
@@ -386,14 +383,14 @@ struct WorkerLoop<S> {
     /// The handlers that run here, because there is no spawner.
     local: FuturesUnordered<SlotTask>,
     spawned: SpawnedRuns,
-    remaining: crossbeam_channel::Receiver<Remaining>,
+    releases: Releases,
 }
 
 impl<S: Send + Sync + 'static> WorkerLoop<S> {
     fn new(handlers: AsyncHandlers<S>, channels: Channels) -> Self {
-        let Channels { inbox, messages, remaining } = channels;
+        let Channels { inbox, messages, releases } = channels;
         let (local, spawned) = (FuturesUnordered::new(), SpawnedRuns::default());
-        Self { handlers, messages: Box::pin(messages), inbox, local, spawned, remaining }
+        Self { handlers, messages: Box::pin(messages), inbox, local, spawned, releases }
     }
 
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Result<ShutdownReport, Error>> {
@@ -437,7 +434,7 @@ impl<S> Drop for WorkerLoop<S> {
         // Drop the runs that are still in the channel. Otherwise the engine would wait for their reports.
         self.messages.close();
         while self.messages.try_recv().is_ok() {}
-        wait_for_release(&self.remaining, &mut self.spawned);
+        self.releases.wait(|| self.spawned.drop_all());
     }
 }
 

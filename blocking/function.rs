@@ -1,7 +1,7 @@
 //! Functions and closures as handlers of a blocking worker.
 #![allow(unnameable_types, reason = "this seals `HandlerFn`")]
 
-use crate::handler::function::arguments::Call;
+use crate::handler::function::arguments::CallWith;
 use crate::handler::function::returned::IntoOutcome;
 use crate::job::task::Task;
 use crate::threads::runner::BlockingRunner;
@@ -29,7 +29,7 @@ impl<F, T, S, Arguments, Output> HandlerFn<T, S, (Arguments, Output)> for F
 where
     T: Task,
     F: Send + Sync + 'static,
-    for<'a> &'a F: Call<'a, T, S, Arguments, Returned: IntoOutcome<Output>>,
+    for<'a> &'a F: CallWith<'a, T, S, Arguments, Returned: IntoOutcome<Output>>,
 {
     fn into_runner(self) -> Sealed<S> {
         Sealed(BlockingRunner::of_function::<T, F, Arguments, Output>(self))

@@ -38,6 +38,7 @@ pub use worker::{Worker, WorkerBuilder};
 pub mod prelude {
     #[doc(no_inline)]
     pub use super::{CompleteIn, Handler, Queue, Steps, Worker, migrate};
+    pub use crate::work::ErrorContext as _;
     #[doc(no_inline)]
     pub use crate::{CancellationToken, Context, Database, JobId, Outcome, Priority, Submit, Task, TaskError};
 }

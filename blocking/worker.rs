@@ -5,13 +5,13 @@ use std::num::NonZero;
 use std::sync::Arc;
 use std::thread::available_parallelism;
 
-use futures_lite::future::{block_on, or};
-
 use crate::connection::database::Database;
+use crate::driver::block_on;
 use crate::driver::health::Health;
-use crate::driver::worker::{BlockingHandlers, start};
+use crate::driver::stopping::run_until;
+use crate::driver::worker::{BlockingHandlers, run_on_threads};
 use crate::error::Error;
-use crate::handler::cancellation::{CancellationToken, cancel_at};
+use crate::handler::cancellation::CancellationToken;
 use crate::handler::middleware::BlockingMiddleware as Middleware;
 use crate::handler::{BlockingBatchHandler, BlockingHandler};
 use crate::job::batch::Batch;
@@ -97,7 +97,7 @@ impl<S: Send + Sync + 'static> Worker<S> {
     /// [`ErrorKind::Internal`](crate::ErrorKind::Internal) for a defect in venturi. Then running handlers are
     /// cancelled, and it doesn't wait for them.
     #[rustfmt::skip] // The compiler quotes the next line, with its comment, if the argument has the wrong type.
-    pub fn run( // To stop at a future, call `run_until`.
+    pub fn run( // Pass `CancellationToken::new()`, and cancel a clone of it to stop. For a future, call `run_until`.
         self,
         shutdown: CancellationToken,
     ) -> Result<ShutdownReport, Error> {
@@ -112,15 +112,12 @@ impl<S: Send + Sync + 'static> Worker<S> {
     /// # Errors
     /// As [`run`](Self::run).
     pub fn run_until(self, stop: impl Future) -> Result<ShutdownReport, Error> {
-        let shutdown = CancellationToken::new();
-        block_on(or(cancel_at(stop, shutdown.clone()), self.work(shutdown)))
+        block_on(run_until(stop, |shutdown| self.work(shutdown)))
     }
 
-    async fn work(self, shutdown: CancellationToken) -> Result<ShutdownReport, Error> {
+    fn work(self, shutdown: CancellationToken) -> impl Future<Output = Result<ShutdownReport, Error>> {
         let Self { rules, database, health, handlers } = self;
-        // Keeps the state until the worker is gone, so that it is dropped last and on this thread.
-        let _state = Arc::clone(&handlers.state);
-        start(rules, database, handlers, health, shutdown)?.stopped().await
+        run_on_threads(rules, database, handlers, health, shutdown)
     }
 
     /// The health check of this worker, for probes such as those of Kubernetes. It sends no query.

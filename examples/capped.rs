@@ -13,8 +13,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use venturi::blocking::{Handler, Queue, Worker, migrate};
-use venturi::{CancellationToken, Context, Database, Outcome, Task, TaskError};
+use venturi::blocking::prelude::*;
 
 const RESIZES: usize = 6;
 const MAILS: usize = 20;
@@ -56,20 +55,16 @@ impl App {
     }
 }
 
-impl Handler<Arc<App>> for Resize {
-    fn handle(&self, _context: &mut Context<()>, app: &Arc<App>) -> Result<Outcome, TaskError> {
-        app.most.fetch_max(app.resizing.fetch_add(1, SeqCst) + 1, SeqCst);
-        app.work(500);
-        app.resizing.fetch_sub(1, SeqCst);
-        Ok(Outcome::completed_with(format!("picture {}", self.picture)))
-    }
+fn resize(task: Resize, app: &App) -> Outcome {
+    app.most.fetch_max(app.resizing.fetch_add(1, SeqCst) + 1, SeqCst);
+    app.work(500);
+    app.resizing.fetch_sub(1, SeqCst);
+    Outcome::completed_with(format!("picture {}", task.picture))
 }
 
-impl Handler<Arc<App>> for Mail {
-    fn handle(&self, _context: &mut Context<()>, app: &Arc<App>) -> Result<Outcome, TaskError> {
-        app.work(50);
-        Ok(Outcome::completed_with(format!("to {}", self.to)))
-    }
+fn mail(task: Mail, app: &App) -> Outcome {
+    app.work(50);
+    Outcome::completed_with(format!("to {}", task.to))
 }
 
 fn main() -> Result<(), Box<dyn Error>> {
@@ -83,8 +78,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     let done = CancellationToken::new();
     let left = AtomicUsize::new(RESIZES + MAILS);
     let app = Arc::new(App { resizing: 0.into(), most: 0.into(), left, done: done.clone() });
-    let worker = Worker::builder(Arc::clone(&app)).database(database).concurrency(8);
-    let report = worker.register_capped::<Resize>(2).register::<Mail>().build()?.run(done)?;
+    let worker = Worker::recommended(Arc::clone(&app)).database(database);
+    let report = worker.register_fn(resize).cap::<Resize>(2).register_fn(mail).build()?.run(done)?;
     println!("{} jobs, at most {} resizes at once", report.settled, app.most.load(SeqCst));
     Ok(())
 }

@@ -189,6 +189,9 @@ pub use features::keys::api::use_form_token;
 pub use handler::cancellation::CancellationToken;
 pub use handler::context::Context;
 pub use handler::outcome::{Outcome, TaskError};
+#[cfg(feature = "derive")]
+#[doc(hidden)]
+pub use job::any_name::{AnyName, Converted, Printed};
 pub use job::backoff::Backoff;
 pub use job::id::JobId;
 pub use job::submit::Submit;
@@ -214,6 +217,7 @@ pub mod work {
     pub use crate::handler::cancellation::{CancelReason, Cancelled};
     pub use crate::handler::middleware::RunInfo;
     pub use crate::handler::middleware::batches::BatchInfo;
+    pub use crate::handler::outcome::ErrorContext;
     pub use crate::handler::report::Hold;
     pub use crate::handler::request::Answer;
     pub use crate::job::batch::Batch;

@@ -94,7 +94,7 @@ fn worker_loop(spawner: Option<Spawner>) -> (WorkerLoop<String>, Sender<WorkerMe
     let (outbox, messages) = async_channel::unbounded();
     let handlers = AsyncHandlers { spawner: Contained(spawner), ..worker().handlers };
     let sender = Inbox::new(move |input| drop(inputs.try_send(input)), WorkerInfo::for_tests());
-    let channels = Channels { inbox: sender, messages, remaining: crossbeam_channel::unbounded().1 };
+    let channels = Channels { inbox: sender, messages, releases: Releases(crossbeam_channel::unbounded().1) };
     (WorkerLoop::new(handlers, channels), outbox, inbox)
 }
 

@@ -90,10 +90,10 @@ impl Options {
             "result" => self.result = Some(option.value()?.parse()?),
             "lease" | "timeout" => self.methods.push(duration::method(&name, &option.value()?.parse()?)?),
             "lane" => {
-                let lane: Expr = option.value()?.parse()?;
+                let lane = named(&option.value()?.parse()?, &quote!(::venturi::Lane));
                 self.methods.push(quote! {
                     fn lane(&self) -> ::core::option::Option<::venturi::Lane> {
-                        ::core::option::Option::Some(::venturi::Lane::from(::core::clone::Clone::clone(&(#lane))))
+                        ::core::option::Option::Some(#lane)
                     }
                 });
             }
@@ -127,13 +127,13 @@ impl Options {
                     // The tuple must not move its fields out of the task.
                     Expr::Tuple(tuple) => {
                         let parts = tuple.elems.iter();
-                        quote!((#(&(#parts),)*))
+                        quote!(::venturi::DedupKey::from((#(&(#parts),)*)))
                     }
-                    key => quote!(::core::clone::Clone::clone(&(#key))),
+                    key => named(&key, &quote!(::venturi::DedupKey)),
                 };
                 self.methods.push(quote! {
                     fn dedup_key(&self) -> ::core::option::Option<::venturi::DedupKey> {
-                        ::core::option::Option::Some(::venturi::DedupKey::from(#key))
+                        ::core::option::Option::Some(#key)
                     }
                 });
             }
@@ -141,6 +141,15 @@ impl Options {
         }
         if self.given.insert(name) { Ok(()) } else { Err(option.error("this option is given twice; remove one")) }
     }
+}
+
+/// Converts a value to a lane or a key, or else prints it.
+fn named(value: &Expr, target: &TokenStream) -> TokenStream {
+    quote!({
+        use ::venturi::{Converted as _, Printed as _};
+        let name = (&&::venturi::AnyName::<_, #target>::new(&(#value))).venturi_name();
+        name
+    })
 }
 
 /// Other queues have some of our options under other names.

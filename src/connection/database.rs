@@ -1,6 +1,7 @@
 //! The address and settings of the database.
 
 use std::fmt;
+use std::str::FromStr;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -305,6 +306,15 @@ impl Database {
             watched.pooled = false;
         }
         watched
+    }
+}
+
+/// The same as [`Database::new`].
+impl FromStr for Database {
+    type Err = Error;
+
+    fn from_str(dsn: &str) -> Result<Self, Error> {
+        Self::new(dsn)
     }
 }
 

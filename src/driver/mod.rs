@@ -18,6 +18,7 @@ mod pool_mode;
 mod process_id;
 pub(crate) mod queue;
 mod search;
+pub(crate) mod stopping;
 pub(crate) mod thread;
 pub(crate) mod worker;
 

@@ -32,6 +32,7 @@ use super::health::Health;
 use super::host::within;
 use super::inputs::{Incoming, Inputs};
 use super::link::{LinkDriver, LinkNews};
+use super::stopping::Releases;
 use super::thread::{self, now};
 
 /// How long a stopped worker waits for its idle threads to end, and for its requests to cancel statements.
@@ -55,22 +56,28 @@ pub(crate) struct Channels {
     #[cfg_attr(not(feature = "async"), allow(dead_code, reason = "only a future can be dropped, and says so"))]
     pub(crate) inbox: Inbox,
     pub(crate) messages: Receiver<WorkerMessage>,
-    /// After [`Input::Abandoned`], what is still claimed. It is closed when waiting helps no more.
     #[cfg_attr(not(feature = "async"), allow(dead_code, reason = "only a future can be dropped"))]
-    pub(crate) remaining: crossbeam_channel::Receiver<Remaining>,
+    pub(crate) releases: Releases,
 }
 
-impl Channels {
-    /// Waits until the worker has stopped. For a worker whose handlers all run on threads.
-    #[cfg(feature = "blocking")]
-    pub(crate) async fn stopped(self) -> Result<ShutdownReport, Error> {
-        loop {
-            match self.messages.recv().await {
-                Ok(WorkerMessage::Stopped(result)) => return result,
-                // Can't happen without async handlers. Dropped runs report themselves as discarded.
-                Ok(WorkerMessage::Start(_) | WorkerMessage::StartBatch(_)) => {}
-                Err(_) => return Err(vanished()),
-            }
+/// Runs a worker whose handlers all run on threads, until it has stopped.
+#[cfg(feature = "blocking")]
+pub(crate) async fn run_on_threads<S: Send + Sync + 'static>(
+    rules: Rules,
+    database: Database,
+    handlers: BlockingHandlers<S>,
+    health: Health,
+    shutdown: CancellationToken,
+) -> Result<ShutdownReport, Error> {
+    // Keeps the state until the worker is gone, so that it is dropped last and on this thread.
+    let _state = Arc::clone(&handlers.state);
+    let channels = start(rules, database, handlers, health, shutdown)?;
+    loop {
+        match channels.messages.recv().await {
+            Ok(WorkerMessage::Stopped(result)) => return result,
+            // Can't happen without async handlers. Dropped runs report themselves as discarded.
+            Ok(WorkerMessage::Start(_) | WorkerMessage::StartBatch(_)) => {}
+            Err(_) => return Err(vanished()),
         }
     }
 }
@@ -143,7 +150,7 @@ pub(crate) fn start<S: Send + Sync + 'static>(
         drop(outbox.try_send(WorkerMessage::Stopped(result)));
     };
     thread::start("venturi-worker", make, end).inspect_err(log_end)?;
-    Ok(Channels { inbox, messages, remaining })
+    Ok(Channels { inbox, messages, releases: Releases(remaining) })
 }
 
 fn log_end(error: &Error) {

@@ -219,23 +219,6 @@ impl fmt::Debug for CancellationToken {
     }
 }
 
-/// Cancels the token when `stop` is ready or has panicked, and then waits forever.
-#[cfg(feature = "driver")]
-pub(crate) async fn cancel_at<T>(stop: impl Future, token: CancellationToken) -> T {
-    struct CancelOnDrop(CancellationToken);
-
-    impl Drop for CancelOnDrop {
-        fn drop(&mut self) {
-            self.0.cancel();
-        }
-    }
-
-    let cancel = CancelOnDrop(token);
-    stop.await;
-    drop(cancel);
-    std::future::pending().await
-}
-
 fn call(hook: Callback) {
     if let Err(panic) = guarded(hook) {
         log_safely(Level::Error, format_args!("a cancellation hook {panic}"));

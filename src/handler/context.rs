@@ -182,6 +182,12 @@ impl<C> Context<C> {
         self.facts.failures()
     }
 
+    /// The number of this attempt, which is one more than [`failure_count`](Self::failure_count). A pause begins no new one.
+    #[must_use]
+    pub fn attempt(&self) -> u32 {
+        self.failure_count().saturating_add(1)
+    }
+
     /// `true` when a failure of this run makes the job dead, because its attempts are used up. In a batch, that is true only of
     /// an error for this job, because a job survives an error that it shares with others.
     ///

@@ -1,15 +1,18 @@
 //! The result of a handler: an outcome or an error.
 
-mod wrapped;
+pub(crate) mod meaning;
 
 use std::error::Error as StdError;
 use std::fmt;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::ops::Deref;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use crate::job::retry_after::RetryAfter;
 use crate::limits::MAX_DELAY;
+use crate::text;
+
+use meaning::Meaning;
 
 /// The result of a run that did not fail.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,11 +64,13 @@ impl Outcome {
 /// `?` and `into()` turn any error, `&str`, `String` or `anyhow::Error` into a retryable `TaskError`. The journal gets
 /// the message of the error and of all its sources. A [`StepFailed`](crate::workflow::StepFailed) becomes permanent.
 ///
-/// `?` also turns it into an `anyhow::Error` or a `Box<dyn Error>`. It keeps its meaning there, also under anyhow's
-/// `context`. So a handler with these errors can run steps and waits, and fail with `bail!(TaskError::permanent("…"))`.
+/// `?` also turns it into an `anyhow::Error` or a `Box<dyn Error>`, and it can be a field of your own error, also with
+/// `#[from]` of thiserror. It keeps its meaning in any error that prints it or has it as a source. So a handler with such
+/// an error can run steps and waits, and fail with `bail!(TaskError::permanent("…"))`. Only a copy of its text, as in
+/// `anyhow!("{error}")`, is an ordinary error.
 ///
-/// Because of the first conversion, this type can't be a [`std::error::Error`] itself. Call [`source`](Self::source) to get
-/// the one inside.
+/// Because of the first conversion, this type can't be a [`std::error::Error`] itself, and can't become a
+/// `Box<dyn Error + Send + Sync>`. Call [`source`](Self::source) to get or downcast the error inside.
 ///
 /// ```
 /// use venturi::TaskError;
@@ -75,15 +80,13 @@ impl Outcome {
 /// }
 /// assert!(read("/nowhere").unwrap_err().is_permanent());
 /// ```
-pub struct TaskError {
+pub struct TaskError(RunError);
+
+/// A [`TaskError`] as a standard error.
+#[derive(Debug)]
+struct RunError {
     source: Box<dyn StdError + Send + Sync>,
-    permanent: bool,
-    panicked: bool,
-    pub(crate) retry_after: Option<RetryAfter>,
-    /// Says which of two errors was made first.
-    serial: u64,
-    /// The error of a step has it, so that its run can see when it is dropped.
-    token: Option<Arc<()>>,
+    meaning: Meaning,
 }
 
 /// The message of the error with which a wait ends its run.
@@ -91,15 +94,12 @@ const WAIT: &str = "the run ends here, and the job continues later; return this 
 
 impl TaskError {
     fn new(source: Box<dyn StdError + Send + Sync>, permanent: bool) -> Self {
-        static MADE: AtomicU64 = AtomicU64::new(0);
-        Self {
-            source,
-            permanent,
-            panicked: false,
-            retry_after: None,
-            serial: MADE.fetch_add(1, Ordering::Relaxed),
-            token: None,
-        }
+        Self(RunError { source, meaning: Meaning::new(permanent) })
+    }
+
+    /// As `from`, for an error that can't leave its thread. Only its message and its meaning are kept.
+    pub(crate) fn of_local(error: &(dyn StdError + 'static)) -> Self {
+        Self(RunError { source: text::chain(error).into(), meaning: Meaning::of(error) })
     }
 
     /// An error that may go away. The job is retried with backoff until it has failed too often.
@@ -127,22 +127,32 @@ impl TaskError {
     /// ```
     #[must_use]
     pub fn after(self, time: Duration) -> Self {
-        Self { retry_after: Some(RetryAfter { time: time.min(MAX_DELAY), is_minimum: false }), ..self }
+        self.with_delay(Some(RetryAfter { time: time.min(MAX_DELAY), is_minimum: false }))
     }
 
     /// The time that was given to [`after`](Self::after), or the cooldown of [`too_many_requests`](crate::Context::too_many_requests).
     #[must_use]
     pub fn retry_after(&self) -> Option<Duration> {
-        self.retry_after.map(|after| after.time)
+        self.delay().map(|after| after.time)
     }
 
-    pub(crate) fn into_permanent(self) -> Self {
-        Self { permanent: true, ..self }
+    pub(crate) fn delay(&self) -> Option<RetryAfter> {
+        self.0.meaning.retry_after
+    }
+
+    pub(crate) fn with_delay(mut self, delay: Option<RetryAfter>) -> Self {
+        self.0.meaning.retry_after = delay;
+        self
+    }
+
+    pub(crate) fn into_permanent(mut self) -> Self {
+        self.0.meaning.permanent = true;
+        self
     }
 
     /// A panic, as the layers around the handler see it.
     pub(crate) fn panicked(text: String) -> Self {
-        Self { panicked: true, ..Self::retryable(text) }
+        Self(RunError { source: text.into(), meaning: Meaning { panicked: true, ..Meaning::new(false) } })
     }
 
     /// The handler returns this error, and the worker makes a pause of it.
@@ -159,31 +169,29 @@ impl TaskError {
     }
 
     pub(crate) fn serial(&self) -> u64 {
-        self.serial
+        self.0.meaning.serial
     }
 
     /// Marks it as the error of a step. The result lives as long as the error.
     pub(crate) fn watch(&mut self) -> Weak<()> {
-        Arc::downgrade(self.token.get_or_insert_default())
+        Arc::downgrade(self.0.meaning.token.get_or_insert_default())
     }
 
     pub(crate) fn is_from_step(&self) -> bool {
-        self.token.is_some()
+        self.0.meaning.token.is_some()
     }
 
     /// An error that ends the job in the same way, with the same message.
     pub(crate) fn copy(&self) -> Self {
-        Self {
-            retry_after: self.retry_after,
-            panicked: self.panicked,
-            ..Self::new(self.to_string().into(), self.permanent)
-        }
+        let Meaning { permanent, panicked, retry_after, .. } = self.0.meaning;
+        let meaning = Meaning { panicked, retry_after, ..Meaning::new(permanent) };
+        Self(RunError { source: self.to_string().into(), meaning })
     }
 
     /// `true` when the job becomes dead without another try.
     #[must_use]
     pub fn is_permanent(&self) -> bool {
-        self.permanent
+        self.0.meaning.permanent
     }
 
     /// `true` when the handler or a middleware panicked. The worker's panic policy then decides what happens to the
@@ -192,32 +200,105 @@ impl TaskError {
     /// Only middleware sees such an error. Its text has the message of the panic.
     #[must_use]
     pub fn is_panic(&self) -> bool {
-        self.panicked
+        self.0.meaning.panicked
     }
 
     /// The error that the handler returned.
     #[must_use]
     pub fn source(&self) -> &(dyn StdError + Send + Sync + 'static) {
-        &*self.source
+        &*self.0.source
     }
 }
 
 impl<E: Into<Box<dyn StdError + Send + Sync>>> From<E> for TaskError {
     fn from(source: E) -> Self {
-        Self::of_any(source.into())
+        let source: Box<dyn StdError + Send + Sync> = source.into();
+        Self(RunError { meaning: Meaning::of(&*source), source })
+    }
+}
+
+/// Lets `?` return a `TaskError` from a function with anyhow's error. It keeps its meaning.
+impl From<TaskError> for anyhow::Error {
+    fn from(error: TaskError) -> Self {
+        Self::new(error.0)
+    }
+}
+
+/// Lets `?` return a `TaskError` from a function with this error. It keeps its meaning.
+impl From<TaskError> for Box<dyn StdError> {
+    fn from(error: TaskError) -> Self {
+        Box::new(error.0)
+    }
+}
+
+/// Lets it be the source of your own error, as with `#[from]` of thiserror. To downcast, call [`source`](Self::source).
+impl Deref for TaskError {
+    type Target = dyn StdError + Send + Sync;
+
+    fn deref(&self) -> &Self::Target {
+        &self.0
     }
 }
 
 impl fmt::Debug for TaskError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("TaskError").field("source", &self.source).field("permanent", &self.permanent).finish()
+        f.debug_struct("TaskError")
+            .field("source", &self.0.source)
+            .field("permanent", &self.0.meaning.permanent)
+            .finish()
     }
 }
 
 /// The error and its sources, outermost first.
 impl fmt::Display for TaskError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&wrapped::message(&*self.source))
+        if self.0.reports_meaning() { Ok(()) } else { f.write_str(&text::chain(self.source())) }
+    }
+}
+
+impl RunError {
+    fn reports_meaning(&self) -> bool {
+        Meaning::report(|| self.meaning.clone())
+    }
+}
+
+/// It stands for the error inside, and has its message and its sources.
+impl fmt::Display for RunError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.reports_meaning() { Ok(()) } else { fmt::Display::fmt(&self.source, f) }
+    }
+}
+
+impl StdError for RunError {
+    fn source(&self) -> Option<&(dyn StdError + 'static)> {
+        self.source.source()
+    }
+}
+
+/// anyhow's `context` for the result of a step or a wait, which anyhow's own trait doesn't take. Each prelude has it.
+///
+/// The error keeps its meaning, as it does with `?`.
+pub trait ErrorContext<T> {
+    /// Puts this message in front of the error.
+    ///
+    /// # Errors
+    /// If `self` is one.
+    fn context(self, message: impl fmt::Display + Send + Sync + 'static) -> anyhow::Result<T>;
+
+    /// The same, with a message that is made only for an error.
+    ///
+    /// # Errors
+    /// If `self` is one.
+    fn with_context<M: fmt::Display + Send + Sync + 'static>(self, message: impl FnOnce() -> M) -> anyhow::Result<T>;
+}
+
+impl<T> ErrorContext<T> for Result<T, TaskError> {
+    fn context(self, message: impl fmt::Display + Send + Sync + 'static) -> anyhow::Result<T> {
+        self.with_context(|| message)
+    }
+
+    fn with_context<M: fmt::Display + Send + Sync + 'static>(self, message: impl FnOnce() -> M) -> anyhow::Result<T> {
+        self.map_err(|error| anyhow::Error::from(error).context(message()))
     }
 }
 

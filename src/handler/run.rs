@@ -85,7 +85,8 @@ pub(crate) fn conclude<C: Serialize>(context: &mut Context<C>, result: Result<Ou
 /// Adds what the run knows about a retry, beyond the error that the handler has returned.
 fn with_verdict<C>(mut error: TaskError, context: &Context<C>) -> TaskError {
     if let Some(steps) = context.steps() {
-        error.retry_after = steps.retry_after(error.retry_after);
+        let delay = steps.retry_after(error.delay());
+        error = error.with_delay(delay);
     }
     if context.must_not_retry { error.into_permanent() } else { error }
 }
@@ -94,7 +95,7 @@ fn failed(error: TaskError) -> Result<RunEnd, String> {
     if error.is_panic() {
         return Err(error.to_string());
     }
-    let (permanent, retry_after) = (error.is_permanent(), error.retry_after);
+    let (permanent, retry_after) = (error.is_permanent(), error.delay());
     let message = guarded(|| error.to_string());
     // If both calls panic, report the first panic.
     let dropped = Contained::new(error).end();

@@ -351,7 +351,7 @@ mod tests {
         }
         assert_eq!("100/60s".parse::<Rate>().unwrap(), Rate { starts: 100, period: MINUTE, burst: 1 });
         for text in
-            ["", "100", "100/", "100/m", "/1m", "-1/1m", "100/1us", "100/1m burst", "100/1m burst x", "100 / 1m"]
+            ["", "100", "100/", "100/x", "/1m", "-1/1m", "100/1us", "100/1m burst", "100/1m burst x", "100 / 1m"]
         {
             assert!(text.parse::<Rate>().unwrap_err().to_string().contains("100/1m burst 10"), "{text}");
         }

@@ -1,6 +1,8 @@
 //! Jobs as data: the task, its options, its states, its journal, and the filters that choose jobs.
 #![deny(clippy::disallowed_methods)]
 
+#[cfg(feature = "derive")]
+pub(crate) mod any_name;
 pub(crate) mod backoff;
 pub(crate) mod batch;
 pub(crate) mod claimed;

@@ -109,18 +109,8 @@ pub(crate) fn escaped_json(json: &Json) -> Option<Json> {
 
 /// Joins an error and its sources as `outer: inner: innermost`. A source is left out if its text is already there.
 pub(crate) fn chain(error: &(dyn Error + 'static)) -> String {
-    joined(causes(error))
-}
-
-/// The error itself, and then its sources. They may form a circle, so their number is limited.
-pub(crate) fn causes<'a>(error: &'a (dyn Error + 'static)) -> impl Iterator<Item = &'a (dyn Error + 'static)> {
-    std::iter::successors(Some(error), |error| (*error).source()).take(MAX_CHAIN + 1)
-}
-
-/// As [`chain`], for some of the causes.
-pub(crate) fn joined<'a>(mut causes: impl Iterator<Item = &'a (dyn Error + 'static)>) -> String {
-    let mut text = causes.next().map(ToString::to_string).unwrap_or_default();
-    for cause in causes {
+    let mut text = error.to_string();
+    for cause in causes(error).skip(1) {
         let said = cause.to_string();
         if !text.contains(&said) {
             text.push_str(": ");
@@ -128,6 +118,11 @@ pub(crate) fn joined<'a>(mut causes: impl Iterator<Item = &'a (dyn Error + 'stat
         }
     }
     text
+}
+
+/// The error itself, and then its sources. They may form a circle, so their number is limited.
+pub(crate) fn causes<'a>(error: &'a (dyn Error + 'static)) -> impl Iterator<Item = &'a (dyn Error + 'static)> {
+    std::iter::successors(Some(error), |error| (*error).source()).take(MAX_CHAIN + 1)
 }
 
 /// The message of a panic.

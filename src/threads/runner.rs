@@ -6,7 +6,7 @@ use crate::handler::batch::{BatchCall, BatchRuns, Returned};
 use crate::handler::context::{Context, WorkerHandle};
 use crate::handler::current::as_job;
 use crate::handler::ending::{end_batch, outcome};
-use crate::handler::function::arguments::Call;
+use crate::handler::function::arguments::CallWith;
 use crate::handler::function::lent;
 use crate::handler::function::returned::IntoOutcome;
 use crate::handler::middleware::batches::BlockingBatchNext;
@@ -42,14 +42,14 @@ impl<S> BlockingRunner<S> {
     pub(crate) fn of_function<T: Task, F, Arguments, Output>(function: F) -> Self
     where
         F: Send + Sync + 'static,
-        for<'a> &'a F: Call<'a, T, S, Arguments, Returned: IntoOutcome<Output>>,
+        for<'a> &'a F: CallWith<'a, T, S, Arguments, Returned: IntoOutcome<Output>>,
     {
         // What a closure has captured may panic when it is dropped.
         let function = Contained::new(function);
         Self::Job(Box::new(move |job, worker, state| {
             let Some(function) = function.get() else { return RunReport::new(RunEnd::NotStarted) };
             run::<S, T>(job, worker, state, &|task, context, state| {
-                Call::call(function, lent(task.take())?, context, state).into_outcome()
+                CallWith::call(function, lent(task.take())?, context, state).into_outcome()
             })
         }))
     }

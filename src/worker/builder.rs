@@ -12,12 +12,12 @@ use crate::worker::settings::{Config, worker_name};
 ///
 /// There is one text for both front-ends, so they always have the same settings.
 #[cfg(feature = "driver")]
+#[rustfmt::skip] // The compiler quotes the first line of a method, with its comment, if an argument has the wrong type.
 macro_rules! builder_setters {
     () => {
         /// The database whose queue this worker serves. Default: the one in `DATABASE_URL`.
         #[must_use]
-        pub fn database(
-            // With a pool of sqlx, pass `venturi_queue_sqlx::database(&pool)?`.
+        pub fn database( // With a pool of sqlx, pass `venturi_queue_sqlx::database(&pool)?`.
             mut self,
             database: $crate::connection::database::Database,
         ) -> Self {
@@ -252,8 +252,7 @@ macro_rules! builder_setters {
         #[cfg(feature = "schedules")]
         #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
         #[must_use]
-        pub fn schedule(
-            // Complete a `ScheduleBuilder` with `.of(task)`.
+        pub fn schedule( // Complete a `ScheduleBuilder` with `.of(task)`.
             mut self,
             schedule: $crate::features::registry::Schedule,
         ) -> Self {
@@ -275,7 +274,9 @@ macro_rules! builder_setters {
             expression: &str,
             task: impl Into<$crate::job::submit::Submit<'a, T>>,
         ) -> Self {
-            let schedule = $crate::features::registry::Schedule::cron(name, expression).map(|times| times.of(task));
+            use $crate::features::registry::Schedule;
+
+            let schedule = Schedule::cron(name, expression).map(|times| times.of(task));
             self.config.features.schedules.given.push(schedule.map_err(|error| error.to_string()));
             self
         }

@@ -156,7 +156,8 @@ impl Engine {
 
     pub(crate) fn remaining(&mut self) -> Remaining {
         let cx = &self.cx;
-        Remaining::new(cx, self.duties.iter().any(|duty| duty.delays_stop(cx)))
+        let has_statement = self.duties.iter().any(|duty| duty.delays_stop(cx));
+        Remaining::new(cx, &self.duties.exchanger.duty, has_statement)
     }
 
     #[cfg(test)]

@@ -120,6 +120,10 @@ impl Exchanger {
         self.settler.has(id)
     }
 
+    pub(super) fn has_met_lock(&self, id: RunId) -> bool {
+        self.settler.has_met_lock(id)
+    }
+
     pub(super) fn give_up(&mut self, cx: &WorkerContext) {
         self.settler.give_up(cx);
     }

@@ -1,6 +1,7 @@
 //! What a stopping worker has not given back yet.
 
 use super::context::WorkerContext;
+use super::exchange::Exchanger;
 use super::runs::run::RowState;
 use crate::job::id::JobId;
 
@@ -10,7 +11,7 @@ pub(crate) struct Remaining {
     pub(crate) jobs: Vec<RemainingJob>,
     /// A statement has to end before the worker may stop. It may be a claim, whose jobs are not
     /// known yet, or the notification that tells other workers of the released ones.
-    pub(crate) awaits_statement: bool,
+    pub(crate) has_statement: bool,
 }
 
 #[derive(Debug)]
@@ -25,27 +26,35 @@ pub(crate) struct RemainingJob {
 pub(crate) enum Cause {
     ThreadRuns,
     FutureRuns,
+    RowLocked,
     NotStored,
 }
 
 impl Remaining {
-    pub(super) fn new(cx: &WorkerContext, awaits_statement: bool) -> Self {
+    pub(super) fn new(cx: &WorkerContext, exchanger: &Exchanger, has_statement: bool) -> Self {
         let mut jobs = Vec::new();
         for (id, run) in cx.runs.iter() {
             let is_blocking = cx.rules.kinds.get(run.kind).is_some_and(|kind| kind.blocking);
             let cause = match run.row {
                 RowState::Claimed if is_blocking => Cause::ThreadRuns,
                 RowState::Claimed => Cause::FutureRuns,
+                RowState::Unsettled if exchanger.has_met_lock(id) => Cause::RowLocked,
                 RowState::Unsettled => Cause::NotStored,
                 RowState::Completed | RowState::Done | RowState::Gone => continue,
             };
             jobs.push(RemainingJob { id: id.job_id(), kind: cx.rules.kind_name(run.kind), cause });
         }
-        Self { jobs, awaits_statement }
+        Self { jobs, has_statement }
+    }
+
+    /// True if some jobs wait for a transaction, and all others for their threads.
+    pub(crate) fn has_only_locks(&self) -> bool {
+        let mut causes = self.jobs.iter().map(|job| job.cause).filter(|cause| *cause != Cause::ThreadRuns).peekable();
+        causes.peek().is_some() && causes.all(|cause| cause == Cause::RowLocked)
     }
 
     /// True if a short wait can't help, because the job of a running thread is never released.
     pub(crate) fn has_only_threads(&self) -> bool {
-        !self.awaits_statement && self.jobs.iter().all(|job| job.cause == Cause::ThreadRuns)
+        !self.has_statement && self.jobs.iter().all(|job| job.cause == Cause::ThreadRuns)
     }
 }

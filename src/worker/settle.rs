@@ -129,6 +129,11 @@ impl Settler {
         self.pending.contains_key(&id)
     }
 
+    /// True if another transaction had locked the row when this result was sent.
+    pub(super) fn has_met_lock(&self, id: RunId) -> bool {
+        self.pending.get(&id).is_some_and(|it| it.locked > 0)
+    }
+
     /// The runs whose results are not answered yet.
     pub(super) fn runs(&self) -> impl Iterator<Item = RunId> {
         self.pending.keys().copied()

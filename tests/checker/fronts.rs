@@ -45,6 +45,23 @@ impl<const KIND: usize, const NAMES: u8> r#async::Handler<State> for Job<KIND, N
     }
 }
 
+/// Each error and each wait passes through anyhow.
+pub(super) fn on_thread<const KIND: usize, const NAMES: u8>(
+    job: Job<KIND, NAMES>,
+    context: &mut Run,
+    state: &State,
+) -> anyhow::Result<Outcome> {
+    Ok(blocking::Handler::handle(&job, context, state)?)
+}
+
+pub(super) async fn as_future<const KIND: usize, const NAMES: u8>(
+    job: Job<KIND, NAMES>,
+    context: &mut Run,
+    state: &State,
+) -> anyhow::Result<Outcome> {
+    Ok(r#async::Handler::handle(&job, context, state).await?)
+}
+
 type Run = Context<Carry>;
 type Tried<T> = Result<T, TaskError>;
 

@@ -12,6 +12,7 @@ use venturi::{
     blocking,
 };
 
+use super::fronts::{as_future, on_thread};
 use super::handler::State;
 use super::history::{Cooldown, History, WorkerLog, now};
 use super::names::Names;
@@ -39,9 +40,16 @@ pub(super) struct Worker {
 }
 
 macro_rules! register {
-    ($it:ident, $kind:ident, $share:ident, $names:ident) => {{
+    ($it:ident, $kind:ident, $share:ident, $names:ident, $function:ident if $has_functions:ident) => {{
         const NAMES: u8 = Names::$names as u8;
         match $share {
+            None if $has_functions => with_kind!(K = $kind, $it.register_fn($function::<K, NAMES>)),
+            Some(Share::AtMostOne) if $has_functions => {
+                with_kind!(K = $kind, $it.register_fn($function::<K, NAMES>).cap::<Job<K, NAMES>>(1))
+            }
+            Some(Share::AtLeastOne | Share::OneForEach) if $has_functions => {
+                with_kind!(K = $kind, $it.register_fn($function::<K, NAMES>).reserve::<Job<K, NAMES>>(1))
+            }
             None => with_kind!(K = $kind, $it.register::<Job<K, NAMES>>()),
             Some(Share::AtMostOne) => with_kind!(K = $kind, $it.register_capped::<Job<K, NAMES>>(1)),
             Some(Share::AtLeastOne | Share::OneForEach) => {
@@ -73,8 +81,10 @@ impl Worker {
         let state = state_of(stage, number, &proxy);
         DECLARED.set(code);
         RETRIES.set(setup.retries);
+        // Traits and functions take turns, so that each continues the jobs of the other.
+        let has_functions = number % 2 == 1;
         macro_rules! build {
-            ($front:ident) => {{
+            ($front:ident, $function:ident) => {{
                 let mut it = $front::Worker::builder(state)
                     .database(if spec.deaf { database.listen(false) } else { database })
                     .claimed_by(number.to_string())
@@ -101,9 +111,9 @@ impl Worker {
                 for (place, &kind) in spec.kinds.iter().enumerate() {
                     let share = spec.share.filter(|it| place == 0 || *it == Share::OneForEach && spec.kinds.len() == 2);
                     it = match names {
-                        Names::Current => register!(it, kind, share, Current),
-                        Names::Both => register!(it, kind, share, Both),
-                        Names::Former => register!(it, kind, share, Former),
+                        Names::Current => register!(it, kind, share, Current, $function if has_functions),
+                        Names::Both => register!(it, kind, share, Both, $function if has_functions),
+                        Names::Former => register!(it, kind, share, Former, $function if has_functions),
                     };
                 }
                 it.build()?
@@ -112,10 +122,10 @@ impl Worker {
         let shutdown = CancellationToken::new();
         let token = shutdown.clone();
         let thread = if spec.futures || setup.only_futures {
-            let worker = build!(r#async);
-            thread::spawn(move || block_on(worker.run(token)))
+            let worker = build!(r#async, as_future);
+            thread::spawn(move || block_on(worker.run_until(token.cancelled())))
         } else {
-            let worker = build!(blocking);
+            let worker = build!(blocking, on_thread);
             thread::spawn(move || worker.run(token))
         };
         Ok(Self {

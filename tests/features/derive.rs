@@ -64,6 +64,53 @@ fn a_lane_is_any_expression_with_the_task() {
 }
 
 #[test]
+fn a_lane_or_a_key_is_converted_if_its_type_says_how_and_otherwise_printed() {
+    use std::net::Ipv4Addr;
+
+    #[derive(Clone, Serialize, Deserialize, thiserror::Error, Debug)]
+    #[error("printed")]
+    struct Customer;
+
+    impl From<Customer> for Lane {
+        fn from(_: Customer) -> Self {
+            Self::new("converted")
+        }
+    }
+
+    #[derive(Serialize, Deserialize, Task)]
+    #[task(kind = "own", lane = self.0, dedup_key = self.0)]
+    struct Own(Customer);
+
+    #[derive(Serialize, Deserialize, Task)]
+    #[task(kind = "foreign", lane = self.0, dedup_key = self.1.len())]
+    struct Foreign(Ipv4Addr, String);
+
+    let (own, foreign) = (Own(Customer), Foreign(Ipv4Addr::LOCALHOST, "abc".into()));
+    assert_eq!((own.lane(), own.dedup_key()), (Some("converted".into()), Some("printed".into())));
+    assert_eq!((foreign.lane(), foreign.dedup_key()), (Some("127.0.0.1".into()), Some("3".into())));
+}
+
+#[test]
+fn limits_can_be_named_directly_and_add_to_a_value() {
+    const MOST: u32 = 40;
+
+    #[derive(Serialize, Deserialize, Task)]
+    #[task(kind = "direct", per_lane = 3, in_all = MOST, lane = self.0)]
+    #[task(rate_per_lane = "100/5m burst 10", rate_in_all = "10/s")]
+    struct Direct(u64);
+
+    #[derive(Serialize, Deserialize, Task)]
+    #[task(kind = "booking", lane = "all", ordered, limits = Limits::none().on_dead(venturi::OnDead::Stop))]
+    struct Booking;
+
+    let (second, limits) = (Duration::from_secs(1), Direct::limits());
+    let rates = Limits::none().rate_per_lane(100, 300 * second).burst(10).rate_in_all(10, second);
+    assert_eq!(limits, rates.per_lane(3).in_all(MOST));
+    assert_eq!(limits.rate_in_all, "10/s".parse().ok(), "the CLI reads the same text");
+    assert_eq!(Booking::limits(), Limits::none().ordered().on_dead(venturi::OnDead::Stop));
+}
+
+#[test]
 fn a_task_may_be_generic() {
     fn kind<T: Clone + Serialize + DeserializeOwned + Send + Sync + 'static>(values: Vec<T>) -> &'static str {
         fn of<T: Task>(_: &T) -> &'static str {

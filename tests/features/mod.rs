@@ -6,6 +6,7 @@ mod coalescing;
 mod cooldowns;
 mod derive;
 mod doctor;
+mod functions;
 mod import;
 mod inspection;
 mod keys;

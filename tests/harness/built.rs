@@ -27,8 +27,9 @@ pub(crate) fn example(name: &str) -> &'static Path {
 /// The arguments that let rustc compile a user of the library.
 pub(crate) fn library_arguments() -> Vec<String> {
     let folders = BTreeSet::from_iter(ARTIFACTS.iter().flat_map(files).filter_map(Path::parent));
-    let library = files(artifact("lib", "venturi")).map(|file| format!("--extern=venturi={}", file.display()));
-    library.chain(folders.iter().map(|folder| format!("-Ldependency={}", folder.display()))).collect()
+    let library = |name| files(artifact("lib", name)).map(move |file| format!("--extern={name}={}", file.display()));
+    let libraries = ["venturi", "anyhow"].into_iter().flat_map(library);
+    libraries.chain(folders.iter().map(|folder| format!("-Ldependency={}", folder.display()))).collect()
 }
 
 fn artifact(kind: &str, name: &str) -> &'static Value {

@@ -40,6 +40,20 @@ fn jobs_are_released_however_smol_drops_the_worker() {
     }
 }
 
+/// The client needs the one thread of the runtime to roll back.
+#[test]
+fn a_job_that_its_dropped_handler_has_locked_is_released_after_the_runtime_has_ended() {
+    for way in ["select", "spawn"] {
+        let schema = SpareSchema::new();
+        let queue = venturi::blocking::Queue::lazy(&schema.database());
+        let url = cluster::shared_url().unwrap();
+        queue.enqueue_many((0..3).map(|_| HangInTransaction(url.clone()))).unwrap();
+        let said = Program::start(&format!("tokio one {way}"), &schema).end();
+        let stats = queue.stats().unwrap().total();
+        assert_eq!((stats.ready, stats.claimed), (3, 0), "{way}: {said}");
+    }
+}
+
 #[test]
 fn a_server_that_does_not_answer_delays_the_end_briefly_and_a_warning_names_the_jobs() {
     let schema = SpareSchema::new();
@@ -135,6 +149,19 @@ struct HangTogether;
 #[task(kind = "block")]
 struct Block;
 
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "hang_in_transaction")]
+struct HangInTransaction(String);
+
+async fn hang_in_transaction(task: HangInTransaction, context: &mut Context, begun: &Sender<()>) -> anyhow::Result<()> {
+    let (mut client, connection) = tokio_postgres::connect(&task.0, NoTls).await?;
+    tokio::spawn(connection);
+    let transaction = client.transaction().await?;
+    context.complete_in(&transaction).await?;
+    hang(Hang, begun).await;
+    Ok(())
+}
+
 async fn hang(_: Hang, begun: &Sender<()>) {
     _ = begun.try_send(());
     pending().await
@@ -170,6 +197,7 @@ fn a_program() {
     let builder = Worker::recommended(begun)
         .database(Database::new(&url).unwrap().schema(&schema).unwrap())
         .register_fn(hang)
+        .register_fn(hang_in_transaction)
         .register_fn(block)
         .register_batch::<HangTogether>(Batch::up_to(10));
     let signal = signal(has_begun);
@@ -190,7 +218,7 @@ async fn run(builder: Setup) {
 fn on_tokio(builder: Setup, threads: &str, way: &str, signal: impl Future<Output = ()>) {
     let mut runtime = if threads == "one" { Builder::new_current_thread() } else { Builder::new_multi_thread() };
     let run = run(builder.spawner(tokio::spawn));
-    runtime.build().unwrap().block_on(async {
+    runtime.enable_all().build().unwrap().block_on(async {
         let stop = async {
             signal.await;
             assert!(!way.ends_with("panic"), "main panics");

@@ -22,6 +22,17 @@ fn a_payload_comes_from_the_arguments_a_file_or_standard_input() {
 }
 
 #[test]
+fn a_payload_may_follow_the_kind_without_its_option() {
+    let place = Place::new();
+    for payload in ["{\"to\": 1}", "-5", "-"] {
+        let done = place.venturi_reading(&["enqueue", "mail", payload, "--priority", "low"], "[\"piped\"]");
+        assert_eq!(done.code, 0, "{payload}: {}", done.err);
+    }
+    let stored = "SELECT string_agg(payload::text, ' ' ORDER BY id) FROM {schema}.jobs";
+    assert_eq!(place.value::<String>(stored), "{\"to\": 1} -5 [\"piped\"]");
+}
+
+#[test]
 fn no_more_of_a_payload_is_read_than_can_be_stored() {
     let place = Place::new();
     let file = std::env::temp_dir().join(format!("{}_large.json", place.schema));
@@ -156,8 +167,11 @@ fn a_job_belongs_to_the_trace_that_is_given() {
 fn an_impossible_job_is_refused_with_exit_code_two() {
     let place = Place::new();
     let long = "k".repeat(201);
-    let cases: [&[&str]; 12] = [
+    let cases: [&[&str]; 15] = [
         &["enqueue"],
+        &["enqueue", "mail", "{"],
+        &["enqueue", "mail", "1", "--payload", "2"],
+        &["enqueue", "mail", "1", "--lines", "-"],
         &["enqueue", ""],
         &["enqueue", "mail", "--payload", "{"],
         &["enqueue", "mail", "--payload", "@/nowhere/at/all"],

@@ -54,9 +54,8 @@ impl<C> Context<C> {
             }
             _ => String::new(),
         };
-        let mut error = TaskError::retryable(format!("{RETRY_LATER}{remark}"));
-        error.retry_after = Some(RetryAfter { time, is_minimum: true });
-        error
+        let error = TaskError::retryable(format!("{RETRY_LATER}{remark}"));
+        error.with_delay(Some(RetryAfter { time, is_minimum: true }))
     }
 
     /// Lets no worker start a job of this job's lane for this time. [`too_many_requests`](Self::too_many_requests) calls it for a 429.

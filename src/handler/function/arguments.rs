@@ -16,7 +16,7 @@ use crate::job::task::Task;
     note = "the context comes before the state; for a task with `carry = C` it is `&mut Context<C>`",
     note = "the state is what the worker was given, as in `Worker::recommended(state)`; here it is `{S}`"
 )]
-pub trait Call<'a, T: Task, S, Form> {
+pub trait CallWith<'a, T: Task, S, Form> {
     type Returned;
 
     fn call(self, task: T, context: &'a mut Context<T::Carry>, state: &'a S) -> Self::Returned;
@@ -28,25 +28,25 @@ pub struct Absent;
 
 /// It takes `&mut Context`.
 #[derive(Debug)]
-pub struct Exclusive;
+pub struct ContextMut;
 
 /// It takes `&Context`.
 #[derive(Debug)]
-pub struct Shared;
+pub struct ContextRef;
 
 /// It takes `&X`. That is the state, or what the state points to, as with `Arc<X>`.
 #[derive(Debug)]
-pub struct Borrowed<X: ?Sized>(PhantomData<X>);
+pub struct StateRef<X: ?Sized>(PhantomData<X>);
 
 /// It takes a clone of the state.
 #[derive(Debug)]
-pub struct Cloned;
+pub struct StateClone;
 
-/// Implements [`Call`] for one form of the context, with each form of the state.
+/// Implements [`CallWith`] for one form of the context, with each form of the state.
 macro_rules! calls {
     ($form:ty, $context:pat $(, $argument:ident: $type:ty)?) => {
         #[diagnostic::do_not_recommend]
-        impl<'a, T: Task, S, F, R> Call<'a, T, S, ($form, Absent)> for F
+        impl<'a, T: Task, S, F, R> CallWith<'a, T, S, ($form, Absent)> for F
         where
             F: FnOnce(T $(, $type)?) -> R,
         {
@@ -58,7 +58,7 @@ macro_rules! calls {
         }
 
         #[diagnostic::do_not_recommend]
-        impl<'a, T: Task, S: Borrow<X>, X: ?Sized + 'a, F, R> Call<'a, T, S, ($form, Borrowed<X>)> for F
+        impl<'a, T: Task, S: Borrow<X>, X: ?Sized + 'a, F, R> CallWith<'a, T, S, ($form, StateRef<X>)> for F
         where
             F: FnOnce(T $(, $type)?, &'a X) -> R,
         {
@@ -70,7 +70,7 @@ macro_rules! calls {
         }
 
         #[diagnostic::do_not_recommend]
-        impl<'a, T: Task, S: Clone, F, R> Call<'a, T, S, ($form, Cloned)> for F
+        impl<'a, T: Task, S: Clone, F, R> CallWith<'a, T, S, ($form, StateClone)> for F
         where
             F: FnOnce(T $(, $type)?, S) -> R,
         {
@@ -84,5 +84,5 @@ macro_rules! calls {
 }
 
 calls!(Absent, _);
-calls!(Exclusive, context, context: &'a mut Context<T::Carry>);
-calls!(Shared, context, context: &'a Context<T::Carry>);
+calls!(ContextMut, context, context: &'a mut Context<T::Carry>);
+calls!(ContextRef, context, context: &'a Context<T::Carry>);

@@ -10,7 +10,7 @@ use crate::handler::outcome::{Outcome, TaskError};
     label = "expected `()` or an `Outcome`, alone or in a `Result`",
     note = "the error may be `TaskError`, `anyhow::Error`, `Box<dyn Error>`, a text, or any `Error + Send + Sync`",
     note = "to give a value to the caller, call `context.set_result(&value)`",
-    note = "an `async fn` needs the worker of `venturi::r#async`"
+    note = "a function that is `async` needs the worker of `venturi::r#async`"
 )]
 pub trait IntoOutcome<Form> {
     fn into_outcome(self) -> Result<Outcome, TaskError>;

@@ -1,101 +1,83 @@
-//! Lets a [`TaskError`] pass through `anyhow::Error` or `Box<dyn Error>` without losing its meaning.
+//! Finds out what an error means for its job, also inside the application's own errors.
 //!
-//! A handler that returns `anyhow::Result` turns the errors of its steps and waits into anyhow's,
-//! and the runner turns that one back. anyhow hands its error over in a box whose outermost layer
-//! can't be downcast, but whose sources can. So the original travels as a source:
+//! A handler that returns `anyhow::Result` turns the errors of its steps into anyhow's, and the
+//! runner turns that one back. A permanent error must still be permanent then. Downcasts can't find
+//! it: anyhow's box hides its outermost error, and neither `.context(error)` nor
+//! `#[error("{0}")] Job(TaskError)` makes it a source.
 //!
-//! ```text
-//! card declined             Wrapped, with the message of the original
-//! a retry would not help    Original, which is the TaskError
-//! status 402                the sources of that message, if it has any
-//! ```
+//! But each such wrapper prints the error or has it as a source. So the conversion prints each cause
+//! into nothing, and a `TaskError` that is printed meanwhile reports its meaning.
 
+use std::cell::Cell;
 use std::error::Error as StdError;
-use std::fmt;
+use std::fmt::{self, Write};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
-use super::TaskError;
-use crate::handler::steps::attempts::FailedForGood;
+use crate::job::retry_after::RetryAfter;
 use crate::text;
 
-#[derive(Debug)]
-struct Wrapped(Original);
+/// All of a `TaskError` but its message.
+#[derive(Clone, Debug)]
+pub(crate) struct Meaning {
+    pub(super) permanent: bool,
+    pub(super) panicked: bool,
+    pub(super) retry_after: Option<RetryAfter>,
+    /// Says which of two errors was made first.
+    pub(super) serial: u64,
+    /// The error of a step has it, so that its run can see when it is dropped.
+    pub(super) token: Option<Arc<()>>,
+}
 
-#[derive(Debug)]
-struct Original(TaskError);
+thread_local! {
+    /// The meanings that were reported. `None` means that nobody searches on this thread.
+    static REPORTED: Cell<Option<Vec<Meaning>>> = const { Cell::new(None) };
+}
 
-/// Lets `?` return a `TaskError` from a function with anyhow's error. It keeps its meaning.
-impl From<TaskError> for anyhow::Error {
-    fn from(error: TaskError) -> Self {
-        Self::new(Wrapped(Original(error)))
+impl Meaning {
+    pub(crate) fn new(permanent: bool) -> Self {
+        static MADE: AtomicU64 = AtomicU64::new(0);
+        let serial = MADE.fetch_add(1, Ordering::Relaxed);
+        Self { permanent, panicked: false, retry_after: None, serial, token: None }
+    }
+
+    /// The outermost cause that has a meaning decides. Without one, the error is retryable.
+    pub(super) fn of(error: &(dyn StdError + 'static)) -> Self {
+        text::causes(error).find_map(Self::printed_by).unwrap_or_else(|| Self::new(false))
+    }
+
+    fn printed_by(cause: &(dyn StdError + 'static)) -> Option<Self> {
+        let _outer = Restore(REPORTED.try_with(|reported| reported.replace(Some(Vec::new()))).ok()?);
+        _ = write!(Nowhere, "{cause}");
+        let reported = REPORTED.take()?;
+        // An error may list several. A retry can help if it helps one of them.
+        reported.into_iter().min_by_key(|meaning| meaning.permanent)
+    }
+
+    /// Call it from `Display`. `true` means that a search has taken the meaning. Print nothing then,
+    /// because the errors inside would report theirs, too.
+    pub(crate) fn report(meaning: impl FnOnce() -> Self) -> bool {
+        let Some(mut reported) = REPORTED.try_with(Cell::take).ok().flatten() else { return false };
+        reported.push(meaning());
+        REPORTED.set(Some(reported));
+        true
     }
 }
 
-/// Lets `?` return a `TaskError` from a function with this error. It keeps its meaning.
-impl From<TaskError> for Box<dyn StdError> {
-    fn from(error: TaskError) -> Self {
-        Box::new(Wrapped(Original(error)))
+/// The application's `Display` may panic, or may convert another error.
+struct Restore(Option<Vec<Meaning>>);
+
+impl Drop for Restore {
+    fn drop(&mut self) {
+        REPORTED.set(self.0.take());
     }
 }
 
-impl TaskError {
-    /// An error that is permanent, or has a time for its retry, if one of its causes says so.
-    pub(super) fn of_any(source: Box<dyn StdError + Send + Sync>) -> Self {
-        let meaning = Self::meaning_of(&*source);
-        Self { source, ..meaning }
-    }
+struct Nowhere;
 
-    /// The same for an error that can't leave its thread. Only its message is kept.
-    pub(crate) fn of_local(error: &(dyn StdError + 'static)) -> Self {
-        Self { source: message(error).into(), ..Self::meaning_of(error) }
-    }
-
-    /// The outermost cause that has a meaning decides. The result has no message yet.
-    fn meaning_of(error: &(dyn StdError + 'static)) -> Self {
-        for cause in text::causes(error) {
-            if let Some(Original(original)) = cause.downcast_ref() {
-                return Self { source: "".into(), token: original.token.clone(), ..*original };
-            }
-            // Each replay gets the same `StepFailed`, so a retry would change nothing.
-            if cause.is::<FailedForGood>() {
-                return Self::permanent("");
-            }
-        }
-        Self::retryable("")
-    }
-}
-
-/// The error and its sources, without those that only carry a meaning.
-pub(super) fn message(error: &(dyn StdError + 'static)) -> String {
-    text::joined(text::causes(error).filter(|cause| !cause.is::<Original>()))
-}
-
-impl fmt::Display for Wrapped {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self(Original(error)) = self;
-        fmt::Display::fmt(&error.source, f)
-    }
-}
-
-impl StdError for Wrapped {
-    fn source(&self) -> Option<&(dyn StdError + 'static)> {
-        Some(&self.0)
-    }
-}
-
-/// Only a program that prints the error itself shows this.
-impl fmt::Display for Original {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match &self.0 {
-            error if error.is_permanent() => "a retry would not help",
-            error if error.is_wait() => "the job waits",
-            _ => "a retry may help",
-        })
-    }
-}
-
-impl StdError for Original {
-    fn source(&self) -> Option<&(dyn StdError + 'static)> {
-        self.0.source.source()
+impl Write for Nowhere {
+    fn write_str(&mut self, _: &str) -> fmt::Result {
+        Ok(())
     }
 }
 
@@ -106,15 +88,30 @@ mod tests {
     use anyhow::{Context, anyhow};
 
     use super::*;
+    use crate::handler::outcome::{ErrorContext, TaskError};
     use crate::handler::steps::attempts::StepFailed;
 
-    fn ways(make: impl Fn() -> TaskError) -> [TaskError; 4] {
+    #[derive(Debug, thiserror::Error)]
+    enum Own {
+        #[error(transparent)]
+        Transparent(#[from] TaskError),
+        #[error("{0}")]
+        Printed(TaskError),
+        #[error("calling")]
+        Source(#[source] TaskError),
+        #[error("{0}, and {1}")]
+        Both(TaskError, TaskError),
+    }
+
+    fn ways(make: impl Fn() -> TaskError) -> [TaskError; 6] {
         let twice = TaskError::from(anyhow::Error::from(make()));
         [
             anyhow::Error::from(make()).into(),
             anyhow!(make()).into(),
             anyhow::Error::from(twice).into(),
             TaskError::of_local(&*Box::<dyn StdError>::from(make())),
+            Own::from(make()).into(),
+            Own::Printed(make()).into(),
         ]
     }
 
@@ -132,17 +129,41 @@ mod tests {
     }
 
     #[test]
-    fn context_around_a_permanent_error_leaves_it_permanent() {
-        let failed: anyhow::Result<()> = Err(TaskError::permanent("declined").into());
-        let error = TaskError::from(failed.context("charging").unwrap_err());
-        assert!(error.is_permanent());
-        assert_eq!(error.to_string(), "charging: declined");
+    fn a_permanent_error_stays_permanent_below_or_above_another_one() {
+        let declined = || TaskError::permanent("declined");
+        for (error, message) in [
+            (TaskError::from(Err::<(), _>(declined()).context("charging").unwrap_err()), "charging: declined"),
+            (Err::<(), _>(declined()).with_context(|| 7).context("a").unwrap_err().into(), "a: 7: declined"),
+            (Own::Source(declined()).into(), "calling: declined"),
+            (None::<()>.context(declined()).unwrap_err().into(), "declined"),
+            (anyhow!("status 402").context(declined()).into(), "declined: status 402"),
+        ] {
+            assert_eq!((error.is_permanent(), &*error.to_string()), (true, message));
+        }
     }
 
     #[test]
-    fn the_handler_can_overrule_a_permanent_cause() {
-        let overruled = || TaskError::retryable(anyhow::Error::from(TaskError::permanent("declined")));
-        assert!(!ways(overruled).iter().any(TaskError::is_permanent));
+    fn the_outer_error_overrules_its_cause() {
+        let retryable = || TaskError::retryable(anyhow::Error::from(TaskError::permanent("declined")));
+        assert!(!ways(retryable).iter().any(TaskError::is_permanent));
+        let permanent = || TaskError::permanent(Own::Source(TaskError::retryable("busy")));
+        assert!(ways(permanent).iter().all(TaskError::is_permanent));
+    }
+
+    #[test]
+    fn an_error_that_lists_several_is_permanent_only_if_all_are() {
+        let both = |second| TaskError::from(Own::Both(TaskError::permanent("declined"), second)).is_permanent();
+        assert!(both(TaskError::permanent("gone")) && !both(TaskError::retryable("busy")));
+    }
+
+    #[test]
+    fn errors_are_printed_as_usual_after_a_search_that_has_panicked() {
+        #[derive(Debug, thiserror::Error)]
+        #[error("{}", [""][self.0])]
+        struct Speechless(usize);
+
+        assert!(crate::panic_boundary::guarded(|| TaskError::from(Speechless(1))).is_err());
+        assert_eq!(TaskError::permanent("declined").to_string(), "declined");
     }
 
     #[test]

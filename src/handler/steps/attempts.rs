@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use crate::handler::outcome::meaning::Meaning;
 use crate::job::backoff::{Backoff, DEFAULT_JITTER};
 
 /// How often [`step_with`](crate::blocking::Steps::step_with) tries its work, and how long it waits in between.
@@ -58,26 +59,12 @@ pub struct StepFailed {
 
 impl fmt::Display for StepFailed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // Each replay gets the same one, so a retry would change nothing.
+        if Meaning::report(|| Meaning::new(true)) {
+            return Ok(());
+        }
         write!(f, "the step {:?} has failed for good in attempt {}: {}", self.step, self.attempts, self.error)
     }
 }
 
-impl std::error::Error for StepFailed {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        Some(&FailedForGood)
-    }
-}
-
-/// The source of each [`StepFailed`]. It can be found even where that error itself can't be downcast,
-/// as in the box of an `anyhow::Error`.
-#[derive(Debug)]
-pub(crate) struct FailedForGood;
-
-/// These words are in the message of the step, so a note doesn't repeat them.
-impl fmt::Display for FailedForGood {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("failed for good")
-    }
-}
-
-impl std::error::Error for FailedForGood {}
+impl std::error::Error for StepFailed {}

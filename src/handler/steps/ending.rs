@@ -128,7 +128,7 @@ impl Step {
         // The text of an error is the application's code, so it is made without the lock.
         let copy = error.copy();
         let super::State { ending, scheduler, .. } = &mut *self.steps.state();
-        ending.retry_afters.extend(copy.retry_after);
+        ending.retry_afters.extend(copy.delay());
         ending.last_failure = Some(format!("the job pauses although the step {:?} has failed: {copy}", self.name));
         if scheduler.has_others() {
             // The step around it answers for a nested one.

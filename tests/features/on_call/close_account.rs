@@ -1,26 +1,21 @@
 //! A job erases a customer, as in `docs/operate/erasing.md`.
 
 use futures_lite::future::block_on;
-use venturi::{JobStatus, Submit, r#async, blocking};
+use venturi::{JobStatus, blocking};
 
 use super::site::{Does, Site, import, on_both};
 
 include!("close_account/example.rs");
 
-impl blocking::Handler<Queue> for CloseAccount {
-    fn handle(&self, context: &mut Context<()>, queue: &Queue) -> Result<Outcome, TaskError> {
-        block_on(Handler::handle(self, context, queue))
-    }
-}
-
 fn close(site: &Site, task: Submit<'_, CloseAccount>) -> venturi::JobInfo {
     let (job, database) = (site.queue.enqueue(task).unwrap().id, site.schema.database());
     let queue = Queue::lazy(&database);
     if site.futures.is_some() {
-        let worker = r#async::Worker::builder(queue).database(database).register::<CloseAccount>();
+        let worker = Worker::builder(queue).database(database).register_fn(close_account);
         block_on(worker.build().unwrap().drain()).unwrap();
     } else {
-        let worker = blocking::Worker::builder(queue).database(database).register::<CloseAccount>();
+        let on_thread = |task: CloseAccount, queue: &Queue| block_on(close_account(task, queue));
+        let worker = blocking::Worker::builder(queue).database(database).register_fn(on_thread);
         worker.build().unwrap().drain().unwrap();
     }
     site.job(job)

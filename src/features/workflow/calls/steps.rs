@@ -66,7 +66,7 @@ where
         Err(error) => error,
     };
     let delay = attempts.delay(attempt, step.job()).filter(|_| !error.is_permanent());
-    let delay = delay.map(|backoff| error.retry_after.map_or(backoff, |after| after.delay(backoff)));
+    let delay = delay.map(|backoff| error.delay().map_or(backoff, |after| after.delay(backoff)));
     let error = text::note(&error.to_string());
     step.pass(Moment::BeforeStore);
     store_part(
