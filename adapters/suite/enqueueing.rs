@@ -18,7 +18,7 @@ fn a_transaction_enqueues_without_a_queue() {
     for end in [End::RollBack, End::Commit] {
         stage.transaction(end, |tx| {
             wait(tx.0.enqueue(Order::plain())).unwrap();
-            wait(tx.0.enqueue(Submit::new(&Order::plain()).lane("acme"))).unwrap();
+            wait(tx.0.enqueue(Submit::new(Order::plain()).lane("acme"))).unwrap();
             assert_eq!(stage.count_jobs(), 0);
         });
     }

@@ -33,6 +33,12 @@ impl From<i64> for JobId {
     }
 }
 
+impl From<JobId> for i64 {
+    fn from(id: JobId) -> Self {
+        id.get()
+    }
+}
+
 impl fmt::Display for JobId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)

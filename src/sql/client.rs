@@ -11,8 +11,8 @@ use super::param::{Param, param, typed};
 use super::rows::Row;
 use super::text::{ColumnNames, Text, Texts};
 use super::text_form;
-use crate::connection::fault::{Fault, ReadError, kind_of};
-use crate::error::Error;
+use crate::connection::fault::{Fault, FaultKind, ReadError, kind_of};
+use crate::error::{Error, ErrorKind};
 use crate::text::chain;
 
 /// One SQL statement for a session to run. All its parameters have the type `text`.
@@ -126,7 +126,7 @@ pub struct ClientError {
 }
 
 impl ClientError {
-    /// The SQLSTATE decides the [kind](crate::ErrorKind) of the error, so pass it if the server has sent one. Without one,
+    /// The SQLSTATE decides the [kind](ErrorKind) of the error, so pass it if the server has sent one. Without one,
     /// the connection counts as lost, and the statement may have taken effect.
     pub fn new(error: impl Into<Box<dyn StdError + Send + Sync>>, sqlstate: Option<&str>) -> Self {
         let source = error.into();
@@ -139,6 +139,20 @@ impl ClientError {
             None => Fault::link(said),
         };
         Self { fault: Box::new(fault), source: Some(source) }
+    }
+
+    /// Only for the adapters of venturi, which have begun a transaction for one job, or tried to commit it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn into_enqueue_error(self, is_commit: bool) -> Error {
+        // A connection that ends during the commit leaves its result open.
+        let (kind, result) = if is_commit && self.fault.kind == FaultKind::Link {
+            (ErrorKind::Unknown, "the job may or may not be enqueued")
+        } else {
+            (ErrorKind::NotEnqueued, "the job is not enqueued")
+        };
+        let what = format!("enqueueing with a connection of the pool: {}; {result}", self.fault.message);
+        self.cause_of(Error::new(kind, what))
     }
 
     pub(crate) fn into_error(self, doing: &str) -> Error {

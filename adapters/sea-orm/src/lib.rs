@@ -43,7 +43,7 @@
 //!
 //! # Without a transaction
 //!
-//! A `DatabaseConnection` is a pool, so it does not compile:
+//! A `DatabaseConnection` is a pool. It has [`enqueue`](Enqueue::enqueue), but is no session:
 //!
 //! ```compile_fail,E0308
 //! fn lend(pool: &sea_orm::DatabaseConnection) {

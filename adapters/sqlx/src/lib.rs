@@ -44,7 +44,7 @@
 //! # Without a transaction
 //!
 //! A connection can enqueue one job or send a signal. `step_via`, `complete_via` and `enqueue_many_with` reject it.
-//! A pool does not compile:
+//! A pool has [`enqueue`](Enqueue::enqueue), but is no session:
 //!
 //! ```compile_fail,E0308
 //! fn lend(pool: &mut sqlx::PgPool) {

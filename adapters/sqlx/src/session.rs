@@ -33,7 +33,7 @@ impl Session for Sqlx<'_> {
     }
 }
 
-fn with_sqlstate(error: sqlx::Error) -> ClientError {
+pub(crate) fn with_sqlstate(error: sqlx::Error) -> ClientError {
     let sqlstate = error.as_database_error().and_then(|refusal| refusal.code()).map(String::from);
     ClientError::new(error, sqlstate.as_deref())
 }

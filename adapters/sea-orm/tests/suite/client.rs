@@ -75,6 +75,7 @@ pub(crate) async fn complete(
 fn the_database_of_a_connection_has_its_jobs() {
     let stage = crate::suite::stage::Stage::new();
     let database = venturi_queue_sea_orm::database(&stage.connection.blocking_lock()).unwrap();
-    let id = stage.enqueue(crate::suite::tasks::Order::plain());
+    let db = stage.connection.blocking_lock();
+    let id = block_on(crate::Enqueue::enqueue(&*db, crate::suite::tasks::Order::plain())).unwrap().id;
     assert!(venturi::blocking::Queue::connect(&database).unwrap().job(id).unwrap().is_some());
 }
