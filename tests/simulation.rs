@@ -56,7 +56,17 @@ mod testing;
 #[path = "../src/threads/mod.rs"]
 mod threads;
 
+// The preludes of the front-ends name these.
+pub use connection::database::Database;
+pub use handler::cancellation::CancellationToken;
 pub use handler::context::Context;
+pub use handler::outcome::{Outcome, TaskError};
+pub use job::id::JobId;
+pub use job::submit::Submit;
+pub use job::task::{Priority, Task};
+mod work {
+    pub use crate::handler::outcome::ErrorContext;
+}
 
 fn main() {
     worker::tests::simulation::main();

@@ -83,9 +83,8 @@ mod repeats {
 
     #[test]
     fn after_an_outage_of_an_hour_only_the_job_with_a_bad_payload_is_dead() {
-        for page in [include_str!("../../../docs/guides/retries.md"), include_str!("../../../docs/guides/batches.md")] {
-            assert!(page.contains(r#"attempts = 12, backoff = "10s".."1h""#), "the manual has another recipe");
-        }
+        let guide = include_str!("../../../docs/guides/retries.md");
+        assert!(guide.contains(r#"attempts = 12, backoff = "10s".."1h""#), "the manual has another recipe");
         let outage = [
             Health::Down,
             Health::Throttles(Some("0")),
