@@ -525,8 +525,7 @@ pub(crate) enum Lanes {
         #[arg(allow_negative_numbers = true)]
         lane: String,
     },
-    /// Erases a customer: cancels and deletes the jobs of a lane, with all that belongs to them. It exits with 1 if something is left,
-    /// or if nothing was found.
+    /// Erases a customer: cancels and deletes the jobs of a lane, with all that belongs to them. It exits with 1 if something is left.
     Erase(ErasedLane),
 }
 

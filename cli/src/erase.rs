@@ -15,7 +15,7 @@ use crate::interruption::Interruption;
 use crate::out::confirm;
 use crate::plain::plain;
 
-/// The exit code if something is left, or nothing was found.
+/// The exit code if something is left.
 const INCOMPLETE: u8 = 1;
 
 pub(crate) fn erase(queue: &Queue, asked: &ErasedLane, as_json: bool) -> Result<u8, Failure> {
@@ -34,12 +34,7 @@ pub(crate) fn erase(queue: &Queue, asked: &ErasedLane, as_json: bool) -> Result<
     let _watch = Interruption::watch("run the command again to erase the rest".to_owned(), &spinner)?;
     let erased = run(queue, erasure, &spinner)?;
     let printed = print(&answer(as_json, || document(asked, &erased), || text(&erased, "erased", "left"))?);
-    if is_success(&erased) { printed.map(|()| 0) } else { Ok(INCOMPLETE) }
-}
-
-/// A script must not take a mistyped name for an erased customer.
-fn is_success(erased: &Erased) -> bool {
-    erased.is_complete() && !erased.found_nothing()
+    if erased.is_complete() { printed.map(|()| 0) } else { Ok(INCOMPLETE) }
 }
 
 /// Counting reads the whole history, so it is done only if someone can answer.
@@ -89,7 +84,7 @@ fn text(it: &Erased, erased: &str, left: &str) -> String {
 
 fn document(asked: &ErasedLane, it: &Erased) -> Value {
     json!({
-        "lane": asked.lane, "dry_run": asked.dry_run, "complete": is_success(it), "found": !it.found_nothing(),
+        "lane": asked.lane, "dry_run": asked.dry_run, "complete": it.is_complete(), "found": !it.found_nothing(),
         "jobs": it.total(), "kinds": it.jobs,
         "cancelled": it.cancelled, "once_keys": it.once_keys, "schedules": it.schedules, "limits": it.limits, "cooldowns": it.cooldowns,
         "left": Value::from_iter(it.left.iter().map(ToString::to_string)), "more_left": it.more_left,

@@ -40,12 +40,12 @@ impl Signal<'_> {
         }
     }
 
-    /// The words for a signal that is not needed. That is a failure, unless an ID has asked for it, or JSON names the outcome.
-    fn not_needed(&self, json: bool) -> Result<&'static str, Failure> {
-        if json || self.series.signal_id.is_some() {
-            return Ok(NOT_NEEDED);
+    /// The words for a signal that is not needed. That is no failure, because a script may repeat its call.
+    fn not_needed(&self) -> String {
+        if self.series.signal_id.is_some() {
+            return NOT_NEEDED.to_owned();
         }
-        Err(Failure::Failed(format!("{NOT_NEEDED}; for a further one of a series, add --push")))
+        format!("{NOT_NEEDED}; for a further one of a series, add --push")
     }
 }
 
@@ -57,7 +57,7 @@ pub(crate) fn signal(queue: &Queue, id: i64, signal: &Signal<'_>, json: bool) ->
             let but = job().and_then(|job| hint(&job, signal.name));
             became(id, "sent", &format!("sent{}", but.unwrap_or_default()), json)
         }
-        SignalOutcome::NotNeeded => became(id, "not_needed", signal.not_needed(json)?, json),
+        SignalOutcome::NotNeeded => became(id, "not_needed", &signal.not_needed(), json),
         SignalOutcome::AlreadyFinished => Err(Failure::Failed(format!("job {id} {TAKES_NONE}"))),
         _ => Err(no_such(id)),
     }
@@ -84,12 +84,12 @@ pub(crate) fn signal_key(
     let job = format!("job of the kind {kind:?} with the once key {key:?}");
     let found = queue.job_by_raw_key(kind, key).ok().flatten();
     let (outcome, said) = match signal.send(queue, Recipient::raw_key(kind, key), found)? {
-        SignalOutcome::Sent => ("sent", "sent"),
-        SignalOutcome::NotNeeded => ("not_needed", signal.not_needed(json)?),
+        SignalOutcome::Sent => ("sent", "sent".to_owned()),
+        SignalOutcome::NotNeeded => ("not_needed", signal.not_needed()),
         SignalOutcome::AlreadyFinished => return Err(Failure::Failed(format!("the {job} {TAKES_NONE}"))),
         _ => return Err(Failure::Failed(format!("there is no {job}"))),
     };
-    answer(json, || json!({ "kind": kind, "key": key, "outcome": outcome }), || said.to_owned())
+    answer(json, || json!({ "kind": kind, "key": key, "outcome": outcome }), || said)
 }
 
 fn value_of(signal: &str) -> Result<Box<RawValue>, Failure> {

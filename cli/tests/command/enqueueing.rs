@@ -190,3 +190,11 @@ fn an_impossible_job_is_refused_with_exit_code_two() {
     }
     assert_eq!(place.value::<i64>("SELECT count(*) FROM {schema}.live"), 0);
 }
+
+#[test]
+fn a_capital_m_in_a_duration_means_months_and_gets_a_warning() {
+    let place = Place::new();
+    let done = place.venturi(&["enqueue", "mail", "--delay", "1M"]);
+    assert!(done.code == 0 && done.err.contains("M means months, so 1M is 30 days"), "{}", done.err);
+    assert_eq!(place.value::<i32>("SELECT extract(day FROM visible_at - now())::int FROM {schema}.live"), 30);
+}

@@ -39,9 +39,9 @@ fn files_times_and_filters_mean_what_they_say() {
 }
 
 #[test]
-fn a_duration_that_is_ambiguous_or_too_long_is_refused() {
+fn a_duration_without_a_unit_or_too_long_is_refused() {
     let place = Place::new();
-    for (delay, says) in [("18446744073709551615s 1000ms", "too large"), ("5M", "m for minutes")] {
+    for (delay, says) in [("18446744073709551615s 1000ms", "too large"), ("5", "write a duration such as")] {
         let refused = place.venturi(&["enqueue", "mail", "--delay", delay]);
         assert!(refused.code == 2 && refused.err.contains(says), "{}", refused.err);
     }

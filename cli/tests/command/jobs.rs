@@ -110,8 +110,8 @@ fn a_signal_is_sent_and_says_if_the_job_waits_for_another_one() {
     );
     assert_eq!(signal("payed"), "sent, but the job waits for the signal \"paid\" now\n");
     assert_eq!(signal("paid"), "sent\n");
-    let refused = place.venturi(&["jobs", "signal", &id, "paid", "true"]);
-    assert!(refused.code == 1 && refused.err.contains("the job has this signal already"), "{}", refused.err);
+    let repeated = place.venturi(&["jobs", "signal", &id, "paid", "true"]);
+    assert!(repeated.code == 0 && repeated.out.contains("the job has this signal already"), "{}", repeated.out);
     let text = place.venturi(&["jobs", "signal", &id, "who", "ada"]);
     assert!(text.code == 2 && text.err.contains("put text into quotes"), "{}", text.err);
 }

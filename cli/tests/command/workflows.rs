@@ -88,7 +88,7 @@ fn a_signal_finds_its_job_by_kind_and_once_key() {
     assert_eq!(sent, json!({ "kind": "order", "key": "o-7", "outcome": "sent" }));
     assert_eq!(place.value::<String>("SELECT note || attachment::text FROM {schema}.journal"), "paid12");
     let refused = signal(&["order", "o-7", "paid"]);
-    assert!(refused.code == 1 && refused.err.contains("add --push"), "{}", refused.err);
+    assert!(refused.code == 0 && refused.out.contains("add --push"), "{}", refused.out);
     assert_eq!(signal(&["order", "o-7", "paid", "--json"]).json()["outcome"], "not_needed");
     assert_eq!(signal(&["order", "o-7", "who", "ada"]).code, 2);
     let missing = signal(&["mail", "o-7", "paid"]);
