@@ -484,6 +484,16 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"Repeat": [2, [{"Push": {"starts": true, "repeats": true, "via": "Commit"}}]]}, "Rest"]}"#,
     ),
     (
+        "an erasure may delete the child of a customer's job that was deleted before",
+        r#"{"setup": {"async_queue": true, "polls": true, "retries": {"after": 1, "steps_hang": true}},
+            "workers": [{"kinds": [0], "slots": 16}],
+            "actions": [{"Enqueue": {"count": 1, "lanes": 1,
+                    "program": [{"ChildrenOrCancel": {"count": 2, "program": [{"Step": 0}, "Die"]}}, "Die", {"Step": 0}]}},
+                "Rest", {"One": ["Retry", "cancelled", 0]}, {"One": ["Retry", "dead", 1]}, {"One": ["Retry", "dead", 2]},
+                "Rest", {"All": ["Delete", "dead", 0]},
+                "Rest", {"Erase": {"lane": "0", "of_kind": 0, "patience": 700}}, "Rest"]}"#,
+    ),
+    (
         "run_now follows a chain that hands over during the call",
         r#"{"workers": [{"kinds": [0], "slots": 2}],
             "actions": [{"Repeat": [5, [{"Enqueue": {"count": 1, "once_keys": 1, "until_ended": true, "program": [{"ContinueAs": [

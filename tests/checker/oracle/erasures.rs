@@ -73,7 +73,9 @@ impl ErasureSeen {
             let tasks = history.tasks.iter().filter(move |task| task.began >= since && task.repeats.is_none());
             tasks.filter_map(|it| Some(self.link(it.job?, it.batch.kind, &it.batch.lane(it.nth), [None, None])))
         };
-        let recent = history.runs.values().filter(|run| run.began >= self.before.at).map(of_run);
+        // The children of a job still belong to its lane when its row was deleted.
+        let has_no_row = |run: &&Run| run.began >= self.before.at || self.before.job(run.job).is_none();
+        let recent = history.runs.values().filter(has_no_row).map(of_run);
         let jobs = closure(of_rows().chain(recent).chain(of_tasks(self.time.start)));
         let kin = closure(of_rows().chain(history.runs.values().map(of_run)).chain(of_tasks(Time::UNIX_EPOCH)));
         let (mut gone, mut keyless) = (BTreeSet::new(), BTreeSet::new());
