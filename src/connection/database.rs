@@ -348,6 +348,8 @@ pub(crate) struct SchemaName {
     name: String,
     /// True if Citus has put the schema onto one of its nodes. Empty until a connection has found out. All clones share it.
     pub(crate) is_distributed: Arc<OnceLock<bool>>,
+    /// Set when the log has said that statements are passed on to that node.
+    pub(crate) has_warned: Arc<OnceLock<()>>,
 }
 
 impl SchemaName {
@@ -369,7 +371,7 @@ impl SchemaName {
     }
 
     pub(crate) fn known(name: &str) -> Self {
-        Self { name: name.to_owned(), is_distributed: Arc::default() }
+        Self { name: name.to_owned(), is_distributed: Arc::default(), has_warned: Arc::default() }
     }
 
     pub(crate) fn as_str(&self) -> &str {

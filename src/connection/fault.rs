@@ -209,7 +209,11 @@ impl Fault {
     /// The error for the caller. `doing` is the action that failed, such as "claiming jobs".
     pub(crate) fn to_error(&self, doing: &str) -> Error {
         let kind = self.error_kind();
-        let advice = if self.message.ends_with(SHOW_ROWS) { "" } else { advice(kind) };
+        let advice = match &*self.message {
+            message if message.ends_with(SHOW_ROWS) => "",
+            message if message.contains(NO_COLUMN_GRANTS) => "; venturi needs Citus 13.1 or later",
+            _ => advice(kind),
+        };
         self.cause_of(Error::new(kind, format!("{doing}: {}{advice}", self.message)))
     }
 
@@ -347,8 +351,11 @@ fn hides_rows(refusal: &DbError) -> bool {
         && matches!(refusal.routine(), Some("check_enable_rls" | "ExecWithCheckOptions"))
 }
 
+/// What Citus says before version 13.1, when a migration grants a role some columns.
+const NO_COLUMN_GRANTS: &str = "grant/revoke on column list is currently unsupported";
+
 /// The words of PgBouncer and Supavisor for a login that will be refused again.
-const REFUSED_LOG_INS: [&str; 7] = [
+const REFUSED_LOG_INS: [&str; 8] = [
     "authentication failed",
     "no such user",
     "login rejected",
@@ -356,6 +363,7 @@ const REFUSED_LOG_INS: [&str; 7] = [
     "TLS connection required",
     "TLS client certificate required",
     "Tenant or user not found",
+    "(ENOTFOUND) tenant/user",
 ];
 
 /// The meaning of a refusal by a pooler. Each uses one code for many faults, so we read the message.

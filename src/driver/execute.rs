@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use futures_util::future::{join_all, join4, try_join_all};
 use futures_util::{FutureExt, SinkExt};
+use log::Level;
 use tokio_postgres::error::{DbError, Severity};
 use tokio_postgres::types::Type;
 use tokio_postgres::{Client, Error, Row, Statement as Prepared, ToStatement};
@@ -15,6 +16,7 @@ use tokio_postgres::{Client, Error, Row, Statement as Prepared, ToStatement};
 use crate::connection::database::Database;
 use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
 use crate::connection::pooler::Route;
+use crate::panic_boundary::log_safely;
 use crate::sql::citus::{IS_DISTRIBUTED, MAY_WORK_HERE, SESSION_ON_CITUS, TEXT_ON_NODE};
 use crate::sql::param::typed;
 use crate::sql::session::{LONG_LOCK_WAIT, LockWait};
@@ -133,6 +135,9 @@ impl StatementClient {
         }
         if self.is_home {
             return self.sql_at_home(text).await;
+        }
+        if let Some(warning) = self.texts.warning_of_passing_on() {
+            log_safely(Level::Warn, format_args!("{warning}"));
         }
         // Over a pooler, only a transaction makes sure that the statement is closed in the session that has prepared it.
         self.client.batch_execute(if self.pooled { "BEGIN" } else { SESSION_ON_CITUS }).await?;

@@ -7,7 +7,7 @@ use async_io::Timer;
 use crate::connection::database::Database;
 use crate::connection::fault::{Fault, FaultKind};
 use crate::connection::pooler::Route;
-use crate::sql::citus::{IS_DISTRIBUTED, MAY_WORK_HERE, SESSION_AT_HOME};
+use crate::sql::citus::{IS_DISTRIBUTED, MAY_PASS_ON, MAY_WORK_HERE, SESSION_AT_HOME};
 use crate::sql::text::Texts;
 
 use super::connection::Connection;
@@ -40,13 +40,21 @@ pub(crate) async fn open(database: &Database, listening: bool) -> Result<(Connec
     let mut home = match ask(&mut first, database, MAY_WORK_HERE).await? {
         Sighting::Wanted => first,
         Sighting::Nowhere => return Ok((first, Place::Anywhere)),
-        Sighting::Other { .. } => match find_home(database).await {
+        Sighting::Other { .. } | Sighting::Unknown => match find_home(database).await {
             Some(home) => home,
-            None => return Ok((first, Place::Away)),
+            None => return Ok((for_passing_on(first, database).await?, Place::Away)),
         },
     };
     home.traffic.drive(home.client.batch_execute(SESSION_AT_HOME)).await.map_err(Fault::not_sent)?;
     Ok((home, Place::Home))
+}
+
+/// Changes to the coordinator if the home has a clone. Without a way there, each statement fails and says why.
+async fn for_passing_on(mut first: Connection, database: &Database) -> Result<Connection, Fault> {
+    Ok(match ask(&mut first, database, MAY_PASS_ON).await? {
+        Sighting::Other { .. } => find(database, MAY_PASS_ON).await.unwrap_or(first),
+        Sighting::Wanted | Sighting::Nowhere | Sighting::Unknown => first,
+    })
 }
 
 /// Ends when the settings lead to the home. It may have been down, or may move to one of their hosts.

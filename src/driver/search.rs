@@ -35,6 +35,8 @@ pub(super) enum Sighting {
     },
     /// No server will say yes, so the search is of no use.
     Nowhere,
+    /// The question has failed. A later one may not.
+    Unknown,
 }
 
 /// Asks a question of `src/sql/citus.rs`. It fails only if the connection does.
@@ -42,8 +44,9 @@ pub(super) async fn ask(connection: &mut Connection, database: &Database, questi
     let sql = question.render(database.schema_name());
     let rows = match connection.traffic.drive(connection.client.query_typed(&sql, &[])).await {
         Err(fault) if fault.kind == FaultKind::Link => return Err(fault.not_sent()),
-        // A function or a privilege is missing. The statements that follow report it, if it matters.
-        rows => rows.unwrap_or_default(),
+        // A function or a privilege may be missing for now. The statements that follow report it, if it matters.
+        Err(_) => return Ok(Sighting::Unknown),
+        Ok(rows) => rows,
     };
     Ok(match rows.first().map(|row| (row.try_get(0), row.try_get(1), row.try_get(2))) {
         Some((Ok(true), _, _)) => Sighting::Wanted,
@@ -99,7 +102,7 @@ impl<'a> Entrance<'a> {
             match ask(&mut connection, database, question).await {
                 Ok(Sighting::Wanted) => return Some(connection),
                 Ok(Sighting::Other { server, servers }) => (reached, self.servers) = (Some(server), servers),
-                Ok(Sighting::Nowhere) | Err(_) => {}
+                Ok(Sighting::Nowhere | Sighting::Unknown) | Err(_) => {}
             }
         }
         self.reached.insert(reached);

@@ -36,6 +36,11 @@ pub(crate) const MAY_WORK_HERE: Text = Text::new("may_work_here", || {
     format!("-- may_work_here: is the schema on this server?\nSELECT {{schema}}.may_work_here(), {WHICH_SERVER}")
 });
 
+/// Asks whether this server may pass statements on. While the home has a clone, only the coordinator may.
+pub(crate) const MAY_PASS_ON: Text = Text::new("may_pass_on", || {
+    format!("-- may_pass_on: are writes through this server safe?\nSELECT {{schema}}.may_pass_on(), {WHICH_SERVER}")
+});
+
 /// Asks a server that has Citus whether it is the coordinator.
 pub(crate) const IS_COORDINATOR: Text = Text::new("is_coordinator", || {
     format!("-- is_coordinator: may this server change tables?\nSELECT own.groupid = 0, {WHICH_SERVER}")
@@ -70,6 +75,16 @@ impl Texts {
         if let Some(is_distributed) = found {
             _ = self.schema.is_distributed.set(is_distributed);
         }
+    }
+
+    /// The warning for a connection of our own that passes statements on. Only the first call returns it.
+    pub(crate) fn warning_of_passing_on(&self) -> Option<String> {
+        self.schema.has_warned.set(()).ok()?;
+        Some(format!(
+            "Citus has the schema {:?} on a node that this connection can't use directly, so each statement costs several \
+             times as much; name that node in the URL, without a pooler (docs/operate/sharding.md)",
+            self.schema.as_str()
+        ))
     }
 
     /// The SQL for a connection at home, unless it has to be [`guarded`](Self::guarded).

@@ -2,8 +2,10 @@
 
 use std::time::Duration;
 
+use test_support::cluster::DATABASE;
+use test_support::pooler::PgBouncer;
 use test_support::wait::{for_a_while, until};
-use venturi::{ErrorKind, JobFilter, JobStatus, Limits, Submit, blocking};
+use venturi::{Database, ErrorKind, JobFilter, JobStatus, Limits, Submit, blocking};
 
 use crate::shop::{HOUR, Lookup, Mail, Order, Webhook};
 use crate::site::{FRONTS, Front, Site, call, cluster, ports, shared};
@@ -204,4 +206,28 @@ fn without_the_lock_against_moves_statements_are_passed_on() {
     call!(queue.enqueue(Mail(2))).unwrap();
     site.await_notes("mail", 2);
     site.await_connections(&citus, citus.coordinator().port(), 3);
+}
+
+#[test]
+fn a_worker_behind_a_pooler_that_listens_at_home_hears_of_frequent_requests() {
+    let coordinator = shared().coordinator();
+    let server = format!("host=127.0.0.1 port={} dbname={DATABASE} user=worker", coordinator.port());
+    let Some(pooler) = PgBouncer::start(&server, "") else { return };
+    let hosts = Vec::from_iter(ports(shared()).iter().map(|port| format!("127.0.0.1:{port}"))).join(",");
+    for front in FRONTS {
+        let site = Site::new(coordinator, front);
+        let database = Database::new(&pooler.url()).and_then(|it| it.schema(&site.schema));
+        let database = database.and_then(|it| it.listen_on(&format!("postgres://worker@{hosts}/{DATABASE}")));
+        let _worker = site.work_on(database.unwrap(), HOUR);
+        fall_idle();
+        let (queue, mut session) = (blocking::Queue::lazy(&site.database("producer")), site.session("producer"));
+        // So many open the outbox. The last ones come when that has happened.
+        for round in 1..=2 {
+            for _ in 0..100 {
+                queue.enqueue_with(&mut session, Mail(1)).unwrap();
+                for_a_while(Duration::from_millis(10), "the next request comes");
+            }
+            site.await_notes("mail", round * 100);
+        }
+    }
 }

@@ -10,6 +10,7 @@
 )]
 
 mod balancer;
+mod clones;
 mod features;
 mod home;
 mod ids;

@@ -6,11 +6,11 @@ use std::thread;
 use test_support::wait::until;
 use venturi::{Error, ErrorKind, JobFilter, JobId, JobStatus, Recipient, Submit};
 
-use crate::shop::{Chat, Mail, Order};
+use crate::shop::{Chat, HOUR, Mail, Order, Posting, Transfer};
 use crate::site::{FRONTS, Front, Site, call, cluster};
 
 /// Repeats a call that has timed out, because the last moment of a move locks the schema.
-fn insist<T>(mut call: impl FnMut() -> Result<T, Error>) -> T {
+pub(crate) fn insist<T>(mut call: impl FnMut() -> Result<T, Error>) -> T {
     test_support::wait::eventually("a call gets through", || match call() {
         Err(error) if matches!(error.kind(), ErrorKind::NotEnqueued | ErrorKind::Unavailable) => None,
         answer => Some(answer.unwrap()),
@@ -127,4 +127,53 @@ fn no_job_of_an_import_is_lost_or_repeated_while_the_schema_moves() {
         assert_eq!((mails.len() as u64, BTreeSet::from_iter(&mails).len() as u64), (enqueued, enqueued));
         assert!(call!(queue.jobs(JobFilter::new().status(JobStatus::Dead))).unwrap().jobs.is_empty());
     }
+}
+
+#[test]
+fn a_run_with_steps_in_transactions_goes_on_at_a_younger_node_and_at_an_older_one() {
+    let citus = cluster(2);
+    for (front, [from, to]) in FRONTS.into_iter().zip([[0, 1], [1, 0]]) {
+        let site = Site::new(citus.coordinator(), front);
+        site.move_to(citus.nodes()[from].port());
+        let (queue, _worker) = (site.queue("producer"), site.work());
+        let job = call!(queue.enqueue(Transfer)).unwrap().id;
+        site.await_notes("debited", 1);
+        site.move_in_mode(citus.nodes()[to].port(), "block_writes");
+        site.shop.note("moved".to_owned()).unwrap();
+        site.await_status(job, JobStatus::Completed);
+        assert_eq!(site.effects(), "credit, debit");
+    }
+}
+
+#[test]
+fn a_worker_that_passes_statements_on_finds_its_lanes_at_a_younger_node() {
+    let citus = cluster(2);
+    let site = Site::new(citus.coordinator(), Front::Threads);
+    site.move_to(citus.nodes()[0].port());
+    let (queue, _worker) = (site.queue("producer"), site.work_with(HOUR));
+    let post = |account| call!(queue.enqueue_many((1..=20).map(|cents| Posting { account, cents }))).unwrap();
+    post(1);
+    site.await_notes("account 1", 20);
+    site.move_in_mode(citus.nodes()[1].port(), "block_writes");
+    post(2);
+    assert_eq!(site.await_notes("account 2", 20), Vec::from_iter((1..=20).map(|cents| format!("account 2: {cents}"))));
+}
+
+#[test]
+fn a_move_with_a_lock_timeout_gives_up_beside_an_open_transaction_and_jobs_go_on() {
+    let citus = cluster(2);
+    let site = Site::new(citus.coordinator(), Front::Threads);
+    let (queue, _worker) = (site.queue("producer"), site.through(&crate::site::ports(&citus)).work());
+    let mut open = site.session("caller");
+    open.batch_execute("BEGIN; SELECT enqueue('mail', '1')").unwrap();
+    let (schema, other) = (&site.schema, site.other_node(&citus));
+    let moving =
+        format!("SET lock_timeout = '1s'; SELECT citus_schema_move('{schema}', '127.0.0.1', {other}, 'block_writes')");
+    let refusal = citus.coordinator().psql(&moving).unwrap_err().to_string();
+    assert!(refusal.contains("lock timeout"), "{refusal}");
+    call!(queue.enqueue(Mail(2))).unwrap();
+    assert_eq!(site.await_notes("mail", 1), ["mail 2"]);
+    open.batch_execute("COMMIT").unwrap();
+    site.move_in_mode(other, "block_writes");
+    site.await_notes("mail", 2);
 }

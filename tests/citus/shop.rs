@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use postgres::NoTls;
 use serde::{Deserialize, Serialize};
+use test_support::wait::until;
 use venturi::{BatchJob, Context, DeadJob, Limits, OnDead, Outcome, Task, TaskError, r#async, blocking};
 
 pub(crate) const HOUR: Duration = Duration::from_secs(3_600);
@@ -17,9 +18,13 @@ pub(crate) struct Shop {
 }
 
 impl Shop {
-    fn note(&self, text: String) -> Result<(), TaskError> {
+    pub(crate) fn note(&self, text: String) -> Result<(), TaskError> {
         self.notes.lock().unwrap().push(text);
         Ok(())
+    }
+
+    fn has_noted(&self, text: &str) -> bool {
+        self.notes.lock().unwrap().iter().any(|note| note == text)
     }
 
     /// Writes rows on all nodes, so its transaction needs a two-phase commit.
@@ -199,6 +204,43 @@ impl r#async::Handler<Arc<Shop>> for Order {
         transaction.batch_execute(&shop.effect(&format!("close {}", self.0))).await?;
         context.complete_in(&transaction).await?;
         transaction.commit().await?;
+        Ok(Outcome::completed())
+    }
+}
+
+/// Has two steps in transactions of the application, and waits between them until "moved" is noted.
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "transfer", attempts = 1)]
+pub(crate) struct Transfer;
+
+impl blocking::Handler<Arc<Shop>> for Transfer {
+    fn handle(&self, context: &mut Context<()>, shop: &Arc<Shop>) -> Result<Outcome, TaskError> {
+        use blocking::Steps;
+        let mut client = postgres::Client::connect(&shop.url, NoTls)?;
+        for step in ["debit", "credit"] {
+            let mut transaction = client.transaction()?;
+            context.step_in(&mut transaction, step, |it| Ok(it.batch_execute(&shop.effect(step))?))?;
+            transaction.commit()?;
+            shop.note(format!("{step}ed"))?;
+            until("the move", || shop.has_noted("moved"));
+        }
+        Ok(Outcome::completed())
+    }
+}
+
+impl r#async::Handler<Arc<Shop>> for Transfer {
+    async fn handle(&self, context: &mut Context<()>, shop: &Arc<Shop>) -> Result<Outcome, TaskError> {
+        use r#async::Steps;
+        let (mut client, connection) = tokio_postgres::connect(&shop.url, NoTls).await?;
+        tokio::spawn(connection);
+        for step in ["debit", "credit"] {
+            let transaction = client.transaction().await?;
+            let effect = async || Ok(transaction.batch_execute(&shop.effect(step)).await?);
+            context.step_in(&transaction, step, effect).await?;
+            transaction.commit().await?;
+            shop.note(format!("{step}ed"))?;
+            tokio::task::block_in_place(|| until("the move", || shop.has_noted("moved")));
+        }
         Ok(Outcome::completed())
     }
 }

@@ -10,7 +10,7 @@ use test_support::cluster::{Citus, Cluster, DATABASE};
 use test_support::wait::until;
 use venturi::{Batch, CancellationToken, Database, Error, JobId, JobInfo, JobStatus, r#async, blocking};
 
-use crate::shop::{Alarm, Chat, Lookup, Mail, Order, Posting, Shop, Visit, Webhook};
+use crate::shop::{Alarm, Chat, Lookup, Mail, Order, Posting, Shop, Transfer, Visit, Webhook};
 
 const ROLES_PAGE: &str = include_str!("../../docs/operate/security.md");
 
@@ -242,7 +242,11 @@ impl Site {
     }
 
     pub(crate) fn work_with(&self, poll_max: Duration) -> Working {
-        let (front, shop, database) = (self.front, Arc::clone(&self.shop), self.database("worker"));
+        self.work_on(self.database("worker"), poll_max)
+    }
+
+    pub(crate) fn work_on(&self, database: Database, poll_max: Duration) -> Working {
+        let (front, shop) = (self.front, Arc::clone(&self.shop));
         macro_rules! builder {
             ($front:ident) => {
                 $front::Worker::builder(shop)
@@ -256,6 +260,7 @@ impl Site {
                     .register::<Lookup>()
                     .register::<Chat>()
                     .register::<Order>()
+                    .register::<Transfer>()
                     .register_batch::<Visit>(Batch::up_to(5).linger(crate::shop::HOUR))
             };
         }

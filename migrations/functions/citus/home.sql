@@ -14,7 +14,7 @@ BEGIN
      FROM pg_catalog.pg_dist_shard shard
      WHERE shard.logicalrelid = E'{schema_in_text}.live'::regclass));
 
-  -- True if this server is the home.
+  -- True if this server has the tables of the schema.
   CREATE OR REPLACE FUNCTION {schema}.is_home() RETURNS boolean
   LANGUAGE plpgsql VOLATILE
   SET search_path = pg_catalog, {schema}, pg_temp
@@ -45,6 +45,8 @@ BEGIN
   BEGIN
     IF is_home() THEN
       ignored := lock_shard_metadata(share_mode, ARRAY[home_shard()]);
+      -- In this order, because a promotion removes the clone and moves the schema with one commit.
+      ignored := refuse_beside_clone();
       IF is_home() THEN
         RETURN 0;
       END IF;

@@ -39,6 +39,7 @@ BEGIN
     number CONSTANT bigint := (SELECT nextval(s.tableoid) FROM journal_id_seq s);
     range  record;
   BEGIN
+    PERFORM refuse_beside_clone();
     SELECT * INTO range FROM id_range_for(number);
     IF NOT FOUND AND current_setting('transaction_isolation') IN ('repeatable read', 'serializable') THEN
       RAISE EXCEPTION 'venturi: the schema has come to this node after the transaction began' USING ERRCODE = '40001';

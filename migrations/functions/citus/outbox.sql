@@ -97,8 +97,8 @@ BEGIN
       RAISE EXCEPTION 'venturi: only the role of a worker may relay notifications'
         USING ERRCODE = '42501';
     ELSIF is_visitor() THEN
-      -- This worker listens on another server.
-      state := 'over';
+      -- It can't notify here. Its worker may still listen here, with another connection.
+      state := 'elsewhere';
       RETURN;
     ELSIF NOT pg_try_advisory_xact_lock(outbox_key('relay')) THEN
       RETURN;

@@ -37,6 +37,7 @@ BEGIN
     command CONSTANT text := format('EXECUTE %I', key) || coalesce(
       (SELECT '(' || string_agg(quote_nullable(g.value), ', ' ORDER BY g.nth) || ')' FROM unnest(given) WITH ORDINALITY g (value, nth)), '');
   BEGIN
+    PERFORM {schema}.refuse_beside_clone();
     IF EXISTS (SELECT FROM pg_prepared_statements p WHERE p.name = key) THEN
       RETURN command;
     END IF;

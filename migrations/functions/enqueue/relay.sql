@@ -139,6 +139,7 @@ BEGIN
     PERFORM send_news(taken.jobs, taken.news, '{}');
     PERFORM pg_notify((current_schemas(false))[2], format('v1;*;3153600000000;relay=%s;commits=%s', coalesce(sender, 0), taken.commits));
   END IF;
-  RETURN coalesce(taken.state, 'open');
+  -- On Citus, a worker that listens on another server has nothing to do with the outbox.
+  RETURN CASE taken.state WHEN 'elsewhere' THEN 'over' ELSE coalesce(taken.state, 'open') END;
 END
 $venturi_relay_news$;

@@ -302,7 +302,8 @@ BEGIN
     seen.reached := split_part(start, '/', 1) || '//' || choice.backlog::text;
   ELSE
     known := split_part(start, '/', 1)::claim_cursor;
-    IF NOT bounded THEN
+    -- After a move or a failover, the cursor may have the higher transaction IDs of another server.
+    IF NOT bounded OR txid_snapshot_xmax(txid_current_snapshot()) < ANY (known.changes) THEN
       known := (NULL, NULL, NULL, NULL, known.laneless, known.old_ages, known.old_turns, known.unpaid);
     END IF;
     choice       := choose_by_turns(claim, favour, vacated, known);

@@ -148,7 +148,9 @@ fn what_a_pooler_refuses_at_the_log_in_is_fatal_whatever_its_code() {
     for said in failed.iter().map(String::as_str).chain(["SSL required", "unix socket login rejected"]) {
         assert_eq!(refusal("FATAL", "08P01", said).kind, Fatal(ErrorKind::Authentication), "{said}");
     }
-    assert_eq!(refusal("FATAL", "XX000", "Tenant or user not found").kind, Fatal(ErrorKind::Authentication));
+    for unknown in ["Tenant or user not found", "(ENOTFOUND) tenant/user shop.abc not found"] {
+        assert_eq!(refusal("FATAL", "XX000", unknown).kind, Fatal(ErrorKind::Authentication));
+    }
     assert_eq!(refusal("ERROR", "XX000", "a trigger says: authentication failed").kind, Statement);
     assert_eq!(refusal("FATAL", "08P01", "query_wait_timeout").kind, Link);
 }

@@ -169,7 +169,10 @@ fn server(facts: &Facts, wall: SystemTime) -> Vec<Finding> {
         let evidence = "fsync is off, so a crash of the machine can destroy the whole database".to_owned();
         found(Severity::Error, "fsync_off", evidence, "Set fsync = on, unless you can afford to lose all data.")
     });
-    [version, skewed, commits, unsafe_disk, encoding(facts), connections(facts)].into_iter().flatten().collect()
+    [version, skewed, commits, unsafe_disk, encoding(facts), citus(facts), connections(facts)]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 fn encoding(facts: &Facts) -> Option<Finding> {
@@ -181,6 +184,15 @@ fn encoding(facts: &Facts) -> Option<Finding> {
     let evidence = format!("the database's encoding is {}, not UTF8: {problem}", facts.encoding);
     let remedy = "Move to a database that was made with ENCODING 'UTF8' (pg_dump, pg_restore).";
     Some(found(Severity::Warning, "encoding", evidence, remedy))
+}
+
+fn citus(facts: &Facts) -> Option<Finding> {
+    let version = facts.citus.as_deref()?;
+    let mut numbers = version.split(['.', '-']).map(|number| number.parse::<u32>().ok());
+    ((numbers.next()??, numbers.next()??) < (13, 1)).then(|| {
+        let evidence = format!("Citus {version} refuses grants on columns, which roles and their upgrades need");
+        found(Severity::Warning, "citus_old", evidence, "Upgrade to Citus 13.1 or later.")
+    })
 }
 
 fn connections(facts: &Facts) -> Option<Finding> {
@@ -346,6 +358,7 @@ mod tests {
             commits: "on".to_owned(),
             fsync: true,
             encoding: "UTF8".to_owned(),
+            citus: Some("13.1-1".to_owned()),
             connections: vec![Taken { whose: "the server", taken: 10, room: 97 }],
         }
     }
@@ -455,6 +468,9 @@ mod tests {
         assert_eq!(codes(&Facts { connections: taken(9), ..healthy() }), ["connections"]);
         assert_eq!(codes(&Facts { connections: taken(8), ..healthy() }), Vec::<&str>::new());
         assert_eq!(codes(&Facts { fsync: false, ..healthy() }), ["fsync_off"]);
+        for old in ["12.1-1", "13.0-1"] {
+            assert_eq!(codes(&Facts { citus: Some(old.to_owned()), ..healthy() }), ["citus_old"]);
+        }
         assert_eq!(codes(&Facts { encoding: "LATIN1".to_owned(), ..healthy() }), ["encoding"]);
         assert_eq!(codes(&Facts { paused: vec!["a".to_owned()], ..healthy() }), ["kind_paused"]);
         assert_eq!(codes(&Facts { failing: vec!["a (jobs: 3)".to_owned()], ..healthy() }), ["failing"]);

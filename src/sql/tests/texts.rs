@@ -7,7 +7,7 @@ use tokio_postgres::types::private::BytesMut;
 use crate::job::submit::NewJob;
 
 use super::*;
-use crate::sql::citus::{HAS_CITUS, IS_COORDINATOR, IS_DISTRIBUTED, MAY_WORK_HERE, TELL, TEXT_ON_NODE};
+use crate::sql::citus::{HAS_CITUS, IS_COORDINATOR, IS_DISTRIBUTED, MAY_PASS_ON, MAY_WORK_HERE, TELL, TEXT_ON_NODE};
 
 #[test]
 fn every_text_prepares_and_takes_the_parameters_that_its_command_encodes() {
@@ -63,7 +63,8 @@ fn each_operation_and_each_text_has_a_sample() {
     let behind = |marker| code.split(marker).skip(1).map(word).collect::<BTreeSet<_>>();
     let operations: BTreeSet<_> = samples().iter().map(|it| word(&format!("{it:?}"))).collect();
     // These belong to no operation. They are sent around others.
-    let helpers = [HAS_CITUS, IS_COORDINATOR, IS_DISTRIBUTED, MAY_WORK_HERE, TELL, TEXT_ON_NODE, FIND_SCHEMA];
+    let helpers =
+        [HAS_CITUS, IS_COORDINATOR, IS_DISTRIBUTED, MAY_PASS_ON, MAY_WORK_HERE, TELL, TEXT_ON_NODE, FIND_SCHEMA];
     let sampled = &operations | &texts().chain(helpers).map(|text| text.name.to_owned()).collect();
     let defined: BTreeSet<_> =
         ["\nimpl Operation for ", "sql!(\"", "Text::new(\""].into_iter().flat_map(behind).collect();

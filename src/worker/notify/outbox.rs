@@ -27,6 +27,8 @@ pub(in crate::worker) struct OutboxBeats {
     commits: VecDeque<Instant>,
     beat: Timer,
     relay: Timer,
+    /// The work connection is at another server than the outbox, so this duty has all beats.
+    are_claims_elsewhere: bool,
 }
 
 impl Duty for OutboxBeats {
@@ -56,6 +58,12 @@ impl Duty for OutboxBeats {
             // A worker that is gone may have left the outbox open.
             Notice::Rescan | Notice::BeatFailed => self.relay.set(cx.now),
             Notice::BeatTaken => self.relay.stop(),
+            Notice::Connected(Link::Work) => self.are_claims_elsewhere = false,
+            Notice::Outbox(OutboxState::Elsewhere) => {
+                self.are_claims_elsewhere = true;
+                self.relay.set(cx.now);
+            }
+            Notice::Outbox(OutboxState::Open) if self.are_claims_elsewhere => self.relay.set_sooner(next_beat(BEAT)),
             Notice::Outbox(OutboxState::Open) => self.beat.set_sooner(next_beat(BEAT)),
             Notice::Outbox(OutboxState::Closing) => self.relay.set_sooner(next_beat(CLOSING_BEAT)),
             Notice::Committed => {

@@ -14,6 +14,8 @@ pub(crate) enum OutboxState {
     /// Some transactions that have used it may not have ended.
     Closing,
     Over,
+    /// The claim could not empty it, because Citus has passed it on from another server.
+    Elsewhere,
 }
 
 impl OutboxState {
@@ -21,6 +23,7 @@ impl OutboxState {
         match word {
             "open" => Self::Open,
             "over" => Self::Over,
+            "elsewhere" => Self::Elsewhere,
             _ => Self::Closing,
         }
     }

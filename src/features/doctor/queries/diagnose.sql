@@ -159,6 +159,7 @@ SELECT now() AS at,
     ORDER BY d.kind, o.lane LIMIT 20) AS hidden_limits,
   current_setting('synchronous_commit') AS commits, current_setting('fsync')::bool AS fsync,
   current_setting('server_encoding') AS encoding,
+  (SELECT citus.extversion FROM pg_catalog.pg_extension citus WHERE citus.extname = 'citus') AS citus,
   w.connections, w.role_connections, w.database_connections,
   (current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
    - coalesce(current_setting('reserved_connections', true)::int, 0))::bigint AS room,

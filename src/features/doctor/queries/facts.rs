@@ -53,6 +53,8 @@ pub(crate) struct Facts {
     pub(crate) fsync: bool,
     /// The encoding of the database.
     pub(crate) encoding: String,
+    /// The version of Citus, as in `13.2-1`.
+    pub(crate) citus: Option<String>,
     /// The connections of the server, of this role and of this database, as far as each has a limit.
     pub(crate) connections: Vec<Taken>,
 }

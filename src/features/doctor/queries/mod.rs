@@ -57,6 +57,7 @@ fn facts(row: &Row) -> Result<Facts, ReadError> {
         commits: get(row, "commits")?,
         fsync: get(row, "fsync")?,
         encoding: get(row, "encoding")?,
+        citus: get(row, "citus")?,
         connections: connections(row)?,
     })
 }

@@ -37,6 +37,13 @@ impl Citus {
         for _ in 0..nodes {
             citus.add_node()?;
         }
+        // As in a real cluster, a schema that moves to a later node finds much lower transaction IDs there.
+        for (age, node) in (1..).zip(citus.nodes.iter().rev()) {
+            let transactions = age * 20_000;
+            node.psql(&format!(
+                "DO $$ BEGIN FOR nth IN 1..{transactions} LOOP PERFORM txid_current(); COMMIT; END LOOP; END $$"
+            ))?;
+        }
         Ok(citus)
     }
 

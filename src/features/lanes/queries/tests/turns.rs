@@ -523,3 +523,15 @@ fn suspects_keep_their_round_and_their_priority_beside_locked_ones() {
         db.run("UPDATE {schema}.turn SET due = '3000-01-01' WHERE misses > 0 AND lane <> 'locked'");
     }
 }
+
+/// A worker behind a pooler or a coordinator keeps its connection when the schema comes to another server.
+#[test]
+fn a_cursor_from_a_server_with_higher_transaction_ids_hides_no_lane() {
+    let mut db = Db::new();
+    db.enqueue(vec![in_lane("x")]);
+    let cursor = db.reads(from(first_cursor(), 1)).0.lanes.unwrap().cursor.unwrap();
+    let (changes, rest) = cursor.split_once('}').unwrap();
+    let foreign = format!("{}}}{rest}", changes.replace('{', "{9").replace(',', ",9"));
+    db.enqueue(vec![in_lane("y")]);
+    assert_eq!(db.reads(from(Some(foreign), 1)).0.jobs.len(), 1);
+}
