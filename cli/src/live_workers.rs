@@ -33,16 +33,18 @@ pub(crate) fn missing(queue: &Queue, as_json: bool) -> Result<Answer, Failure> {
 }
 
 pub(crate) fn end_leases(queue: &Queue, worker: &str, as_json: bool) -> Result<Answer, Failure> {
-    let EndedLeases { ended, skipped, .. } = queue.end_leases(worker)?;
+    let EndedLeases { ended, skipped, held_by, .. } = queue.end_leases(worker)?;
     if ended + skipped == 0 {
         return Err(Failure::Failed(format!("no worker {worker:?} has a job; `venturi workers` has the whole names")));
     }
     answer(
         as_json,
-        || json!({ "ended": ended, "skipped": skipped }),
+        || json!({ "ended": ended, "skipped": skipped, "held_by": held_by }),
         || {
-            let locked = line_if_any("jobs that keep their leases, because an open transaction locks them", skipped);
-            format!("leases ended: {ended}; a running worker recovers their jobs{locked}")
+            let locked = line_if_any("jobs that stay claimed, because an open transaction locks them", skipped);
+            let holder = |process| format!("\nto end one such transaction: SELECT pg_terminate_backend({process})");
+            let holder = held_by.map(holder).unwrap_or_default();
+            format!("leases ended: {ended}; a running worker recovers their jobs{locked}{holder}")
         },
     )
 }

@@ -19,7 +19,15 @@ BEGIN
     PERFORM FROM live job
     WHERE job.id = ids[nth] AND job.run_count = runs[nth]
       AND job.claimed_by = worker AND job.state + 0 = {state.claimed}
-    FOR UPDATE;
+    FOR UPDATE SKIP LOCKED;
+    IF NOT FOUND THEN
+      -- The server lets new senders of signals pass a waiting lock. This one makes them give way.
+      PERFORM pg_advisory_xact_lock(row_lock_id(ids[nth], runs[nth]));
+      PERFORM FROM live job
+      WHERE job.id = ids[nth] AND job.run_count = runs[nth]
+        AND job.claimed_by = worker AND job.state + 0 = {state.claimed}
+      FOR UPDATE;
+    END IF;
     IF NOT FOUND THEN
       answer := CASE WHEN has_completed(worker, ids[nth], runs[nth])
                      THEN {settle.completed} ELSE {settle.refused} END;

@@ -25,6 +25,8 @@ CREATE TABLE {schema}.once (
   is_over    boolean,
   -- The lane of the job, because its erasure may come when the job is gone.
   lane       text        COLLATE "C",
+  -- The jobs of earlier periods that could still run when the key was taken, for a cancel by key.
+  former_jobs bigint[],
   CONSTRAINT once_pkey PRIMARY KEY (kind, key)
 );
 
@@ -52,9 +54,25 @@ CREATE TABLE {schema}.wanted_job (
 COMMENT ON TABLE {schema}.wanted_job IS
   'Pending jobs that a worker could not claim, because an enqueue held them. They take no further task.';
 
+-- Signals and enqueues that overlap could keep a row or a key locked for ever. Whoever needs it
+-- says so here, and they wait for a moment. functions/giving_way.sql writes and deletes the rows.
+CREATE TABLE {schema}.wanted_lock (
+  -- The row counts until then. It comes first in the key, so that readers skip all old rows.
+  until   timestamptz NOT NULL,
+  -- A hash of the job or the key.
+  lock_id bigint      NOT NULL,
+  -- The time of the first miss, if there were several in a row.
+  since   timestamptz NOT NULL,
+  CONSTRAINT wanted_lock_pkey PRIMARY KEY (until, lock_id)
+);
+
+COMMENT ON TABLE {schema}.wanted_lock IS
+  'Rows and keys that a worker or an operator could not lock. Signals and enqueues give way.';
+
 -- What a bulk requeue has brought back, for each dedup key. Of several dead jobs with one key, only
 -- the one with the newest task may return. A later batch or call may find only an older one, and
--- learns here that it has to stay. Workers delete a row two years after its task.
+-- learns here that it has to stay. A cancel is recorded in the same way, so that no older job
+-- undoes it. Workers delete a row two years after its task.
 CREATE TABLE {schema}.requeue_marker (
   job_id    bigint      NOT NULL,
   -- When the job was enqueued, or a task was last merged into it.

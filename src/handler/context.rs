@@ -114,6 +114,8 @@ pub struct Context<C = ()> {
     has_read_carry: AtomicBool,
     /// The handler has called `carry_mut` since its last checkpoint.
     pub(super) has_changed_carry: AtomicBool,
+    /// The kind coalesces, and no carry is stored. Any stored one counts as progress, and keeps the job from taking equal tasks.
+    pub(super) omits_default_carry: AtomicBool,
     attachment: Option<Json>,
     /// The method with which the handler has asked to complete the job in its own transaction. We don't know whether that was committed.
     pub(super) completed_by: Option<&'static str>,
@@ -139,6 +141,7 @@ impl<C> Context<C> {
             carry,
             has_read_carry: AtomicBool::new(false),
             has_changed_carry: AtomicBool::new(false),
+            omits_default_carry: AtomicBool::new(false),
             attachment: None,
             completed_by: None,
             has_sent_attachment: false,
@@ -497,6 +500,7 @@ impl<C: Serialize> Context<C> {
             Ok(carry) => carry,
             Err(cause) => return Answer::known(Err(text::not_encoded("the carry of a checkpoint", cause))),
         };
+        self.omits_default_carry.store(false, Ordering::Relaxed);
         let has_changed = self.has_changed_carry.swap(false, Ordering::Relaxed);
         if let Some(steps) = self.steps().filter(|_| has_changed) {
             steps.note_carry();

@@ -39,13 +39,18 @@ pub(crate) fn prepare<T: Task>(job: &ClaimedJob, worker: WorkerHandle) -> Result
     if job.lane.as_deref().is_none_or(str::is_empty) && guarded(|| task.lane().is_some()).unwrap_or(false) {
         (worker.send_request)(job.id, HandlerRequest::LacksLane { kind: T::KIND });
     }
-    Ok(DecodedJob { task, context: Context::new(JobFacts::new(job, T::KIND), worker, carry) })
+    let mut context = Context::new(JobFacts::new(job, T::KIND), worker, carry);
+    *context.omits_default_carry.get_mut() = T::COALESCE && job.carry.is_none();
+    Ok(DecodedJob { task, context })
 }
 
 /// Makes a report of a handler's result.
 ///
 /// The caller keeps the context and drops it in a guarded call, because the `Drop` of the carry may panic.
-pub(crate) fn conclude<C: Serialize>(context: &mut Context<C>, result: Result<Outcome, TaskError>) -> RunReport {
+pub(crate) fn conclude<C: Serialize + Default>(
+    context: &mut Context<C>,
+    result: Result<Outcome, TaskError>,
+) -> RunReport {
     let attachment = context.take_attachment();
     let mut report = RunReport::new(match result {
         Ok(Outcome::Completed { note }) => match context.completed_by {
@@ -67,7 +72,9 @@ pub(crate) fn conclude<C: Serialize>(context: &mut Context<C>, result: Result<Ou
     }
     // A run that waits is repeated from its beginning, so it must find the carry as it was.
     if stores_carry(&report.end) && !context.steps().is_some_and(RunSteps::pauses) {
+        let omits_default = *context.omits_default_carry.get_mut() && !matches!(report.end, RunEnd::Paused { .. });
         match encode(context.carry()) {
+            Ok(json) if omits_default && encode(&C::default()).is_ok_and(|default| default.get() == json.get()) => {}
             Ok(json) => report.carry = Some(json),
             // The next run would compute the same float from the stored carry, and pauses have no limit.
             Err(error) if matches!(report.end, RunEnd::Paused { .. }) && error.to_string().contains(NOT_FINITE) => {

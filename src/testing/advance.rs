@@ -5,7 +5,7 @@ use std::time::Duration;
 /// Each table with its times. They have to move together, because claims compare them with each other.
 ///
 /// `lane_change` comes first, because triggers of the others write to it.
-const TIMES: [(&str, &[&str]); 17] = [
+const TIMES: [(&str, &[&str]); 18] = [
     ("lane_change", &["at", "since"]),
     ("turn", &["due", "since", "running_since", "checked_at", "next_by", "job_ages", "passed_at", "kept_at"]),
     ("live", &["created_at", "visible_at", "claim_expires_at", "cancel_requested_at", "claimed_at", "start_by"]),
@@ -14,6 +14,7 @@ const TIMES: [(&str, &[&str]); 17] = [
     ("journal", &["at", "claimed_at"]),
     ("output", &["at", "check_at"]),
     ("wake", &["at"]),
+    ("wanted_lock", &["until", "since"]),
     ("once", &["expires_at"]),
     ("kept_signal_id", &["expires_at"]),
     ("requeue_marker", &["task_at"]),

@@ -32,6 +32,7 @@ impl Handler<Queue> for Refresh {
         match &*self.what {
             "fails" => {}
             "steps" => context.step("first", || Ok(()))?,
+            "sleeps" => context.sleep("first", HOUR)?,
             "carries" => *context.carry_mut() = Some(1),
             "dies" => return Err(TaskError::permanent("it dies")),
             "parent" => drop(context.children("twins", [refresh("child"), refresh("child")])?),
@@ -227,4 +228,74 @@ fn a_call_reads_few_of_the_equal_jobs_that_have_ended_during_a_dump() {
     assert_eq!(effects, [Effect::Inserted, Effect::Kept]);
     let entries = transaction.query_one(read, &[]).unwrap().get::<_, i64>(0) - before;
     assert!((20..200).contains(&entries), "{entries}");
+}
+
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "switch", coalesce, lane = "lamp", ordered)]
+struct Switch(bool);
+
+#[test]
+fn in_an_ordered_lane_only_the_last_job_takes_a_task() {
+    let (schema, queue) = start();
+    let worker = Worker::builder(()).database(schema.database()).register_fn(|_: Switch| ());
+    worker.build().unwrap().drain().unwrap();
+    for delay in [Duration::ZERO, HOUR] {
+        let switch = |is_on| queue.enqueue(Submit::new(Switch(is_on)).delay(delay)).unwrap().effect;
+        assert_eq!([true, true, false, true, true].map(switch), {
+            use Effect::{Inserted, Kept};
+            [Inserted, Kept, Inserted, Inserted, Kept]
+        });
+    }
+    let unordered = |what| queue.enqueue(refresh(what).lane("lamp")).unwrap().effect;
+    assert_eq!(["on", "off", "on"].map(unordered)[2], Effect::Kept);
+}
+
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "crawl", coalesce, backoff = "1h", carry = u32)]
+struct Crawl {
+    /// What it adds to its carry before a checkpoint, and after that.
+    pages: Option<(u32, u32)>,
+}
+
+#[test]
+fn a_job_that_has_failed_with_its_default_carry_takes_tasks() {
+    fn crawl(task: Crawl, context: &mut Context<u32>) -> Result<(), TaskError> {
+        if let Some((stored, last)) = task.pages {
+            *context.carry_mut() = stored;
+            context.checkpoint().wait()?;
+            *context.carry_mut() = last;
+        }
+        Err(format!("page {} is down", context.carry()).into())
+    }
+    let (schema, queue) = start();
+    let [untouched, reset] = [None, Some((1, 0))].map(|pages| queue.enqueue(Crawl { pages }).unwrap().id);
+    Worker::builder(()).database(schema.database()).register_fn(crawl).build().unwrap().drain().unwrap();
+    assert_eq!(queue.enqueue(Crawl { pages: None }).unwrap().id, untouched);
+    assert_eq!(queue.job(reset).unwrap().unwrap().carry::<u32>().unwrap(), Some(0), "it replaces the checkpoint");
+}
+
+#[test]
+fn a_workflow_that_has_begun_to_wait_takes_no_task() {
+    let (schema, queue) = start();
+    for key in [None, Some("feed")] {
+        let task = || key.into_iter().fold(refresh("sleeps"), Submit::dedup_key);
+        let first = queue.enqueue(task()).unwrap().id;
+        worker(&schema, &queue).drain().unwrap();
+        assert_ne!(queue.enqueue(task()).unwrap().id, first, "its sleep would end too early for this task");
+    }
+}
+
+#[test]
+fn the_tasks_of_one_transaction_share_one_write_of_the_deadline() {
+    let ((schema, queue), mut client) = (start(), connect());
+    let task = || refresh("feed").start_within(HOUR);
+    queue.enqueue(task()).unwrap();
+    let mut transaction = client.transaction().unwrap();
+    let deadline = format!("SELECT extract(epoch FROM start_by)::float8 FROM {}.live", schema.name());
+    let mut deadlines: Vec<f64> = Vec::from_iter((0..50).map(|_| {
+        queue.enqueue_with(&mut transaction, task()).unwrap();
+        transaction.query_one(&deadline, &[]).unwrap().get(0)
+    }));
+    deadlines.dedup();
+    assert!(deadlines.windows(2).all(|pair| pair[1] - pair[0] > 0.99), "{deadlines:?}");
 }

@@ -9,6 +9,7 @@ mod doctor;
 mod functions;
 mod import;
 mod inspection;
+mod key_rules;
 mod keys;
 mod method_names;
 mod metrics;

@@ -237,7 +237,8 @@ pub(crate) async fn end_leases(visit: Visit, Form(EndLeases { worker }): Form<En
         _ => "leases_ended",
     };
     visit.note(&format!("asked to end the leases of the worker {worker:?} ({done})"));
-    Ok(Redirect::to(&format!("workers?done={done}")))
+    let holder = leases.held_by.map(|process| format!("&process={process}")).unwrap_or_default();
+    Ok(Redirect::to(&format!("workers?done={done}{holder}")))
 }
 
 #[derive(Deserialize)]

@@ -98,16 +98,17 @@ fn an_erasure_that_leaves_a_job_names_it_and_fails() {
 }
 
 #[test]
-fn an_erasure_of_a_mistyped_or_a_shared_lane_is_no_success() {
+fn an_erasure_that_finds_nothing_succeeds_and_says_so_and_one_of_a_shared_lane_fails() {
     let place = place();
     place.run("UPDATE {schema}.live SET lane = '/customer/south' WHERE lane = 'south'");
     for (lane, says, found) in [("NORTH", "nothing was found", false), ("south", "\"/customer/south\"", true)] {
         let ended = place.venturi(&["lanes", "erase", lane, "--yes"]);
-        assert!(ended.code == 1 && ended.out.contains(says), "{}", ended.out);
+        assert!(ended.code == i32::from(found) && ended.out.contains(says), "{}", ended.out);
         assert_eq!(ended.out.starts_with("erased"), found);
         let ended = place.venturi(&["lanes", "erase", lane, "--yes", "--json"]);
         let document: serde_json::Value = serde_json::from_str(&ended.out).expect("JSON");
-        assert_eq!((ended.code, &document["complete"], &document["found"]), (1, &json!(false), &json!(found)));
+        let expected = (i32::from(found), &json!(!found), &json!(found));
+        assert_eq!((ended.code, &document["complete"], &document["found"]), expected);
     }
 }
 
@@ -139,7 +140,7 @@ fn the_job_of_a_killed_worker_is_named_and_freed() {
     assert_eq!(place.venturi(&["status", "--json"]).json()["kinds"][0]["abandoned"], 1);
     assert_eq!(
         place.venturi(&["workers", "--end-leases", "web 1:7", "--json"]).json(),
-        json!({ "ended": 1, "skipped": 0 })
+        json!({ "ended": 1, "skipped": 0, "held_by": null })
     );
     assert_eq!(place.venturi(&["recover", "--json"]).json()["pending"], 1);
 }

@@ -9,8 +9,14 @@ DECLARE
   key     text;
   lock_id bigint;
 BEGIN
+  -- A caller that does not wait is a queue's own connection, which holds them for one statement.
+  IF wait THEN
+    FOREACH key IN ARRAY keys LOOP
+      PERFORM give_way(job => NULL, key => key);
+    END LOOP;
+  END IF;
   FOREACH key IN ARRAY keys LOOP
-    lock_id := hashtextextended(format('venturi %s %s', (current_schemas(false))[2], key), 0);
+    lock_id := key_lock_id(key);
     IF NOT pg_try_advisory_xact_lock(lock_id) THEN
       IF wait IS NOT TRUE THEN
         RETURN false;
@@ -53,13 +59,12 @@ BEGIN
 END
 $venturi_find_candidate$;
 
--- False if a worker waits for this pending job, or if it has steps or signals, which are about the
--- tasks that it has.
+-- False if a worker waits for this pending job, or if it has begun its work.
 CREATE OR REPLACE FUNCTION {schema}.takes_tasks(job bigint, run_count int) RETURNS boolean
 LANGUAGE plpgsql STABLE
 AS $venturi_takes_tasks$
 BEGIN
-  RETURN NOT EXISTS (SELECT FROM journal step WHERE step.job_id = job AND step.event > {event.before_steps})
+  RETURN NOT has_begun_work(job, run_count)
     AND NOT EXISTS (SELECT FROM wanted_job wanted WHERE wanted.job_id = job AND wanted.run_no = run_count);
 END
 $venturi_takes_tasks$;
@@ -84,6 +89,7 @@ BEGIN
 
     -- FOR UPDATE also waits for a signal that is on its way.
     IF wait THEN
+      PERFORM give_way(pending.id, key => NULL);
       SELECT job.id INTO held FROM live job
       WHERE job.id = pending.id AND job.state + 0 < {state.claimed}
       FOR UPDATE;

@@ -49,6 +49,51 @@ BEGIN
 END
 $venturi_look_back_for_equal$;
 
+-- True if this job is in an ordered lane, and not its last one. Of the tasks on, off and on, the
+-- third must not be dropped for the first. SQL callers may not read the limits themselves.
+CREATE OR REPLACE FUNCTION {schema}.is_followed_in_order(job bigint) RETURNS boolean
+LANGUAGE plpgsql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_is_followed_in_order$
+DECLARE
+  own record;
+BEGIN
+  SELECT stored.kind, stored.lane, stored.created_at, stored.visible_at, stored.run_count INTO own
+  FROM live stored
+  WHERE stored.id = job;
+  IF NOT is_ordered_lane(own.kind, own.lane) THEN
+    RETURN false;
+  END IF;
+  RETURN EXISTS (
+    SELECT FROM unnest(names_of(own.kind)) known (name)
+    CROSS JOIN LATERAL (
+      -- Ready jobs
+      SELECT FROM (VALUES (0::smallint), (1::smallint), (2::smallint)) each_of (priority)
+      CROSS JOIN LATERAL (
+        SELECT FROM live later
+        WHERE later.state = {state.ready_in_lane}
+          AND later.kind = known.name
+          AND later.priority = each_of.priority
+          AND later.lane = own.lane
+          AND (later.created_at, later.id) > (own.created_at, job)
+        OFFSET 0) ready
+      UNION ALL
+      -- Delayed jobs. One that is due sooner runs first anyway.
+      SELECT FROM live later
+      WHERE later.kind = known.name
+        AND later.lane = own.lane
+        AND later.visible_at >= CASE own.run_count WHEN 0 THEN own.visible_at ELSE own.created_at END
+        AND later.state > {state.ready}
+        AND later.run_count = 0
+        AND later.lane > ''
+        AND later.id + 0 > job
+      OFFSET 0) later);
+END
+$venturi_is_followed_in_order$;
+
 -- Drops the task for an equal job, which gets the higher priority, or else stores it.
 CREATE OR REPLACE FUNCTION {schema}.coalesce_task(task {schema}.new_task, at timestamptz)
 RETURNS {schema}.stored_task
@@ -77,6 +122,9 @@ BEGIN
       -- With a carry, it would skip a part of the work.
       AND coalesce(job.carry::text, 'null') = 'null'
       AND takes_tasks(job.id, job.run_count)
+      -- This call never waits, so it gives way by storing a job.
+      AND NOT is_lock_wanted(job.id, key => NULL)
+      AND (task.lane IS NULL OR NOT is_followed_in_order(job.id))
       -- A repair may have changed the payload.
       AND is_same_json(task.payload,
         coalesce(job.payload, (SELECT large.body FROM payload large WHERE large.job_id = job.id)))

@@ -47,16 +47,6 @@ BEGIN
 END
 $venturi_debounced_due$;
 
--- True if a job still stands for the calls with its once key, although the period of the key is over.
--- `until_ended` is that of the new call. It is enough if either call has it.
-CREATE OR REPLACE FUNCTION {schema}.holds_key(job bigint, once_key text, until_ended boolean) RETURNS boolean
-LANGUAGE plpgsql STABLE
-AS $venturi_holds_key$
-BEGIN
-  RETURN EXISTS (SELECT FROM live j WHERE j.id = job AND (until_ended OR j.unique_key = once_key COLLATE "C"));
-END
-$venturi_holds_key$;
-
 -- True if two payloads differ at most in their spaces and in the order of their keys.
 CREATE OR REPLACE FUNCTION {schema}.is_same_json(one json, other json) RETURNS boolean
 LANGUAGE plpgsql STABLE

@@ -43,11 +43,13 @@ CREATE OR REPLACE FUNCTION {schema}.take_key(names text[], once_key text, job bi
 LANGUAGE plpgsql VOLATILE
 AS $venturi_take_key$
 BEGIN
-  -- A completed job has left the IDs of its signals already.
-  PERFORM remember_signal_ids(f.id, NULL, true)
+  PERFORM remember_signal_ids(earlier.id, NULL, true)
   FROM unnest(key_holders(names, once_key)) earlier (id)
-  CROSS JOIN LATERAL (
-    SELECT f.id FROM finished f WHERE f.id = earlier.id AND f.status + 0 > {status.completed} OFFSET 0) f;
+  -- A completed job has left the IDs of its signals already.
+  WHERE EXISTS (
+      SELECT FROM finished f WHERE f.id = earlier.id AND f.status + 0 > {status.completed} OFFSET 0)
+    OR EXISTS (
+      SELECT FROM live l WHERE l.id = earlier.id AND l.cancel_requested_at IS NOT NULL OFFSET 0);
   UPDATE once o SET job_id = job, lane = its_lane, is_over = true
   WHERE o.kind = ANY (names COLLATE "C") AND o.key = once_key COLLATE "C";
 END

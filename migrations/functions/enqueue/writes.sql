@@ -60,7 +60,13 @@ DECLARE
   deadline CONSTANT timestamptz := seconds_after(greatest(due, at), task.start_within);
 BEGIN
   IF pending.start_by < coalesce(deadline, 'infinity') THEN
-    UPDATE live job SET start_by = deadline WHERE job.id = pending.id;
+    UPDATE live job
+    SET start_by = deadline
+    WHERE job.id = pending.id
+      -- Each write in one transaction makes the next one slower. So for the tasks of a transaction,
+      -- the deadline moves in steps of a second, or of a hundredth of their time.
+      AND (age(job.xmin) > 0
+        OR (deadline < seconds_after(job.start_by, least(task.start_within / 100, 1))) IS NOT TRUE);
   END IF;
   IF task.debounce_at_most IS NULL OR due <= greatest(pending.visible_at, at) THEN
     RETURN ('kept'::text, pending.id, pending.visible_at, false);
@@ -156,6 +162,10 @@ LANGUAGE plpgsql VOLATILE
 AS $venturi_store_once_key$
 BEGIN
   IF used_names IS NOT NULL THEN
+    -- A unique task only gets the key of a job that is over, and no bulk retry brings that back.
+    IF task.until_ended IS NOT TRUE THEN
+      PERFORM keep_former_jobs(used_names, task.once_key);
+    END IF;
     PERFORM take_key(used_names, task.once_key, job, task.lane);
   END IF;
   INSERT INTO once (kind, key, job_id, lane, expires_at)

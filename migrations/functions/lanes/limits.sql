@@ -171,6 +171,18 @@ BEGIN
 END
 $venturi_deaths_in_lane$;
 
+-- True if the jobs of this lane run in their order.
+CREATE OR REPLACE FUNCTION {schema}.is_ordered_lane(kind text, lane text) RETURNS boolean
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_is_ordered_lane$
+DECLARE
+  names CONSTANT text[] := names_of(kind);
+BEGIN
+  RETURN EXISTS (SELECT FROM rules_of_lane(names, lane) rule WHERE rule.ordered);
+END
+$venturi_is_ordered_lane$;
+
 -- True if a dead job that has ended at this time stops its lane.
 CREATE OR REPLACE FUNCTION {schema}.stops_lane(kind text, lane text, finished_at timestamptz) RETURNS boolean
 LANGUAGE plpgsql STABLE

@@ -129,6 +129,9 @@ BEGIN
         IF is_recorded IS NULL THEN
           answer := {cancel.busy};
         END IF;
+        IF answer = {cancel.busy} THEN
+          PERFORM want_job(job);
+        END IF;
         IF answer = {cancel.busy} AND is_due THEN
           answer := {cancel.busy_descendant};
           PERFORM note_wake(job, true, by_user), CASE WHEN NOT are_descendants THEN announce_wake('*', job) END;
@@ -215,13 +218,17 @@ BEGIN
           CONTINUE;
         END IF;
       END IF;
-      IF generation = 0 AND are_alone AND answer <= {cancel.already_finished} THEN
+      IF generation = 0 AND answer <= {cancel.already_finished} THEN
         cancelled := cancelled || job;
       END IF;
       RETURN NEXT;
     END LOOP;
     ids := moved_on;
   END LOOP;
+  PERFORM mark_newest_tasks(cancelled);
+  IF NOT are_alone THEN
+    RETURN;
+  END IF;
   UPDATE live l SET is_cancelled_alone = true
   WHERE l.id = ANY (cancelled) AND num_nonnulls(l.parent, l.cancel_requested_at) = 2;
   UPDATE finished f SET is_cancelled_alone = true

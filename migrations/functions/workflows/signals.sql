@@ -53,7 +53,7 @@ $venturi_add_signal$;
 -- A job that is asked to end takes no signal, and neither does a dead one that was cancelled.
 -- `answer` is 'sent', 'not needed', 'already finished' or 'not found'. `kind` is NULL unless the job is unfinished.
 -- Locks: FOR KEY SHARE on the job, so its run is not settled until the commit. It waits for a transaction that ends the job, or
---   that stores a signal of the same name.
+--   that stores a signal of the same name, and it gives way to whoever has missed the row.
 CREATE OR REPLACE FUNCTION {schema}.store_signal(
   id bigint, kinds text[], key text, name text, value json, is_pushed boolean, signal_id text,
   OUT answer text, OUT job bigint, OUT kind text)
@@ -80,6 +80,9 @@ BEGIN
     END IF;
     looks  := CASE WHEN job = looked THEN looks + 1 ELSE 1 END;
     looked := job;
+    IF job IS NOT NULL THEN
+      PERFORM give_way(job, key => NULL);
+    END IF;
     SELECT l.kind, l.run_count, l.cancel_requested_at IS NOT NULL INTO kind, runs, is_cancelled
     FROM live l WHERE l.id = job FOR KEY SHARE;
     IF FOUND AND EXISTS (SELECT FROM finished f WHERE f.id = job) THEN

@@ -1,6 +1,7 @@
 //! The admin calls that check their arguments, or need several statements.
 
 pub(crate) mod bulk;
+pub(crate) mod busy;
 mod cancel_all;
 mod change_pending;
 pub(crate) mod scan;

@@ -35,6 +35,8 @@ pub struct EndedLeases {
     pub ended: u64,
     /// Jobs whose rows a transaction holds, such as one that a handler of that worker has left open. Call again when it has ended.
     pub skipped: u64,
+    /// The server's process that holds one of those rows, if it is known. `pg_terminate_backend` ends its transaction.
+    pub held_by: Option<i32>,
 }
 
 /// A kind as the code of a worker has it.

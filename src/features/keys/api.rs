@@ -49,6 +49,8 @@ impl crate::r#async::Queue {
 
     /// As [`cancel`](Self::cancel), for the job with this once key. The key stays taken for the rest of its period.
     ///
+    /// It also cancels the jobs that had the key in earlier periods, if they are unfinished or dead.
+    ///
     /// # Errors
     /// As [`job_by_key`](Self::job_by_key) and [`cancel`](Self::cancel).
     pub async fn cancel_by_key<T: Task>(&self, key: impl Into<DedupKey>) -> Result<CancelOutcome, Error> {
@@ -90,6 +92,8 @@ impl crate::blocking::Queue {
     }
 
     /// As [`cancel`](Self::cancel), for the job with this once key. The key stays taken for the rest of its period.
+    ///
+    /// It also cancels the jobs that had the key in earlier periods, if they are unfinished or dead.
     ///
     /// # Errors
     /// As [`job_by_key`](Self::job_by_key) and [`cancel`](Self::cancel).

@@ -13,15 +13,15 @@ use crate::job::id::JobId;
 use crate::job::info::JobInfo;
 use crate::queue::runner::Runner;
 
-async fn job_ids(queue: &QueueHandle, Recipient(address): Recipient) -> Result<Vec<JobId>, Error> {
+async fn job_ids(queue: &QueueHandle, Recipient(address): Recipient, with_former: bool) -> Result<Vec<JobId>, Error> {
     match address {
         Address::Id(id) => Ok(vec![id]),
-        Address::Key(kinds, key) => queue.run(JobOfKey { key: checked_key(&kinds, key)?, kinds }).await,
+        Address::Key(kinds, key) => queue.run(JobOfKey { key: checked_key(&kinds, key)?, kinds, with_former }).await,
     }
 }
 
 pub(crate) async fn job_id(queue: &QueueHandle, job: Recipient) -> Result<Option<JobId>, Error> {
-    Ok(job_ids(queue, job).await?.first().copied())
+    Ok(job_ids(queue, job, false).await?.first().copied())
 }
 
 pub(super) async fn job(queue: &QueueHandle, job: Recipient) -> Result<Option<JobInfo>, Error> {
@@ -38,11 +38,14 @@ pub(super) async fn wait<T: Attaches>(
     queue.wait_for::<T>(id, timeout).await
 }
 
-/// A renamed kind may have a job with the key under each name. None of them must go on.
+/// A key may have a job under each name of its kind, and one of each earlier period. None of them must go on.
+///
+/// The outcome is that of the first job that was unfinished, if any was.
 pub(super) async fn cancel(queue: &QueueHandle, job: Recipient) -> Result<CancelOutcome, Error> {
-    let mut first = None;
-    for id in job_ids(queue, job).await? {
-        first.get_or_insert(admin::calls::cancel(queue, id).await?);
+    let mut outcomes = Vec::new();
+    for id in job_ids(queue, job, true).await? {
+        outcomes.push(admin::calls::cancel(queue, id).await?);
     }
-    Ok(first.unwrap_or(CancelOutcome::NotFound))
+    let was_unfinished = |it: &&CancelOutcome| matches!(it, CancelOutcome::Cancelled | CancelOutcome::Requested);
+    Ok(*outcomes.iter().find(was_unfinished).or(outcomes.first()).unwrap_or(&CancelOutcome::NotFound))
 }

@@ -29,6 +29,7 @@ use std::time::SystemTime;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use self::winner::Winner;
 use crate::error::{Error, ErrorKind};
 use crate::handler::cancellation::CancellationToken;
 use crate::handler::crash::Crasher;
@@ -207,7 +208,7 @@ impl Step {
         let what = format!("result of the step {:?}", self.name);
         let json = text::to_json(&format!("the {what}"), &result, MAX_RESULT).map_err(TaskError::permanent)?;
         let what = format!("{what} back as a replay would");
-        Ok((decode_value(&what, &json).map_err(TaskError::permanent)?, json))
+        Ok((decode_value(&what, &json).map_err(TaskError::permanent)?, Winner::set_apart(json)))
     }
 
     pub(crate) fn decode<T: DeserializeOwned>(&self, json: &Json) -> Result<T, Error> {

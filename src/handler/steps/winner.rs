@@ -2,9 +2,14 @@
 
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde_json::value::RawValue;
 
+use crate::error::Error;
 use crate::job::wait::Cause;
-use crate::text::Json;
+use crate::text::{self, Json};
+
+/// How the result begins if a signal has won.
+const SIGNAL: &str = r#"["signal","#;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Winner {
@@ -28,10 +33,21 @@ impl Winner {
         Self { cause, name: name.to_owned(), nth: 1 }
     }
 
+    pub(crate) fn encode(&self) -> Result<Json, Error> {
+        text::encode(self).map_err(|cause| text::not_encoded("the winner of a first_of", cause))
+    }
+
     /// The signal that has won, if this result is that of a `first_of`.
     pub(super) fn signal_in(result: &Json) -> Option<Self> {
-        let result = Some(result.get()).filter(|json| json.starts_with(r#"["signal","#))?;
+        let result = Some(result.get()).filter(|json| json.starts_with(SIGNAL))?;
         serde_json::from_str(result).ok()
+    }
+
+    /// The same value as the result of a user's step, which must not pass for a winner. All readers compare the text, here and
+    /// in `unread.sql`, so a space tells the two apart.
+    pub(super) fn set_apart(result: Json) -> Json {
+        let rest = result.get().strip_prefix('[').filter(|_| result.get().starts_with(SIGNAL));
+        rest.and_then(|rest| RawValue::from_string(format!("[ {rest}")).ok()).map_or(result, Json::from)
     }
 }
 

@@ -16,6 +16,8 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/enqueue/enqueue.sql"),
     include_str!("../../../migrations/functions/enqueue/duplicates.sql"),
     include_str!("../../../migrations/functions/enqueue/once_keys.sql"),
+    include_str!("../../../migrations/functions/enqueue/key_rules.sql"),
+    include_str!("../../../migrations/functions/giving_way.sql"),
     include_str!("../../../migrations/functions/completion.sql"),
     include_str!("../../../migrations/functions/schedules.sql"),
     include_str!("../../../migrations/functions/repair.sql"),
@@ -73,7 +75,8 @@ const FILES: &[&str] = &[
 ];
 
 /// These look at the server and the roles, and need all functions, triggers and views.
-const ADJUSTMENTS: [&str; 9] = [
+const ADJUSTMENTS: [&str; 10] = [
+    include_str!("../../../migrations/functions/citus/clones.sql"),
     include_str!("../../../migrations/functions/citus/ids.sql"),
     include_str!("../../../migrations/functions/citus/first_range.sql"),
     include_str!("../../../migrations/functions/citus/outbox.sql"),
@@ -101,7 +104,7 @@ pub(super) const FOR_CITUS: [&str; 10] = [
 ];
 
 /// The names of the other functions in `citus/` that a single server lacks.
-pub(super) const FOR_CLUSTER: [&str; 24] = [
+pub(super) const FOR_CLUSTER: [&str; 27] = [
     "check_shards",
     "command_on_node",
     "deliver_job",
@@ -110,16 +113,19 @@ pub(super) const FOR_CLUSTER: [&str; 24] = [
     "do_on_node",
     "enqueue_from_coordinator",
     "forget_delivery",
+    "has_clone",
     "home_shard",
     "installed_shards",
     "is_home",
     "lock_from_coordinator",
     "lock_shard",
+    "may_pass_on",
     "may_work_here",
     "number_row",
     "peers_from_coordinator",
     "receive_delivery",
     "recheck_from_coordinator",
+    "refuse_beside_clone",
     "repair_from_coordinator",
     "run_on_node",
     "signal_from_coordinator",

@@ -15,7 +15,7 @@ pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("relay", 39),
     ("finished", 46),
     ("journal", 46),
-    ("once", 41),
+    ("once", 48),
     ("output", 41),
     ("limits", 46),
     ("lane", 46),

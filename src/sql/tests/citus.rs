@@ -45,7 +45,7 @@ const WRITES: [&str; 29] = [
     "pg_try_advisory_xact_lock(",
 ];
 
-const TABLES: &str = "live|payload|finished|journal|kind_state|once|schedule|limits|lane|lane_change|turn|throughput|worker|declaration|policy|shared_rule|wake|outbox|relay|run_list|rate_state|output|id_range|chain_link|unread_report|wanted_job|kept_signal_id|requeue_marker|form_token|migration";
+const TABLES: &str = "live|payload|finished|journal|kind_state|once|schedule|limits|lane|lane_change|turn|throughput|worker|declaration|policy|shared_rule|wake|outbox|relay|run_list|rate_state|output|id_range|chain_link|unread_report|wanted_job|wanted_lock|kept_signal_id|requeue_marker|form_token|migration";
 
 #[test]
 fn the_coordinator_itself_changes_nothing_and_reads_no_table_but_migration() {
@@ -199,6 +199,7 @@ fn ids_go_on_in_the_next_range_when_theirs_has_another_source_or_is_used_up() {
     assert!(db.value::<bool>("SELECT to_regproc(E'{schema_in_text}.take_id') IS NULL"));
     let for_citus = include_str!("../../../migrations/functions/citus/ids.sql");
     db.run("SET check_function_bodies = off");
+    db.run("CREATE FUNCTION {schema}.refuse_beside_clone() RETURNS void LANGUAGE sql AS ''");
     db.run(&for_citus.replace("NOT EXISTS (SELECT FROM {schema}.list_shards())", "false"));
     let take = db.render("SELECT {schema}.take_id()");
     assert!(db.client.query(&take, &[]).unwrap_err().as_db_error().unwrap().message().contains("repair()"));

@@ -43,9 +43,9 @@ pub(crate) use crate::features::lanes::queries::missing::*;
 pub(crate) use crate::features::lanes::queries::*;
 pub(crate) use crate::features::output::queries::*;
 pub(crate) use crate::features::retention::queries::*;
-pub(crate) use crate::features::retry::queries::CancelledAlone;
 pub(crate) use crate::features::retry::queries::requeue::*;
 pub(crate) use crate::features::retry::queries::run_now::*;
+pub(crate) use crate::features::retry::queries::{AdoptiveParents, CancelledAlone};
 pub(crate) use crate::features::schedule::queries::*;
 pub(crate) use crate::features::throughput::queries::*;
 pub(crate) use crate::features::workflow::queries::push_or_start::*;
@@ -296,6 +296,7 @@ pub(crate) fn inspections() -> Vec<AnyStatement> {
         ListFailures(20).into(),
         ReadPresent.into(),
         NewestLinks { below: i64::MAX, most: 5 }.into(),
+        AheadOfDescendants { parents: vec![1], ids: 0..i64::MAX, most: 5 }.into(),
         WindowEnd(Find { look: 5, ..find(JobFilter::new(), &JobStatus::ALL) }).into(),
         LookUp { id: Some(1), key: "k".into() }.into(),
         SearchJobs {
@@ -334,7 +335,7 @@ fn workflows() -> Vec<AnyStatement> {
         output(ME, id, 2, &["1", "2"]).into(),
         follow(1, ItemPosition::default()).into(),
         RecentOutput { job: 1, most: 9 }.into(),
-        JobOfKey { kinds: vec!["a".into()], key: "k".into() }.into(),
+        JobOfKey { kinds: vec!["a".into()], key: "k".into(), with_former: true }.into(),
         NoteMissingLane { kind: "a", job: 1 }.into(),
         ListMissingLanes.into(),
         StoreSteps {
@@ -382,6 +383,7 @@ fn chains() -> Vec<AnyStatement> {
         )
         .into(),
         CancelledAlone(vec![2]).into(),
+        AdoptiveParents(vec![2]).into(),
         TakeUnreadReports { kinds: vec!["a"], most: 5 }.into(),
     ]
 }

@@ -24,7 +24,7 @@
 --   5 cancelled: instead of 0 or 3, when the job has ended as cancelled
 -- Locks: FOR UPDATE SKIP LOCKED in the order of the input; never waits, so it forms no cycles with renew and recover.
 -- Index: live_pkey, then TIDs; finished_pkey and journal_run only for what was not accepted.
--- Writes finished (the row is the last journal entry) or journal (earlier runs).
+-- Writes finished (the row is the last journal entry) or journal (earlier runs); wanted_lock for a busy row.
 -- Trap: OFFSET 0 keeps the planner of PostgreSQL 18 from answering EXISTS by hashing all of a table.
 -- Trap: a renewal may change a row between snapshot and lock. The row then has a newer ctid, which this statement cannot see. It
 --   stays locked, unchanged, and busy. hand_over would see it, and store a successor for each attempt.
@@ -96,7 +96,8 @@ answered AS MATERIALIZED (
          WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone UNION ALL SELECT id, run_count FROM back) THEN {settle.accepted}
          WHEN EXISTS (
            SELECT 1 FROM {schema}.live l
-           WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed} OFFSET 0) THEN {settle.busy}
+           WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state + 0 = {state.claimed} OFFSET 0)
+           THEN {schema}.want_job(r.id, {settle.busy})
     END,
     (SELECT CASE WHEN f.outcome = {event.cancelled} AND r.obeys_cancel THEN {settle.cancelled}
                  WHEN f.outcome = r.outcome THEN {settle.landed}

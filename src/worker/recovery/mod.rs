@@ -62,7 +62,12 @@ impl Duty for Recovery {
         } else if !self.found.is_empty() {
             let (rows, sent_at) = (self.found.drain(..self.found.len().min(self.size.get())).collect(), cx.now);
             let recover = Call::new(Recover { rows }, move |it: &mut Self, cx, sent, reply| {
-                reply.map_err(|fault| it.failed(cx, sent, fault))?.into_iter().for_each(|row| recovered(cx, row));
+                let rows = reply.map_err(|fault| it.failed(cx, sent, fault))?;
+                // Senders of signals may hold the others. They give way for a moment, in which the next scan has to come.
+                if rows.len() < sent.rows.len() {
+                    it.rescan();
+                }
+                rows.into_iter().for_each(|row| recovered(cx, row));
                 it.size.answered(sent.rows.len(), cx.since(sent_at));
                 Ok(())
             });

@@ -103,3 +103,22 @@ fn a_locked_job_and_the_jobs_of_other_workers_keep_their_leases() {
         assert_eq!(site.job(free).status, JobStatus::Completed);
     });
 }
+
+/// A step in the handler's transaction holds this lock, and recovery can't get past it.
+#[test]
+fn a_job_that_the_open_transaction_of_a_step_holds_is_not_reported_as_freed() {
+    on_both(|site| {
+        let job = job_of_killed_worker(site, "a");
+        miss_heartbeats(site);
+        let mut client = site.client();
+        client.batch_execute("BEGIN; SELECT FROM live FOR KEY SHARE").unwrap();
+        let counts = || ask!(site, end_leases(KILLED)).map(|it| (it.ended, it.skipped)).unwrap();
+        let process = client.query_one("SELECT pg_backend_pid()", &[]).unwrap().get(0);
+        for _ in 0..2 {
+            assert_eq!(ask!(site, end_leases(KILLED)).unwrap().held_by, Some(process));
+        }
+        assert_eq!((counts(), site.job(job).status), ((0, 1), JobStatus::Claimed), "also after its lease");
+        client.batch_execute("ROLLBACK").unwrap();
+        assert_eq!(counts(), (1, 0));
+    });
+}

@@ -146,3 +146,25 @@ fn a_child_overtakes_no_older_job_of_its_batch() {
         assert_eq!([place.statuses(), place.overtakers("true")], ["pending pending pending", "0"]);
     }
 }
+
+#[test]
+fn a_child_that_comes_back_with_its_parent_overtakes_no_job_of_its_ordered_lane() {
+    test_support::not_on_citus!("it takes IDs from the sequence");
+    for (front, is_retry) in [(Front::Threads, true), (Front::Futures, false)] {
+        let place = Place::new(front);
+        let parent = place.start(&[Op::Import(vec![Flow(vec![dies()])], false)]);
+        place.add_dead_jobs("NULL");
+        let older = place.start(&[dies()]);
+        place.work();
+        assert_eq!(place.job(parent).status, JobStatus::Dead);
+        place.value(&format!("UPDATE finished SET lane = 'ledger' WHERE id >= {older}"));
+        call!(place.set_limits("flow", None, venturi::lanes::Limits::none().ordered()));
+        if is_retry {
+            call!(place.retry_all(JobFilter::new()));
+        } else {
+            call!(place.requeue_all(JobFilter::new()));
+        }
+        assert_eq!(place.value("SELECT count(*) FROM live"), "1203");
+        assert_eq!(["lane = 'ledger'", "lane = 'account'"].map(|lane| place.overtakers(lane)), ["0", "0"]);
+    }
+}

@@ -247,3 +247,46 @@ fn only_the_links_of_deleted_jobs_are_forgotten() {
     assert_eq!(place.value("SELECT count(*) FROM chain_link"), "1");
     assert_eq!(call!(place.cancel(first)), CancelOutcome::Cancelled);
 }
+
+#[test]
+fn a_cancel_by_key_also_ends_the_chains_of_earlier_periods() {
+    both(|place| {
+        let subscribe = |ops: &[Op]| {
+            let task = Submit::new(Flow(ops.to_vec())).once("plan", DAY);
+            let job = place.queue.enqueue(task).expect("enqueued").id;
+            place.work();
+            place.pass(2 * DAY);
+            job
+        };
+        subscribe(&[then(&[Op::Nap(30 * DAY)])]);
+        subscribe(&[dies()]);
+        subscribe(&[step("last")]);
+        // A worker deletes the keys that have expired.
+        place.beside_worker(1, || {
+            let has_expired = "SELECT count(*) FROM once WHERE expires_at < now()";
+            test_support::wait::until("the worker's cleanup", || place.value(has_expired) == "0");
+        });
+        assert_eq!(call!(place.cancel_by_key::<Flow>("plan")), CancelOutcome::Cancelled);
+        assert_eq!(call!(place.retry_all(JobFilter::new())).requeued, 0);
+        assert_eq!(place.statuses(), "completed cancelled dead completed");
+        assert_eq!(call!(place.cancel_by_key::<Flow>("plan")), CancelOutcome::AlreadyFinished);
+    });
+}
+
+#[test]
+fn a_child_that_has_lost_a_race_comes_back_with_the_job_that_was_cancelled_with_it() {
+    for (front, hands_over) in [(Front::Threads, true), (Front::Futures, false)] {
+        let place = Place::new(front);
+        let rest = if hands_over { then(&[Op::Nap(DAY)]) } else { Op::Nap(DAY) };
+        let job = place.start(&[Op::Race(vec![Flow(vec![Op::Nap(DAY)])], false), rest]);
+        place.work();
+        place.signal(job, "yes", 1);
+        place.work();
+        let before = place.statuses();
+        call!(place.cancel(job));
+        assert!(!place.statuses().contains("pending"));
+        let retried = call!(place.retry(job));
+        assert!(matches!(retried, RetryOutcome::Requeued { children: 1, left_behind: 0, .. }), "{retried:?}");
+        assert_eq!(place.statuses(), before);
+    }
+}

@@ -15,6 +15,8 @@ pub(super) enum Op {
     Do(String),
     /// A step whose result has this many bytes.
     Fill(usize),
+    /// A step that returns these words.
+    Words(Vec<String>),
     Nap(Duration),
     Until(SystemTime),
     /// Waits for a day, and notes what came.
@@ -143,6 +145,7 @@ macro_rules! handler {
                     match op {
                         Op::Do(what) => _ = context.step(what, $work!(Ok(notes.note(what))))$($await)*?,
                         Op::Fill(bytes) => _ = context.step(name, $work!(Ok("x".repeat(*bytes))))$($await)*?,
+                        Op::Words(words) => assert_eq!(context.step(name, $work!(Ok(words.clone())))$($await)*?, *words),
                         Op::Nap(time) => context.sleep(name, *time)$($await)*?,
                         Op::Until(time) => context.sleep_until(name, *time)$($await)*?,
                         Op::Await(signal) => _ = notes.note(format!("{:?}", context.signal::<i32>(signal, DAY)$($await)*?)),

@@ -4,6 +4,7 @@
 use crate::harness::spare::SpareSchema;
 mod blocked_calls;
 mod bulk_retries;
+mod busy_rows;
 mod cancelled_dead;
 mod chains;
 mod cost;

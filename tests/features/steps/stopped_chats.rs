@@ -75,3 +75,34 @@ fn a_worker_reports_the_unread_signals_of_jobs_that_die_or_are_cancelled_or_dele
     running.join().expect("no panic").expect("it ends");
     assert_eq!(place.notes(), Vec::from_iter(jobs[..5].iter().map(JobId::to_string)));
 }
+
+#[test]
+fn retention_reports_the_messages_that_a_dead_chat_has_accepted() {
+    let place = Place::new(Front::Threads);
+    let job = place.start_keyed(&[Op::Message("first".to_owned()), dies()]);
+    assert_eq!(place.push_by_key(1, "one"), SignalOutcome::Sent);
+    place.work();
+    for id in ["two", "three"] {
+        place.pass(DAY);
+        assert_eq!(place.push_by_key(2, id), SignalOutcome::Sent);
+    }
+    place.pass(2 * DAY);
+    place.take_notes();
+
+    let notes = place.notes;
+    let observer = move |observed: &Observed<'_>| {
+        if let Event::SignalsUnread { job, count, .. } = observed.event {
+            notes.note(format!("{count} of job {job}"));
+        }
+    };
+    let worker = venturi::blocking::Worker::builder(notes).database(place.schema.database());
+    let worker = worker.register::<Flow>().retain_dead(DAY).observer(observer);
+    let (worker, shutdown) = (worker.build().expect("a worker"), venturi::CancellationToken::new());
+    let token = shutdown.clone();
+    let running = std::thread::Builder::new().spawn(move || worker.run(token)).expect("a thread");
+    until("the report", || !place.notes().is_empty());
+    shutdown.cancel();
+    running.join().expect("no panic").expect("it ends");
+    assert_eq!(place.notes(), [format!("2 of job {job}")]);
+    assert!(call!(place.job(job)).is_none());
+}

@@ -223,3 +223,17 @@ fn an_event_that_is_repeated_after_its_job_is_not_needed_but_a_later_job_may_use
         assert_eq!(place.push_by_key(1, "one"), SignalOutcome::Sent);
     }
 }
+
+#[test]
+fn no_result_of_a_step_passes_for_the_receipt_of_a_signal() {
+    both(|place| {
+        let words = Op::Words(names(["signal", "message"]).to_vec());
+        let job = place.start(&[words, Op::Nap(DAY), Op::Message("first".to_owned())]);
+        place.push(job, "message", 7, None);
+        place.work();
+        assert_eq!(place.queue.unread_signals(job).expect("an answer").len(), 1);
+        place.pass(DAY);
+        place.work();
+        assert_eq!(place.take_notes(), ["Some(7)"]);
+    });
+}

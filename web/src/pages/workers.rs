@@ -15,12 +15,21 @@ use crate::text::{age, none, number, when};
 use crate::visit::Visit;
 use crate::which::Which;
 
-pub(crate) async fn show(visit: Visit, Query(after): Query<After>) -> Shown {
+/// The server's process that has kept a lease from ending.
+#[derive(serde::Deserialize)]
+pub(crate) struct Holder {
+    process: Option<i32>,
+}
+
+pub(crate) async fn show(visit: Visit, Query(after): Query<After>, Query(holder): Query<Holder>) -> Shown {
     let workers = visit.queue().workers().await?;
     let live = visit.queue().live_workers().await?;
     let unserved = visit.queue().unserved_kinds().await?;
     let body = html! {
         (notice(after.done.as_deref()))
+        @if let Some(process) = holder.process {
+            p { "One such session is the server's process " (process) "." }
+        }
         @for lost in workers.iter().filter(|it| !it.is_live) { (abandoned(&visit.access, lost)) }
         @if !unserved.is_empty() {
             p.failure {

@@ -1,12 +1,14 @@
 //! Changing all jobs of a filter, batch by batch.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use super::busy::change_when_free;
 use super::scan::{LARGEST_SCATTERED_WINDOW, MAX_SEARCHES, Scan, rows};
 use crate::error::Error;
-use crate::features::admin::queries::bulk::{ChainLink, NewestLinks, ReadPresent, WindowEnd};
+use crate::features::admin::queries::bulk::{AheadOfDescendants, ChainLink, NewestLinks, ReadPresent, WindowEnd};
 use crate::features::admin::queries::find::{Find, FoundJobs};
 use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::features::retry::queries::requeue::Requeue;
@@ -17,6 +19,9 @@ use crate::sql::Operation;
 
 /// A handover is committed this long after it has stored its link, at most. Its statement times out much sooner.
 const LONGEST_HANDOVER: Duration = Duration::from_secs(60);
+
+/// So many later jobs may join a batch, to keep the order of their lanes. Each of their keys takes one of the server's few locks.
+const MOST_ADDED: usize = 2_000;
 
 /// The order in which a call takes its jobs.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -66,13 +71,13 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
     }
 
     /// As [`change_batches`](Self::change_batches), with one statement for each batch.
-    pub(crate) async fn change_all<T, O: Operation<Output = Vec<(i64, Touched<T>)>>>(
+    pub(crate) async fn change_all<T: Clone, O: Operation<Output = Vec<(i64, Touched<T>)>>>(
         self,
         change: fn(Touch) -> O,
         tally: impl FnMut(T) -> bool,
     ) -> Result<(u64, Option<Cursor>), Error> {
         let (queue, statuses) = (self.queue, self.scan.statuses.clone());
-        self.change_batches(|found| queue.run(change(touch_all(queue, &found, &statuses))), tally).await
+        self.change_batches(|found| change_when_free(queue, touch_all(queue, &found, &statuses), change), tally).await
     }
 
     /// Changes the jobs that match. `tally` counts an outcome, and returns whether its job still matched.
@@ -130,9 +135,10 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
                 Ok((found, behind.or(Some(BulkPosition { next: i64::MAX, is_second_pass: true, ..position }))))
             }
             (Order::ForCancel, true) => self.successors(position, most).await,
-            (Order::OldestFirst, _) | (Order::ForRequeue, true) => self.oldest(position, most).await,
+            (Order::OldestFirst, _) => self.oldest(position, most).await,
+            (Order::ForRequeue, true) => self.oldest_with_lanes(position, most).await,
             // The pass for the keys is put off until a job has one, because most calls don't need it.
-            (Order::ForRequeue, false) => match self.oldest(position, most).await? {
+            (Order::ForRequeue, false) => match self.oldest_with_lanes(position, most).await? {
                 (found, Some(behind)) if found.jobs.iter().any(competes_for_key) => {
                     self.remember_keys(behind).await?;
                     Ok((found, Some(BulkPosition { is_second_pass: true, ..behind })))
@@ -164,6 +170,29 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
         found.jobs.retain(|job| job.id.get() < next);
         found.unreadable.retain(|id| *id < next);
         Ok((found, (next < end).then_some(BulkPosition { next, ..position })))
+    }
+
+    /// The oldest jobs, and the later ones that their descendants would overtake in ordered lanes. Descendants come back with
+    /// their parents, however far behind them they are.
+    async fn oldest_with_lanes(&mut self, position: BulkPosition, most: i32) -> Result<Batch, Error> {
+        let (mut found, behind) = self.oldest(position, most).await?;
+        let Some(later) = behind.filter(|_| self.scan.filter.parent.is_none()) else { return Ok((found, behind)) };
+        let is_parent = |job: &&JobInfo| job.children > 0 && job.status.is_finished();
+        let mut parents: Vec<i64> = found.jobs.iter().filter(is_parent).map(|job| job.id.get()).collect();
+        let mut added = BTreeSet::new();
+        while !parents.is_empty() && added.len() < MOST_ADDED {
+            let most = rows(MOST_ADDED - added.len());
+            let mut ahead = self.queue.run(AheadOfDescendants { parents, ids: later.next..later.end, most }).await?;
+            ahead.retain(|id| added.insert(*id));
+            parents = Vec::new();
+            for ids in ahead.chunks(usize::try_from(BATCH).unwrap_or(1)) {
+                let matching = self.scan.among_chains(ids.to_vec()).all(self.queue).await?.jobs;
+                parents.extend(matching.iter().filter(is_parent).map(|job| job.id.get()));
+                found.jobs.extend(matching);
+            }
+        }
+        found.jobs.sort_by_key(|job| Reverse(job.id));
+        Ok((found, behind))
     }
 
     /// Lets the server remember the newest job of each dedup key, among the jobs that are left.

@@ -5,12 +5,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::CANCELLABLE;
 use super::bulk::{Bulk, Order, touch_all};
+use super::busy::change_when_free;
 use super::scan::Scan;
-use crate::error::{Error, ErrorKind};
+use crate::error::Error;
 use crate::features::admin::outcomes::{CancelOutcome, CancelledAll};
 use crate::features::admin::queries::cancel::CancelBatch;
 use crate::features::admin::queries::find::FoundJobs;
-use crate::features::admin::queries::touch::{Touch, Touched};
+use crate::features::admin::queries::touch::Touched;
 use crate::job::filter::JobFilter;
 use crate::job::id::JobId;
 use crate::job::info::{JobInfo, JobStatus};
@@ -62,26 +63,7 @@ async fn cancel_batch(queue: &impl Runner, scan: &Scan, found: &FoundJobs) -> Re
     for are_alone in [false, true] {
         let mut touch = touch_all(queue, found, &scan.statuses);
         touch.ids.retain(|id| alone.contains(id) == are_alone);
-        answers.extend(cancel_when_free(queue, touch, are_alone).await?);
+        answers.extend(change_when_free(queue, touch, |touch| CancelBatch::new(touch, are_alone)).await?);
     }
-    Ok(answers)
-}
-
-/// Waits a moment for busy jobs, because each claim and each handover locks its job.
-async fn cancel_when_free(queue: &impl Runner, mut touch: Touch, are_alone: bool) -> Result<Answers, Error> {
-    let mut answers = Answers::new();
-    while !touch.ids.is_empty() {
-        let (busy, done): (Answers, Answers) = match queue.run(CancelBatch::new(touch.clone(), are_alone)).await {
-            // The queue's timeout may be shorter than that moment.
-            Err(error) if error.kind() == ErrorKind::Unavailable && error.has_met_lock() => break,
-            output => output?.into_iter().partition(|(_, answer)| *answer == Touched::Busy),
-        };
-        if done.is_empty() {
-            break;
-        }
-        answers.extend(done);
-        touch.ids = busy.into_iter().map(|(id, _)| id).collect();
-    }
-    answers.extend(touch.ids.into_iter().map(|id| (id, Touched::Busy)));
     Ok(answers)
 }

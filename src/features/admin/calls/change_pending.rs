@@ -1,6 +1,7 @@
 //! Changing the priority of pending jobs, and postponing them.
 
 use super::bulk::{Bulk, Order, touch_all};
+use super::busy::change_when_free;
 use super::change_current;
 use super::scan::Scan;
 use crate::error::{Error, ErrorKind};
@@ -38,7 +39,7 @@ pub(crate) async fn set_priority_all(
     let change_batch = |found| async move {
         // A job that has run since it was found is still meant.
         let touch = Touch { runs: Vec::new(), ..touch_all(queue, &found, &PENDING) };
-        Ok(queue.run(ChangePending { touch, change }).await?.answers)
+        change_when_free(queue, touch, |touch| ChangePending { touch, change }).await
     };
     let mut changed = 0;
     let tally = |outcome| {

@@ -2,6 +2,7 @@
 
 use std::time::SystemTime;
 
+use crate::features::admin::calls::busy::WhileBusy;
 use crate::features::admin::outcomes::CancelledAll;
 use crate::features::admin::queries::bulk::{NewestLinks, Present, ReadPresent, WindowEnd};
 use crate::features::admin::queries::cancel::CancelBatch;
@@ -290,6 +291,9 @@ fn only_waiting_jobs_count_as_run_now() {
                     _ => Touched::Outcome(RunNowOutcome::Running, None),
                 };
                 Ok(Reply::new::<RunNow>(touch.ids.iter().map(|id| (*id, answer(*id))).collect()))
+            } else if let Some(WhileBusy { operation: RunNow { touch, .. }, .. }) = inquiry.get() {
+                assert!(touch.ids.iter().all(|id| id % 4 == 2), "only the busy ones are tried again");
+                Ok(Reply::new::<RunNow>(touch.ids.iter().map(|id| (*id, Touched::Busy)).collect()))
             } else {
                 panic!("{inquiry:?}")
             }

@@ -81,3 +81,25 @@ impl Operation for NewestLinks {
         })
     }
 }
+
+/// The descendants of these jobs that have failed, and the dead jobs before them in ordered lanes.
+#[derive(Clone, Debug)]
+pub(crate) struct AheadOfDescendants {
+    pub(crate) parents: Vec<i64>,
+    pub(crate) ids: std::ops::Range<i64>,
+    pub(crate) most: i32,
+}
+
+impl Operation for AheadOfDescendants {
+    type Output = Vec<i64>;
+    const TEXT: Text = sql!("ahead_of_descendants");
+    const DOING: &'static str = Find::DOING;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&self.parents), param(self.ids.start), param(self.ids.end), param(self.most)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| get(row, "id"))
+    }
+}

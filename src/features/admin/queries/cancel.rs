@@ -1,7 +1,5 @@
 //! Cancelling jobs.
 
-use std::sync::atomic::{AtomicU32, Ordering};
-
 use crate::features::admin::outcomes::CancelOutcome;
 use crate::features::admin::queries::touch::{self, Touch, Touched};
 use crate::job::info::JobStatus;
@@ -64,21 +62,17 @@ fn params(touch: &Touch, are_alone: bool) -> Vec<Param<'_>> {
     ]
 }
 
-/// A queue takes about a second for so many tries.
-const MOST_TRIES: u32 = 20;
-
-/// Cancels jobs that a filter has chosen. While all of them are busy it is tried again, but only for a moment.
+/// Cancels jobs that a filter has chosen.
 #[derive(Debug)]
 pub(crate) struct CancelBatch {
     pub(crate) cancel: Cancel,
     /// The filter does not match their parents.
     are_alone: bool,
-    tries: AtomicU32,
 }
 
 impl CancelBatch {
     pub(crate) fn new(touch: Touch, are_alone: bool) -> Self {
-        Self { cancel: Cancel(touch), are_alone, tries: AtomicU32::new(1) }
+        Self { cancel: Cancel(touch), are_alone }
     }
 }
 
@@ -98,11 +92,6 @@ impl Operation for CancelBatch {
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         self.cancel.read(rows)
-    }
-
-    fn should_retry(&self, answers: &Self::Output) -> bool {
-        answers.iter().all(|(_, answer)| *answer == Touched::Busy)
-            && self.tries.fetch_add(1, Ordering::Relaxed) < MOST_TRIES
     }
 
     fn announce(&self, answers: &Self::Output, news: &mut News) {

@@ -27,6 +27,12 @@ pub(crate) struct ChangePendingReply {
     changed: Vec<(String, f64)>,
 }
 
+impl AsRef<[(i64, Touched<ChangeOutcome>)]> for ChangePendingReply {
+    fn as_ref(&self) -> &[(i64, Touched<ChangeOutcome>)] {
+        &self.answers
+    }
+}
+
 impl Operation for ChangePending {
     type Output = ChangePendingReply;
     const TEXT: Text = sql!("change_pending");

@@ -52,7 +52,8 @@ changed AS (
   RETURNING job.id, (extract(epoch FROM job.visible_at) - extract(epoch FROM now()))::float8 AS due_in)
 SELECT asked.id AS job, asked.kind, changed.due_in,
   CASE
-    WHEN asked.plan = {change.changed} AND changed.id IS NULL THEN {change.busy}
+    WHEN asked.plan = {change.changed} AND changed.id IS NULL
+      THEN {schema}.want_job(asked.id, {change.busy})
     WHEN asked.plan IS NOT NULL THEN asked.plan
     WHEN EXISTS (SELECT FROM {schema}.finished ended WHERE ended.id = asked.id OFFSET 0)
       THEN {change.already_finished}

@@ -21,7 +21,7 @@ SELECT a.id AS job,
   CASE WHEN g.id IS NOT NULL THEN {delete.deleted}
        WHEN EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = a.id OFFSET 0) THEN {delete.not_finished}
        WHEN f.id IS NULL THEN {delete.not_found}
-       WHEN f.status = ANY ($2::smallint[]) THEN {delete.busy}
+       WHEN f.status = ANY ($2::smallint[]) THEN {schema}.want_job(a.id, {delete.busy})
        ELSE {delete.other_status} END::smallint AS answer,
   CASE WHEN g.status = {status.dead} AND f.lane > '' THEN f.kind END AS held_up
 FROM asked a

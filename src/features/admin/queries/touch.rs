@@ -1,5 +1,7 @@
 //! The common parts of the statements that change chosen jobs.
 
+use std::collections::BTreeSet;
+
 use crate::job::info::JobStatus;
 use crate::sql::prelude::*;
 
@@ -21,6 +23,13 @@ pub(crate) struct Touch {
 impl Touch {
     pub(crate) fn runs_param(&self) -> Param<'_> {
         param(Vec::from_iter(self.runs.iter().map(|runs| i32::try_from(*runs).unwrap_or(i32::MAX))))
+    }
+
+    /// Leaves out all other jobs.
+    pub(crate) fn retain(&mut self, jobs: &BTreeSet<i64>) {
+        let runs = self.ids.iter().zip(&self.runs).filter(|(id, _)| jobs.contains(id));
+        self.runs = runs.map(|(_, runs)| *runs).collect();
+        self.ids.retain(|id| jobs.contains(id));
     }
 
     pub(crate) fn should_retry<T>(&self, answers: &[(i64, Touched<T>)]) -> bool {

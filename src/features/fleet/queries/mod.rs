@@ -196,12 +196,13 @@ impl Operation for EndLeases {
             return Ok(None);
         }
         let skipped = count(row, "skipped")?;
-        Ok(Some(EndedLeases { ended: count(row, "claims")?.saturating_sub(skipped), skipped }))
+        let ended = count(row, "claims")?.saturating_sub(skipped);
+        Ok(Some(EndedLeases { ended, skipped, held_by: get(row, "holder")? }))
     }
 
     /// News of all kinds makes workers poll, and a poll finds the expired leases.
     fn announce(&self, done: &Self::Output, news: &mut News) {
-        if done.is_some_and(|done| done.ended > 0) {
+        if done.is_some_and(|done| done.ended + done.skipped > 0) {
             news.add_job(notification::ALL, 0.0);
         }
     }

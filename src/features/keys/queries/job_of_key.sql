@@ -1,5 +1,17 @@
 -- job_of_key: the job with a once key. The first row is the job that a signal finds.
 --   $1 kinds text[] (the kind, and then its former names)  $2 key text
+--   $3 with_former bool   also the jobs of earlier periods that may go on
 -- Rows: id bigint. The job may be gone. A renamed kind may have one under each name.
 -- Locks: none.  Index: kind_state_pkey, once_pkey, live_pkey.
-SELECT job.id FROM unnest({schema}.key_holders({schema}.with_declared_names($1::text[]), $2::text)) job (id)
+WITH kind AS MATERIALIZED (
+  SELECT {schema}.with_declared_names($1::text[]) AS names)
+SELECT job.id
+FROM kind, unnest({schema}.key_holders(kind.names, $2::text) || ARRAY(
+  SELECT DISTINCT former.id
+  FROM unnest(kind.names) known (name)
+  CROSS JOIN LATERAL (
+    SELECT call.former_jobs
+    FROM {schema}.once call
+    WHERE $3::bool AND call.kind = known.name AND call.key = $2::text
+    OFFSET 0) call
+  CROSS JOIN LATERAL unnest(call.former_jobs) former (id))) job (id)

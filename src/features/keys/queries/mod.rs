@@ -7,6 +7,8 @@ use crate::sql::prelude::*;
 pub(crate) struct JobOfKey {
     pub(crate) kinds: Vec<String>,
     pub(crate) key: String,
+    /// Also the jobs of earlier periods that may go on.
+    pub(crate) with_former: bool,
 }
 
 impl Operation for JobOfKey {
@@ -15,7 +17,7 @@ impl Operation for JobOfKey {
     const DOING: &'static str = "looking up a once key";
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(&self.kinds), param(&*self.key)]
+        vec![param(&self.kinds), param(&*self.key), param(self.with_former)]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

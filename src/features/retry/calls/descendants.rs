@@ -9,11 +9,11 @@ use crate::features::admin::calls::FAILED;
 use crate::features::admin::calls::scan::Scan;
 use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::features::retry::outcomes::RequeueOutcome;
-use crate::features::retry::queries::CancelledAlone;
 use crate::features::retry::queries::requeue::Requeue;
+use crate::features::retry::queries::{AdoptiveParents, CancelledAlone};
 use crate::handler::queries::steps::ReadSteps;
 use crate::handler::steps::children::Range;
-use crate::handler::steps::record::Record;
+use crate::handler::steps::record::{ChildrenStep, Record};
 use crate::job::filter::JobFilter;
 use crate::job::id::JobId;
 use crate::job::info::{JobInfo, JobStatus};
@@ -55,15 +55,14 @@ impl Descendants {
         while let Some((parent, generation, steps)) = parents.pop_front() {
             let all = children(queue, parent.id, &NOT_COMPLETED).await?;
             let alone = cancelled_alone(queue, &all).await?;
-            for step in steps {
-                let own: Vec<&JobInfo> = all.iter().rev().filter(|child| is_in(&step.range, child)).collect();
-                if !step.is_awaited {
-                    found.passed.extend(own.into_iter().filter(is_dead).map(|child| child.id));
-                    continue;
-                }
+            for (step, own) in by_step(&steps, &all) {
+                // The parent has gone on without the others: they have lost a race, or its predecessor has left them.
+                let (own, others): (Vec<&JobInfo>, Vec<&JobInfo>) =
+                    own.into_iter().partition(|child| step.is_some() || is_cancelled_with(&parent, child));
+                found.passed.extend(others.into_iter().filter(is_dead).map(|child| child.id));
                 let takes_cancelled = parent.is_cancelled()
-                    || step.has_cancelled_siblings
-                    || step.cancels_siblings && own.iter().any(is_dead);
+                    || step
+                        .is_some_and(|it| it.has_cancelled_siblings || it.cancels_siblings && own.iter().any(is_dead));
                 for child in own.into_iter().filter(|child| !has_died_again(child)) {
                     let (id, was_cancelled) = (child.id, child.is_cancelled());
                     if child.status == JobStatus::Claimed {
@@ -117,6 +116,28 @@ impl Descendants {
     }
 }
 
+/// The children of each step that a replay waits for, and then all others. `children` are newest first, and each group oldest first.
+fn by_step<'a>(
+    steps: &'a [ChildrenStep],
+    children: &'a [JobInfo],
+) -> Vec<(Option<&'a ChildrenStep>, Vec<&'a JobInfo>)> {
+    let mut rest: Vec<&JobInfo> = children.iter().rev().collect();
+    let mut groups = Vec::new();
+    for step in steps.iter().filter(|step| step.is_awaited) {
+        let own;
+        (own, rest) = rest.into_iter().partition(|child| is_in(&step.range, child));
+        groups.push((Some(step), own));
+    }
+    groups.push((None, rest));
+    groups
+}
+
+/// True if the child was unfinished until the cancel of its parent reached it.
+fn is_cancelled_with(parent: &JobInfo, child: &JobInfo) -> bool {
+    let cancelled_at = |job: &JobInfo| job.cancel_requested_at.or(job.finished_at).filter(|_| job.is_cancelled());
+    child.status != JobStatus::Dead && cancelled_at(parent).is_some_and(|at| Some(at) <= cancelled_at(child))
+}
+
 /// Those of these children that were cancelled without their parents.
 pub(super) async fn cancelled_alone(queue: &impl Runner, children: &[JobInfo]) -> Result<BTreeSet<JobId>, Error> {
     let ids: Vec<i64> = children.iter().filter(|child| child.is_cancelled()).map(|child| child.id.get()).collect();
@@ -124,6 +145,18 @@ pub(super) async fn cancelled_alone(queue: &impl Runner, children: &[JobInfo]) -
         return Ok(BTreeSet::new());
     }
     Ok(queue.run(CancelledAlone(ids)).await?.into_iter().collect())
+}
+
+/// Those of these jobs whose children may come back with them.
+pub(super) async fn parents_among(queue: &impl Runner, jobs: &[JobInfo]) -> Result<BTreeSet<JobId>, Error> {
+    let mut parents = BTreeSet::from_iter(jobs.iter().filter(|job| job.children > 0).map(|job| job.id));
+    // A cancel also reaches adopted children, which `children` does not count.
+    let others =
+        Vec::from_iter(jobs.iter().filter(|job| job.children == 0 && job.is_cancelled()).map(|job| job.id.get()));
+    if !others.is_empty() {
+        parents.extend(queue.run(AdoptiveParents(others)).await?);
+    }
+    Ok(parents)
 }
 
 pub(super) fn touch(queue: &impl Runner, ids: &[i64]) -> Touch {

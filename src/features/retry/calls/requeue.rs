@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::error::Error;
 use crate::features::admin::calls::bulk::{Bulk, Order, touch_all};
+use crate::features::admin::calls::busy::change_when_free;
 use crate::features::admin::calls::scan::Scan;
 use crate::features::admin::calls::{ENDS, FAILED, only_outcome, touch_one};
 use crate::features::admin::queries::find::FoundJobs;
@@ -40,7 +41,7 @@ pub(crate) async fn requeue_all(queue: &impl Runner, mut filter: JobFilter) -> R
     let cancelled = &AtomicU64::new(0);
     let requeue = |found: FoundJobs| async move {
         let mut answers = requeue_children(queue, filter, &found.jobs).await?;
-        answers.extend(queue.run(Requeue::new(touch_all(queue, &found, &filter.statuses))).await?.answers);
+        answers.extend(change_when_free(queue, touch_all(queue, &found, &filter.statuses), Requeue::new).await?);
         let passed_over = found.jobs.iter().filter(|job| job.cancel_requested_at.is_some());
         cancelled.fetch_add(passed_over.count() as u64, Ordering::Relaxed);
         Ok(answers)
@@ -81,7 +82,7 @@ async fn requeue_children(
     while let Some(generation) = generations.pop() {
         for jobs in generation.chunks(usize::try_from(BATCH).unwrap_or(1)) {
             let found = FoundJobs { jobs: jobs.to_vec(), ..FoundJobs::default() };
-            answers.extend(queue.run(Requeue::new(touch_all(queue, &found, &FAILED))).await?.answers);
+            answers.extend(change_when_free(queue, touch_all(queue, &found, &FAILED), Requeue::new).await?);
         }
     }
     // The others are counted with their own batch.

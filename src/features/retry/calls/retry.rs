@@ -5,9 +5,10 @@ use std::time::SystemTime;
 
 use parking_lot::Mutex;
 
-use super::descendants::{Descendants, cancelled_alone, record};
+use super::descendants::{Descendants, cancelled_alone, parents_among, record};
 use crate::error::{Error, ErrorKind};
 use crate::features::admin::calls::bulk::{Bulk, Order};
+use crate::features::admin::calls::busy::change_when_free;
 use crate::features::admin::calls::scan::Scan;
 use crate::features::admin::calls::{current_job, read_expected};
 use crate::features::admin::queries::find::{FoundJobs, ReadJob};
@@ -115,7 +116,7 @@ impl<Q: Runner> Retry<'_, Q> {
         }
         if !retrying.is_empty() {
             let outcome = |it| if it == RunNowOutcome::Ready { RetryOutcome::Ready } else { RetryOutcome::NotNeeded };
-            let ready = self.queue.run(RunNow::end_backoff(self.touch(&retrying))).await?;
+            let ready = change_when_free(self.queue, self.touch(&retrying), RunNow::end_backoff).await?;
             answers.extend(ready.into_iter().map(|(id, answer)| (id, answer.map(outcome))));
         }
         Ok(answers)
@@ -127,8 +128,9 @@ impl<Q: Runner> Retry<'_, Q> {
         let mut families: BTreeMap<i64, RetryOutcome> = BTreeMap::new();
         let mut handled: BTreeSet<JobId> = BTreeSet::new();
         let (mut along, mut uncancelled): (BTreeSet<i64>, Vec<i64>) = Default::default();
+        let parents = parents_among(self.queue, &jobs).await?;
         for job in jobs.iter().rev() {
-            if job.children == 0 || handled.contains(&job.id) {
+            if !parents.contains(&job.id) || handled.contains(&job.id) {
                 continue;
             }
             let found = Descendants::find(self.queue, job, &record(self.queue, job.id).await?, self.decided_at).await?;
@@ -151,14 +153,13 @@ impl<Q: Runner> Retry<'_, Q> {
         uncancelled.extend(jobs.iter().filter(|job| job.is_cancelled()).map(|job| job.id.get()));
         let mut touch = self.touch(&jobs);
         touch.ids.extend(&along);
-        let mut batch = Requeue::keeping_delays(touch, uncancelled);
-        let back = self.queue.run(batch.clone()).await?.answers;
+        let requeue = |touch| Requeue::keeping_delays(touch, uncancelled.clone());
+        let back = change_when_free(self.queue, touch.clone(), requeue).await?;
         let (descendants, back): (Vec<_>, Vec<_>) = back.into_iter().partition(|(id, _)| along.contains(id));
         // Their parents are back, so the call waits for them.
         let busy: Vec<i64> = descendants.iter().filter(|(_, it)| *it == Touched::Busy).map(|(id, _)| *id).collect();
         if !busy.is_empty() {
-            batch.touch = Touch { ids: busy, runs: Vec::new(), patient: true, ..batch.touch };
-            self.queue.run(batch).await?;
+            self.queue.run(requeue(Touch { ids: busy, runs: Vec::new(), patient: true, ..touch })).await?;
         }
         for (id, answer) in back {
             let mut left = self.left.lock();

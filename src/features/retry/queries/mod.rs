@@ -23,3 +23,21 @@ impl Operation for CancelledAlone {
         each(rows, |row| get(row, "id"))
     }
 }
+
+/// Those of these jobs that have taken over children from their predecessors.
+#[derive(Clone, Debug)]
+pub(crate) struct AdoptiveParents(pub(crate) Vec<i64>);
+
+impl Operation for AdoptiveParents {
+    type Output = Vec<JobId>;
+    const TEXT: Text = sql!("adoptive_parents");
+    const DOING: &'static str = "looking for children";
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&self.0)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| get(row, "id"))
+    }
+}

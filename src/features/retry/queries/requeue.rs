@@ -35,6 +35,12 @@ pub(crate) struct Requeued {
     due_in: Vec<Option<f64>>,
 }
 
+impl AsRef<[(i64, Touched<RequeueOutcome>)]> for Requeued {
+    fn as_ref(&self) -> &[(i64, Touched<RequeueOutcome>)] {
+        &self.answers
+    }
+}
+
 #[cfg(test)]
 impl Requeued {
     pub(crate) fn due_now(answers: Answers) -> Self {

@@ -11,7 +11,8 @@
 --     that goes for any cancelled job: a colleague may have retried it meanwhile, and its customer cancelled it)
 -- A bulk call passes over a failed unique job that has lost its key, and over its descendants, because another job has taken over its work.
 -- Of several jobs with one dedup key, the one with the newest task comes back. Another part of the call, or a later call, may find
--- only an older job. So `requeue_marker` remembers it.
+-- only an older job. So `requeue_marker` remembers it, and also a job that was cancelled.
+-- No job that waits in the lane of a dead one keeps that from coming back. enqueue/key_rules.sql has these rules.
 -- A job keeps its id, age, runs and priority. Its failures are forgiven. It keeps its carry only if it did not complete.
 -- Rows: one per id: job, kind, due_in float8 (NULL: no delay is kept), answer
 --   0 requeued   1 not finished   2 not there
@@ -24,9 +25,10 @@
 -- Writes live, once, requeue_marker, and journal: the entry of the last run, and event 11.
 WITH asked AS MATERIALIZED (SELECT DISTINCT i.id, i.runs FROM unnest($1::bigint[], $4::int[]) i (id, runs) ORDER BY i.id),
 held AS MATERIALIZED (
-  SELECT f.id, f.kind, f.lane, f.dedup_key, f.unique_key, f.parent, f.status, greatest(f.created_at, (
-    SELECT max(e.at) FROM {schema}.journal e
-    WHERE f.dedup_key IS NOT NULL AND e.job_id = f.id AND e.event = {event.merged} AND e.note <> 'kept')) AS task_at
+  SELECT f.id, f.kind, f.lane, f.dedup_key, f.unique_key, f.parent, f.status,
+    CASE WHEN f.dedup_key IS NULL THEN f.created_at ELSE {schema}.task_time(f.id, f.created_at) END AS task_at,
+    CASE WHEN f.status = {status.dead} AND f.cancel_requested_at IS NULL THEN f.finished_at
+         ELSE '-infinity' END AS died_at
   FROM asked a
   CROSS JOIN LATERAL (
     SELECT f.* FROM {schema}.finished f
@@ -36,24 +38,13 @@ held AS MATERIALIZED (
       AND a.id = ANY (nullif(current_setting('venturi.locked', true), '')::bigint[])
       AND NOT EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = f.id OFFSET 0)
     FOR UPDATE SKIP LOCKED) f),
-rivals AS MATERIALIZED (
-  SELECT h.*, coalesce(
-    -- It would hand over again, and two chains would run.
-    CASE h.status WHEN {status.completed} THEN {schema}.successor_of(h.id) END,
-    CASE WHEN h.unique_key IS NOT NULL THEN (
-      SELECT o.job_id FROM unnest({schema}.with_declared_names(ARRAY[h.kind])) kind (name)
-      CROSS JOIN LATERAL (
-        SELECT o.* FROM {schema}.once o WHERE o.kind = kind.name AND o.key = h.unique_key OFFSET 0) o
-      WHERE o.job_id <> h.id
-        AND (o.expires_at > clock_timestamp() AND o.is_over IS NULL
-             OR EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = o.job_id OFFSET 0))
-      LIMIT 1) END,
-    CASE WHEN $7::bool AND num_nonnulls(h.unique_key, h.parent) > 0 THEN {schema}.superseded_by(h.id) END,
-    (SELECT l.id FROM {schema}.live l
-     WHERE l.kind = h.kind AND l.dedup_key = h.dedup_key AND l.state < {state.claimed}
-       -- As in enqueue_keyed, the key doesn't find a job that has steps or signals.
-       AND NOT EXISTS (SELECT 1 FROM {schema}.journal s WHERE s.job_id = l.id AND s.event > {event.before_steps} OFFSET 0)
-     ORDER BY l.created_at, l.id LIMIT 1),
+-- The other jobs that have its keys.
+keys AS MATERIALIZED (
+  SELECT h.*,
+    {schema}.other_holder(h.id, h.kind, h.unique_key) AS holder,
+    CASE WHEN $7::bool AND num_nonnulls(h.unique_key, h.parent) > 0
+         THEN {schema}.superseded_by(h.id) END AS superseded_by,
+    {schema}.pending_rival(h.kind, h.dedup_key) AS pending,
     CASE WHEN $7::bool AND h.dedup_key IS NOT NULL THEN (
       SELECT newer.job_id
       FROM (
@@ -66,8 +57,17 @@ rivals AS MATERIALIZED (
         OFFSET 0) newer
       WHERE newer.job_id <> h.id AND (newer.task_at, newer.job_id) > (h.task_at, h.id)
       ORDER BY newer.task_at DESC
-      LIMIT 1) END) AS rival
+      LIMIT 1) END AS newer
   FROM held h),
+rivals AS MATERIALIZED (
+  SELECT k.*, coalesce(
+    -- It would hand over again, and two chains would run.
+    CASE k.status WHEN {status.completed} THEN {schema}.successor_of(k.id) END,
+    {schema}.unless_held_up(k.holder, k.kind, coalesce(k.lane, ''), k.died_at),
+    {schema}.unless_held_up(k.superseded_by, k.kind, coalesce(k.lane, ''), k.died_at),
+    {schema}.unless_held_up(k.pending, k.kind, coalesce(k.lane, ''), k.died_at),
+    {schema}.unless_held_up(k.newer, k.kind, coalesce(k.lane, ''), k.died_at)) AS rival
+  FROM keys k),
 fit AS MATERIALIZED (
   SELECT r.*, coalesce(
     r.rival,
@@ -94,14 +94,19 @@ keyed AS (
   SELECT DISTINCT ON (kind.name, g.unique_key) kind.name, g.unique_key, g.id, g.lane, clock_timestamp()
   FROM gone g, unnest({schema}.with_declared_names(ARRAY[g.kind])) kind (name)
   WHERE g.unique_key IS NOT NULL AND (kind.name = g.kind OR NOT $7::bool)
+    -- It has only come back to restart its lane, so the later job keeps the key.
+    AND g.id NOT IN (SELECT k.id FROM keys k WHERE k.holder IS NOT NULL)
   ON CONFLICT (kind, key) DO UPDATE SET job_id = excluded.job_id, lane = excluded.lane),
 remembered AS (
-  INSERT INTO {schema}.requeue_marker (kind, dedup_key, job_id, lane, task_at)
+  INSERT INTO {schema}.requeue_marker AS marker (kind, dedup_key, job_id, lane, task_at)
   SELECT job.kind, job.dedup_key, job.id, job.lane, job.task_at
   FROM fit job
   WHERE $7::bool AND job.heir = job.id AND job.dedup_key IS NOT NULL
+  -- As mark_newest_tasks does, which could not see the rows that this statement moves.
+  ORDER BY job.kind, job.dedup_key
   ON CONFLICT (kind, dedup_key) DO UPDATE
-  SET job_id = excluded.job_id, lane = excluded.lane, task_at = excluded.task_at),
+  SET job_id = excluded.job_id, lane = excluded.lane, task_at = excluded.task_at
+  WHERE (excluded.task_at, excluded.job_id) > (marker.task_at, marker.job_id)),
 -- A completed job begins again, and any other one goes on at the step that failed.
 forgotten AS (
   DELETE FROM {schema}.journal e WHERE e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = {status.completed})) AND e.event > {event.before_steps}),
@@ -136,7 +141,10 @@ SELECT a.id AS job, f.kind, extract(epoch FROM d.due_at - clock_timestamp())::fl
        WHEN h.heir IS NOT NULL THEN {requeue.conflict}
        WHEN (f.cancel_requested_at IS NOT NULL OR $9::bool AND f.status = {status.cancelled})
          AND a.id <> ALL ($10::bigint[]) THEN {requeue.other_status}
-       WHEN f.id IS NOT NULL AND f.status = ANY ($2::smallint[]) AND f.run_count = coalesce(a.runs, f.run_count) THEN {requeue.busy}
+       WHEN f.id IS NOT NULL AND f.status = ANY ($2::smallint[]) AND f.run_count = coalesce(a.runs, f.run_count) THEN
+         -- Senders that wait for a key would hold it while they give way. So the keys come first.
+         CASE WHEN a.id = ANY (nullif(current_setting('venturi.locked', true), '')::bigint[])
+              THEN {schema}.want_job(a.id, {requeue.busy}) ELSE {requeue.busy} END
        WHEN f.id IS NOT NULL THEN {requeue.other_status}
        WHEN EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = a.id OFFSET 0) THEN {requeue.not_finished}
        ELSE {requeue.not_found} END::smallint AS answer,

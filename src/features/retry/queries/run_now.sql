@@ -47,7 +47,8 @@ SELECT a.id AS job, l.kind,
   CASE WHEN h.id IS NOT NULL THEN {run_now.ready}
        WHEN l.state < {state.scheduled} THEN {run_now.already_ready}
        WHEN l.state = {state.claimed} THEN {run_now.running}
-       WHEN l.state = {state.scheduled} THEN CASE WHEN a.is_meant THEN {run_now.busy} ELSE {run_now.other_status} END
+       WHEN l.state = {state.scheduled} THEN
+         CASE WHEN a.is_meant THEN {schema}.want_job(a.id, {run_now.busy}) ELSE {run_now.other_status} END
        WHEN EXISTS (SELECT 1 FROM {schema}.finished f WHERE f.id = a.id OFFSET 0) THEN {run_now.already_finished}
        ELSE {run_now.not_found} END::smallint AS answer
 FROM asked a

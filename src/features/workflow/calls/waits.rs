@@ -82,7 +82,7 @@ async fn finish(step: &Step, since: SystemTime, receipt: Option<Receipt>) -> Res
 pub(super) async fn store_winner(step: &Step, winner: Winner) -> Result<(), TaskError> {
     step.check_room()?;
     step.look_ahead();
-    let (_, winner) = step.encode(winner)?;
+    let winner = winner.encode()?;
     step.earlier(step.store(step.entry(winner)).await?)?;
     step.mark_stored();
     step.pass(Moment::AfterStore);

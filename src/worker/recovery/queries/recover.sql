@@ -10,7 +10,7 @@
 --   status smallint  its status now:
 --   0 pending   4 dead   5 cancelled, because someone had asked for that, whatever the caller decided
 -- Locks: FOR UPDATE SKIP LOCKED in the order of the input; never waits.  Index: live_pkey, kind_state_pkey.
--- Writes journal (event 9), or finished (outcome 9).
+-- Writes journal (event 9), or finished (outcome 9); wanted_lock for a locked row.
 -- A job that was claimed too late keeps its deadline, because no handler has begun.
 -- least(), greatest() and ON CONFLICT are for rows that were written by hand, as in settle.
 WITH held AS MATERIALIZED (
@@ -49,8 +49,18 @@ noted AS (
   SELECT id, greatest(run_count, 0), {event.stale_recovered}, claimed_by, claimed_at, note FROM back
   UNION ALL
   SELECT id, greatest(run_count, 0), {event.stale_recovered}, claimed_by, claimed_at, note FROM gone WHERE id NOT IN (SELECT id FROM stored)
-  ON CONFLICT DO NOTHING)
+  ON CONFLICT DO NOTHING),
+missed AS MATERIALIZED (
+  SELECT {schema}.want_job(job.id)
+  FROM unnest($1::bigint[], $2::int[]) found (id, run_count)
+  CROSS JOIN LATERAL (
+    SELECT job.id FROM {schema}.live job
+    WHERE job.id = found.id AND job.run_count = found.run_count AND (job.claim_expires_at < now()) IS TRUE
+    OFFSET 0) job
+  WHERE found.id NOT IN (SELECT held.id FROM held))
 SELECT id, run_count, kind, status::smallint AS status, delay,
   CASE WHEN lane IS NULL THEN NULL
        WHEN lane ^@ '/' OR (SELECT s.names IS NOT NULL FROM {schema}.kind_state s WHERE s.kind = r.kind) THEN '*' ELSE kind END AS vacated, parent
 FROM (SELECT id, run_count, kind, status, delay, lane, parent FROM gone UNION ALL SELECT id, run_count, kind, {status.pending}, delay, lane, NULL FROM back) r
+-- The server runs `missed` only if something reads it.
+WHERE (SELECT count(*) FROM missed) >= 0

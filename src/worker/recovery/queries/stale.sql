@@ -5,7 +5,8 @@
 -- Rows: id, run_count, kind, failure_count (before this failure), claimed_by, at (now); the longest expired first.
 --   resets   only failures in a row count for its kind, and the lost run has stored a step. Then failure_count is 0
 --   attempts, delay (after this failure), least_delay, jitter   the policy of its kind. Without a delay, it has the default one
--- Locks: FOR UPDATE SKIP LOCKED; never waits. Locked rows do not count, so they hide no other claims.
+-- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits. Locked rows do not count, so they hide no other claims. It finds those that only
+--   signals or steps hold, so that recover.sql can make their senders give way.
 -- Index: live_lease, policy_pkey; journal_step for such kinds.
 SELECT s.id, s.run_count, s.kind, f.failure_count, s.claimed_by, now() AS at, r.resets,
   p.attempts, p.delays[least(greatest(f.failure_count, 0), cardinality(p.delays) - 1) + 1] AS delay, p.least_delay, p.jitter
@@ -16,7 +17,7 @@ FROM (
     AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $1::float8), '-infinity') AND s.claimed_by <> $3::text
   ORDER BY s.claim_expires_at
   LIMIT $2::int
-  FOR UPDATE OF s SKIP LOCKED) s
+  FOR NO KEY UPDATE OF s SKIP LOCKED) s
 LEFT JOIN LATERAL (SELECT * FROM {schema}.policy p WHERE p.kind = s.kind OFFSET 0) p ON true
 CROSS JOIN LATERAL (
   SELECT CASE WHEN p.in_a_row AND s.failure_count > 0 THEN (

@@ -1,0 +1,201 @@
+-- Which of several jobs with one key stands for it. Enqueues, cancels, retries and ordered lanes
+-- all ask here. docs/internals/storage.md has the same rules as a table.
+
+-- True if a job still stands for the calls with its once key, although the period of the key is
+-- over. `until_ended` is that of the new call. It is enough if either call has it.
+CREATE OR REPLACE FUNCTION {schema}.holds_key(job bigint, once_key text, until_ended boolean)
+RETURNS boolean
+LANGUAGE plpgsql STABLE
+AS $venturi_holds_key$
+BEGIN
+  RETURN EXISTS (
+    SELECT FROM live holder
+    WHERE holder.id = job
+      AND (until_ended OR holder.unique_key = once_key COLLATE "C")
+      -- A job that is asked to end would not do the work of a new call.
+      AND holder.cancel_requested_at IS NULL);
+END
+$venturi_holds_key$;
+
+-- The other job that has the unique key of this finished one, under any name of its kind.
+CREATE OR REPLACE FUNCTION {schema}.other_holder(job bigint, kind text, unique_key text)
+RETURNS bigint
+LANGUAGE plpgsql STABLE STRICT
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_other_holder$
+#variable_conflict use_variable
+BEGIN
+  RETURN (
+    SELECT call.job_id
+    FROM unnest(with_declared_names(ARRAY[kind])) known (name)
+    CROSS JOIN LATERAL (
+      SELECT call.*
+      FROM once call
+      WHERE call.kind = known.name COLLATE "C"
+        AND call.key = unique_key COLLATE "C"
+      OFFSET 0) call
+    WHERE call.job_id <> job
+      AND (call.expires_at > clock_timestamp() AND call.is_over IS NULL
+        OR holds_key(call.job_id, call.key, until_ended => true))
+    LIMIT 1);
+END
+$venturi_other_holder$;
+
+-- True if a job has steps, signals or waits. Those are about the task that it has, so its dedup key
+-- no longer finds it. `run_count` is NULL if the caller doesn't know it.
+CREATE OR REPLACE FUNCTION {schema}.has_begun_work(job bigint, run_count int) RETURNS boolean
+LANGUAGE plpgsql STABLE
+AS $venturi_has_begun_work$
+BEGIN
+  IF EXISTS (
+    SELECT FROM journal step
+    WHERE step.job_id = job
+      AND step.event > {event.before_steps})
+  THEN
+    RETURN true;
+  ELSIF run_count = 0 THEN
+    RETURN false;
+  END IF;
+  -- A wait stores its step only when it is over.
+  RETURN (
+    SELECT run.waits <> '[]'
+    FROM journal run, generate_series(1, (SELECT 1)) in_order
+    WHERE run.job_id = job
+      AND run.claimed_by IS NOT NULL
+    ORDER BY run.run_no DESC
+    LIMIT 1) IS TRUE;
+END
+$venturi_has_begun_work$;
+
+-- The first pending job that the dedup key of a finished one finds.
+CREATE OR REPLACE FUNCTION {schema}.pending_rival(kind text, dedup_key text) RETURNS bigint
+LANGUAGE plpgsql STABLE STRICT
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_pending_rival$
+#variable_conflict use_variable
+BEGIN
+  RETURN (
+    SELECT other.id
+    FROM live other
+    WHERE other.kind = kind COLLATE "C"
+      AND other.dedup_key = dedup_key COLLATE "C"
+      AND other.state < {state.claimed}
+      AND NOT has_begun_work(other.id, other.run_count)
+    ORDER BY other.created_at, other.id
+    LIMIT 1);
+END
+$venturi_pending_rival$;
+
+-- True if the chain of this job is unfinished, or if a bulk retry could bring it back.
+CREATE OR REPLACE FUNCTION {schema}.may_go_on(job bigint) RETURNS boolean
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_may_go_on$
+DECLARE
+  latest CONSTANT bigint := current_job(job);
+BEGIN
+  RETURN coalesce(
+    (SELECT own.cancel_requested_at IS NULL
+     FROM live own
+     WHERE own.id = latest),
+    (SELECT own.status = {status.dead} AND own.cancel_requested_at IS NULL
+     FROM finished own
+     WHERE own.id = latest),
+    false);
+END
+$venturi_may_go_on$;
+
+-- A key's period is over, and a new job is about to take it. The earlier ones may go on beside that
+-- one, so the key remembers the last 100 of them for a cancel.
+CREATE OR REPLACE FUNCTION {schema}.keep_former_jobs(names text[], once_key text) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_keep_former_jobs$
+BEGIN
+  UPDATE once call
+  SET former_jobs = nullif(ARRAY(
+    SELECT first_job(former.id)
+    FROM unnest(call.former_jobs || call.job_id) former (id)
+    WHERE may_go_on(former.id)
+    ORDER BY former.id DESC
+    LIMIT 100), '{}')
+  WHERE call.kind = ANY (names COLLATE "C")
+    AND call.key = once_key COLLATE "C"
+    AND (call.former_jobs IS NOT NULL OR may_go_on(call.job_id));
+END
+$venturi_keep_former_jobs$;
+
+-- When a job with a dedup key got its task: at its enqueue, or at the last merge that changed it.
+CREATE OR REPLACE FUNCTION {schema}.task_time(job bigint, created_at timestamptz)
+RETURNS timestamptz
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_task_time$
+BEGIN
+  RETURN greatest(created_at, (
+    SELECT max(entry.at)
+    FROM journal entry
+    WHERE entry.job_id = job
+      AND entry.event = {event.merged}
+      AND entry.note <> 'kept'));
+END
+$venturi_task_time$;
+
+-- Records that these jobs were cancelled, where theirs is the newest task of a dedup key. A bulk
+-- retry then passes over each job with an older task of that key, as it does after its own choice.
+CREATE OR REPLACE FUNCTION {schema}.mark_newest_tasks(jobs bigint[]) RETURNS void
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_mark_newest_tasks$
+BEGIN
+  INSERT INTO requeue_marker AS marker (kind, dedup_key, job_id, lane, task_at)
+  SELECT DISTINCT ON (job.kind, job.dedup_key)
+    job.kind, job.dedup_key, job.id, job.lane, task_time(job.id, job.created_at) AS task_at
+  FROM unnest(jobs) given (id)
+  CROSS JOIN LATERAL (
+    SELECT own.id, own.kind, own.dedup_key, own.lane, own.created_at
+    FROM live own
+    WHERE own.id = given.id
+    UNION ALL
+    SELECT own.id, own.kind, own.dedup_key, own.lane, own.created_at
+    FROM finished own
+    WHERE own.id = given.id
+      AND own.status + 0 > {status.completed}
+    OFFSET 0) job
+  WHERE job.dedup_key IS NOT NULL
+  -- All callers lock the markers in this order, so that none can deadlock.
+  ORDER BY job.kind, job.dedup_key, task_at DESC, job.id DESC
+  ON CONFLICT (kind, dedup_key) DO UPDATE
+  SET job_id = excluded.job_id, lane = excluded.lane, task_at = excluded.task_at
+  WHERE (excluded.task_at, excluded.job_id) > (marker.task_at, marker.job_id);
+END
+$venturi_mark_newest_tasks$;
+
+-- `rival` has the key of a dead job, and would keep that one from coming back. Returns NULL instead
+-- if the rival is in an ordered lane that the dead job stops, because each would wait for the other.
+-- `died_at` is -infinity for a job that stops no lane, because it was cancelled or has completed.
+CREATE OR REPLACE FUNCTION {schema}.unless_held_up(
+  rival bigint, kind text, lane text, died_at timestamptz)
+RETURNS bigint
+LANGUAGE plpgsql STABLE STRICT
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_unless_held_up$
+#variable_conflict use_variable
+BEGIN
+  PERFORM FROM live other
+  WHERE other.id = rival
+    AND nullif(other.lane, '') = lane COLLATE "C";
+  IF FOUND AND stops_lane(kind, lane, died_at) THEN
+    RETURN NULL;
+  END IF;
+  RETURN rival;
+END
+$venturi_unless_held_up$;

@@ -1,0 +1,96 @@
+//! Waiting a moment for the jobs of a batch whose rows another transaction holds.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicU32, Ordering};
+
+use crate::error::{Error, ErrorKind};
+use crate::features::admin::queries::touch::{Touch, Touched};
+use crate::queue::runner::Runner;
+use crate::sql::prelude::{Command, News, Operation, ReadError, Row, Text};
+
+/// A queue takes about a second for so many tries.
+const MOST_TRIES: u32 = 20;
+
+type Answers<T> = Vec<(i64, Touched<T>)>;
+
+/// Changes these jobs. Those that are busy are tried again, until none has become free for a second.
+///
+/// Each claim locks its job, and so does each request that signals it. The statements make further requests give way.
+pub(crate) async fn change_when_free<T: Clone, O>(
+    queue: &impl Runner,
+    mut touch: Touch,
+    change: impl Fn(Touch) -> O,
+) -> Result<Answers<T>, Error>
+where
+    O: Operation<Output: AsRef<[(i64, Touched<T>)]>>,
+{
+    let mut answers = Answers::new();
+    if touch.ids.is_empty() {
+        return Ok(answers);
+    }
+    let mut output = queue.run(change(touch.clone())).await?;
+    loop {
+        let (busy, done): (Answers<T>, Answers<T>) = output.as_ref().iter().cloned().partition(is_busy);
+        answers.extend(done);
+        if busy.is_empty() {
+            return Ok(answers);
+        }
+        touch.retain(&BTreeSet::from_iter(busy.iter().map(|(id, _)| *id)));
+        // The answer about a chain names its current job.
+        let successors: Vec<i64> = busy.iter().map(|(id, _)| *id).filter(|id| !touch.ids.contains(id)).collect();
+        touch.ids.extend(successors);
+        let are_all_busy = |output: &O::Output| output.as_ref().iter().all(is_busy);
+        let again = WhileBusy { operation: change(touch.clone()), are_all_busy, tries: AtomicU32::new(1) };
+        match queue.run(again).await {
+            Ok(later) if !are_all_busy(&later) => output = later,
+            // The queue's timeout may be shorter than that second.
+            Err(error) if error.kind() != ErrorKind::Unavailable || !error.has_met_lock() => return Err(error),
+            _ => {
+                answers.extend(busy);
+                return Ok(answers);
+            }
+        }
+    }
+}
+
+fn is_busy<T>((_, answer): &(i64, Touched<T>)) -> bool {
+    matches!(answer, Touched::Busy)
+}
+
+/// A statement that is sent again while all its jobs are busy, but only for a moment.
+#[derive(Debug)]
+pub(crate) struct WhileBusy<O: Operation> {
+    pub(crate) operation: O,
+    are_all_busy: fn(&O::Output) -> bool,
+    tries: AtomicU32,
+}
+
+impl<O: Operation> Operation for WhileBusy<O> {
+    type Output = O::Output;
+    const TEXT: Text = O::TEXT;
+    const WRITES: bool = O::WRITES;
+
+    fn doing(&self) -> &'static str {
+        self.operation.doing()
+    }
+
+    fn commands(&self) -> Vec<Command<'_>> {
+        self.operation.commands()
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        self.operation.read(rows)
+    }
+
+    fn should_retry(&self, output: &Self::Output) -> bool {
+        (self.are_all_busy)(output) && self.tries.fetch_add(1, Ordering::Relaxed) < MOST_TRIES
+    }
+
+    fn announce(&self, output: &Self::Output, news: &mut News) {
+        self.operation.announce(output, news);
+    }
+
+    fn is_batch(&self) -> bool {
+        self.operation.is_batch()
+    }
+}

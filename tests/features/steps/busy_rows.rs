@@ -1,0 +1,195 @@
+//! Requests that signal a job or share its key, in transactions that follow each other without a gap.
+#![allow(clippy::disallowed_methods, reason = "a test starts threads")]
+
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+
+use test_support::wait::{for_a_while, until};
+use venturi::admin::ChangeOutcome;
+use venturi::{Priority, RetryOutcome, Submit};
+
+use super::chains::{call, dies};
+use super::flow::{Flow, Op, step};
+use super::handovers::{KEY, then};
+use super::*;
+
+const TRANSACTION: Duration = Duration::from_millis(100);
+
+const PUSH_OR_START: &str = "SELECT push_or_start('flow', '[]', 'chat-7', 'message', '1')";
+const ENQUEUE: &str = "SELECT enqueue('flow', '[]', dedup_key => 'feed', on_duplicate => 'keep')";
+
+/// Each client has a series of its own, so they hold the row at the same time.
+const PUSH: &str = "SELECT push_signal_key('flow', 'chat-7', 'of ' || pg_backend_pid(), '1')";
+
+/// Ends the requests, also after a panic.
+struct Stop<'a>(&'a AtomicBool);
+
+impl Drop for Stop<'_> {
+    fn drop(&mut self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+}
+
+impl Place {
+    /// Two clients make this call in one transaction after another. None of their calls may fail.
+    fn beside_requests(&self, call: &str, meanwhile: impl FnOnce()) {
+        let (is_over, calls) = (&AtomicBool::new(false), &AtomicU32::new(0));
+        std::thread::scope(|scope| {
+            let _stop = Stop(is_over);
+            for nth in 0..2 {
+                let mut client = self.session();
+                scope.spawn(move || {
+                    for_a_while(TRANSACTION * nth / 2, "their commits alternate");
+                    client.batch_execute("BEGIN").expect("it begins");
+                    while !is_over.load(Ordering::Relaxed) {
+                        client.batch_execute(&format!("COMMIT; BEGIN; {call}")).expect("no call fails");
+                        calls.fetch_add(1, Ordering::Relaxed);
+                        for_a_while(TRANSACTION, "the request works in its transaction");
+                    }
+                    client.batch_execute("COMMIT").expect("it commits");
+                });
+            }
+            until("the first requests", || calls.load(Ordering::Relaxed) >= 2);
+            meanwhile();
+        });
+    }
+
+    fn retrying_job(&self, task: Submit<'_, Flow>) -> JobId {
+        let job = self.queue.enqueue(task).expect("enqueued").id;
+        assert_eq!(self.work(), FAILS);
+        job
+    }
+}
+
+fn failing() -> Submit<'static, Flow> {
+    Submit::new(Flow(vec![Op::FailIn(vec![1, 2, 3])]))
+}
+
+#[test]
+fn each_end_of_a_run_is_stored_while_senders_overlap() {
+    type Stored = fn(&JobInfo) -> bool;
+    let is_completed: Stored = |job| job.status == JobStatus::Completed;
+    let ends: [(Op, Stored); 5] = [
+        (Op::Nap(DAY), |job| job.status == JobStatus::Pending && job.run_count > 0),
+        (step("last"), is_completed),
+        (then(&[Op::Nap(DAY)]), is_completed),
+        (Op::CompleteIn, is_completed),
+        (dies(), |job| job.status == JobStatus::Dead),
+    ];
+    for (front, call) in [(Front::Threads, PUSH), (Front::Futures, PUSH_OR_START)] {
+        for (end, is_stored) in &ends {
+            let place = Place::new(front);
+            let job = place.start_keyed(std::slice::from_ref(end));
+            place.beside_requests(call, || place.beside_worker(1, || place.wait_until(job, is_stored)));
+        }
+    }
+}
+
+#[test]
+fn each_change_of_an_operator_reaches_the_job_of_a_busy_dedup_key() {
+    both(|place| {
+        let job = place.retrying_job(failing().dedup_key("feed"));
+        let wait_a_day = "UPDATE live SET state = 1, visible_at = now() + interval '1 day'";
+        place.beside_requests(ENQUEUE, || {
+            assert_eq!(call!(place.set_priority(job, Priority::High)), ChangeOutcome::Changed);
+            assert_eq!(call!(place.set_priority_all(JobFilter::new(), Priority::Low)).changed, 1);
+            assert_eq!(call!(place.retry(job)), RetryOutcome::Ready);
+            place.value(wait_a_day);
+            let retried = call!(place.retry_all(JobFilter::new()));
+            assert_eq!((retried.ready, retried.skipped), (1, 0));
+            place.value(wait_a_day);
+            assert_eq!(call!(place.run_now_all(JobFilter::new())).ready, 1);
+            assert_eq!(place.statuses(), "pending", "the requests have waited, and stored no second job");
+            assert_eq!(call!(place.cancel(job)), CancelOutcome::Cancelled);
+        });
+    });
+}
+
+#[test]
+fn an_operator_reaches_a_dead_chat_while_senders_overlap() {
+    for (front, call) in [(Front::Threads, PUSH_OR_START), (Front::Futures, PUSH)] {
+        let changes: [fn(&Place, JobId) -> bool; 5] = [
+            |place, job| matches!(call!(place.retry(job)), RetryOutcome::Requeued { .. }),
+            |place, _| call!(place.retry_all(JobFilter::new())).requeued == 1,
+            |place, _| call!(place.requeue_all(JobFilter::new())).requeued == 1,
+            |place, _| call!(place.cancel_all(JobFilter::new())).dead == 1,
+            |place, _| call!(place.delete_all(JobFilter::new().status(JobStatus::Dead))).deleted == 1,
+        ];
+        for (nth, change) in changes.into_iter().enumerate() {
+            let place = Place::new(front);
+            let job = place.start_keyed(&[dies()]);
+            place.work();
+            place.beside_requests(call, || assert!(change(&place, job), "change {nth} beside {call}"));
+        }
+    }
+}
+
+/// Notes that somebody has just missed the row of this job, and never gets it.
+fn want(place: &Place, job: &str) {
+    place.value(&format!(
+        "DELETE FROM wanted_lock;
+         SELECT want_job({job});
+         UPDATE wanted_lock SET until = now() + interval '1 day'"
+    ));
+}
+
+/// Whether this call sleeps for such a note.
+fn gives_way(place: &Place, client: &mut Client, job: JobId, call: &str) -> bool {
+    want(place, &job.to_string());
+    let process: i32 = client.query_one("SELECT pg_backend_pid()", &[]).expect("a row").get(0);
+    let sleeps = format!("SELECT count(*) FROM pg_stat_activity WHERE pid = {process} AND wait_event = 'PgSleep'");
+    std::thread::scope(|scope| {
+        let request = scope.spawn(|| client.batch_execute(call).expect("no call fails"));
+        let mut has_slept = false;
+        until("the call's end", || {
+            has_slept = has_slept || place.value(&sleeps) == "1";
+            request.is_finished()
+        });
+        has_slept
+    })
+}
+
+#[test]
+fn a_sender_gives_way_only_for_a_moment_and_never_to_itself() {
+    test_support::not_on_citus!("it watches the session that sleeps");
+    let place = Place::new(Front::Threads);
+    let (job, mut client) = (place.start_keyed(&[Op::Chat]), place.session());
+    assert!(gives_way(&place, &mut client, job, &format!("BEGIN; {PUSH}")));
+    assert!(!gives_way(&place, &mut client, job, &format!("{PUSH}; COMMIT")), "it holds the row already");
+    client.batch_execute("SET statement_timeout = '2s'").expect("it is set");
+    assert!(gives_way(&place, &mut client, job, PUSH));
+    assert_eq!(
+        place.queue.push_signal(venturi::Recipient::key::<Flow>(KEY), "own", &1, None).expect("sent"),
+        SignalOutcome::Sent
+    );
+}
+
+#[test]
+fn a_task_that_coalesces_stores_a_second_job_instead_of_waiting() {
+    let place = Place::new(Front::Threads);
+    let enqueue = || place.value("SELECT enqueue('flow', '[]', on_duplicate => 'coalesce')");
+    let first = enqueue();
+    assert_eq!(enqueue(), first);
+    want(&place, &first);
+    assert_ne!(enqueue(), first);
+}
+
+/// A new worker waits for ten seconds before it recovers a job.
+mod slow {
+    use super::*;
+
+    #[test]
+    fn the_job_of_a_killed_worker_is_recovered_while_senders_overlap() {
+        let place = Place::new(Front::Threads);
+        let job = place.start_keyed(&[Op::Nap(DAY)]);
+        place.value(
+            "UPDATE live
+             SET state = 2, run_count = 1, claimed_by = 'killed', claimed_at = now(), claim_expires_at = now()",
+        );
+        let worker = venturi::blocking::Worker::builder(place.notes).database(place.schema.database());
+        let worker = worker.register::<Flow>().lease(Duration::from_secs(30)).build().expect("a worker");
+        place.beside_requests(PUSH, || {
+            let _running = crate::features::site::Running::start(|stop| drop(worker.run(stop).expect("it ends")));
+            place.wait_until(job, |job| job.run_count > 1);
+        });
+    }
+}
