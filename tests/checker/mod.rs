@@ -33,6 +33,7 @@ mod play;
 mod producer;
 mod rest;
 mod server;
+mod shared_keys;
 mod signals;
 mod stage;
 mod starts;

@@ -51,11 +51,16 @@ fn is_debounced(history: &History, job: i64, tasks: &[&Enqueue]) -> Option<Breac
 }
 
 pub(super) fn judge_snapshot(history: &History, snapshot: &Snapshot, found: &mut Vec<Breach>) {
-    // A job that `push_or_start` has replaced may still come to its end.
+    // A job that was asked to end, or that `push_or_start` has replaced, may still come to its end.
     let may_overlap = |job: &JobRow| {
         let closes = |run: &Run| run.lines.iter().any(|line| matches!(line.op, Op::HearOrClose(_)));
-        history.replaced.contains(&history.first_job(job.id))
-            && (job.cancel_requested || history.runs_of(job.id).any(closes))
+        // A job that stops its lane comes back beside a later one with its key.
+        let restarts_lane = job.lane.is_some()
+            && [Verb::Retry, Verb::Requeue].into_iter().any(|verb| history.was_called(verb, job.kind, job.id))
+            && history.runs_of(job.id).any(|run| history.caps_of(run).iter().any(|caps| caps.stops));
+        job.cancel_requested
+            || restarts_lane
+            || history.replaced.contains(&history.first_job(job.id)) && history.runs_of(job.id).any(closes)
     };
     let live =
         BTreeSet::from_iter(snapshot.unfinished().filter(|job| !may_overlap(job)).map(|job| history.first_job(job.id)));
