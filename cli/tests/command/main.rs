@@ -15,6 +15,7 @@ mod migrating;
 mod on_call;
 mod page;
 mod place;
+mod releases;
 mod retries;
 mod schedules;
 mod schemas;
