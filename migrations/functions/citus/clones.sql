@@ -1,6 +1,6 @@
--- Citus can make a new node of a standby, which it calls a clone. While it promotes one, it locks the
--- shards only on the coordinator. A write that begins on any other server gets past that lock, and
--- goes to tables that are about to be left behind.
+-- Citus can make a new node of a standby, which it calls a clone. While it promotes one, it locks
+-- the shards only on the coordinator. A write that begins on any other server gets past that lock,
+-- and goes to tables that are about to be left behind.
 --
 -- So from `citus_add_clone_node` until the promotion, the schema has no home, and takes writes only
 -- through the coordinator.
@@ -38,8 +38,11 @@ BEGIN
   DECLARE
     began_on int;
   BEGIN
+    -- A dump may have brought this function to a single server.
+    IF to_regclass('pg_catalog.pg_dist_node') IS NULL THEN
+      RETURN true;
     -- This quick check spares all other clusters the rest.
-    IF NOT EXISTS (SELECT FROM pg_dist_node node WHERE NOT node.isactive) THEN
+    ELSIF NOT EXISTS (SELECT FROM pg_dist_node node WHERE NOT node.isactive) THEN
       RETURN true;
     ELSIF NOT EXISTS (
       SELECT FROM pg_dist_placement placement

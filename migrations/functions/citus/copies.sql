@@ -45,8 +45,16 @@ BEGIN
   EXECUTE format('CREATE OR REPLACE FUNCTION %s.installed_shards() RETURNS text[] LANGUAGE sql STABLE AS %L', namespace,
     format('SELECT %L::text[]', ARRAY(SELECT s.shard_name FROM {schema}.list_shards() s WHERE s.table_name = ANY (ours) ORDER BY 1)));
 
-  FOR script IN SELECT pg_catalog.pg_get_triggerdef(t.oid) FROM pg_catalog.pg_trigger t JOIN pg_catalog.pg_proc p ON p.oid = t.tgfoid
-                WHERE p.pronamespace = namespace AND p.proname = ANY (string_to_array(names, '|')) LOOP
+  -- A coordinator may have the shards, too. Citus changes their triggers with those of the tables.
+  FOREACH script IN ARRAY ARRAY(
+    SELECT pg_catalog.pg_get_triggerdef(own.oid)
+    FROM pg_catalog.pg_trigger own
+    JOIN pg_catalog.pg_proc called ON called.oid = own.tgfoid
+    JOIN pg_catalog.pg_class watched ON watched.oid = own.tgrelid
+    WHERE called.pronamespace = namespace
+      AND called.proname = ANY (string_to_array(names, '|'))
+      AND watched.relname = ANY (ours))
+  LOOP
     EXECUTE regexp_replace(script, '^CREATE (.*)[(][)]$', E'CREATE OR REPLACE \\1_on_node()');
   END LOOP;
   EXECUTE E'CREATE OR REPLACE VIEW {schema_in_text}.jobs AS '
