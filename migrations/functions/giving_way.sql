@@ -1,4 +1,4 @@
--- Signals and enqueues hold a job's row or a key until the commit. Workers and operators never wait
+-- Signals and enqueues hold a job's row or a key until the commit. Workers and queues never wait
 -- for such a lock, but try again later. So transactions that overlap would keep them out for ever.
 --
 -- Whoever misses a lock therefore notes it in `wanted_lock`. New holders wait while that note is
@@ -41,8 +41,10 @@ BEGIN
 END
 $venturi_current_run$;
 
--- Notes that the caller has missed a lock, and tries again within `lasts`. Always returns false.
-CREATE OR REPLACE FUNCTION {schema}.want_lock(lock_id bigint, lasts interval) RETURNS boolean
+-- Notes that the caller has missed a lock, and tries again within `lasts`. A queue does so after
+-- 100 ms at most.
+CREATE OR REPLACE FUNCTION {schema}.want_lock(lock_id bigint, lasts interval DEFAULT '250 ms')
+RETURNS void
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
@@ -55,10 +57,10 @@ DECLARE
   most_notes CONSTANT int := 32;
   notes      CONSTANT int := coalesce(nullif(current_setting('venturi.wants', true), '')::int, 0);
   at         CONSTANT timestamptz := clock_timestamp();
-  since      timestamptz;
+  first_miss record;
 BEGIN
   IF notes >= most_notes OR NOT session_may_insert('finished') THEN
-    RETURN false;
+    RETURN;
   END IF;
   PERFORM set_config('venturi.wants', (notes + 1)::text, true);
 
@@ -74,22 +76,53 @@ BEGIN
       FOR UPDATE SKIP LOCKED));
   END IF;
 
-  -- Holders give up after 3 seconds, because one transaction may have the lock for an hour. After
-  -- half a minute, they are asked again.
-  SELECT max(note.since) INTO since
+  -- Holders give up 3 seconds after the first miss, because one transaction may keep the lock for
+  -- an hour. They are asked again when all transactions of that time have ended. One of those may
+  -- have nothing to do with the lock, so they are also asked after half a minute.
+  SELECT note.since, note.since_xid INTO first_miss
   FROM wanted_lock note
   WHERE note.until > at
     AND note.lock_id = lock_id
-    AND note.since BETWEEN at - interval '30 s' AND at;
-  INSERT INTO wanted_lock (until, lock_id, since)
-  VALUES (at + lasts, lock_id, coalesce(since, at))
+    AND note.since BETWEEN at - interval '30 s' AND at
+    AND (note.since > at - interval '3 s'
+      OR note.since_xid >= txid_snapshot_xmin(txid_current_snapshot()))
+  ORDER BY note.since DESC
+  LIMIT 1;
+  INSERT INTO wanted_lock (until, lock_id, since, since_xid)
+  VALUES (at + lasts, lock_id, coalesce(first_miss.since, at),
+          coalesce(first_miss.since_xid, txid_current()))
   ON CONFLICT DO NOTHING;
-  RETURN false;
 END
 $venturi_want_lock$;
 
--- The same for the row of a job. It returns `answer`, so that a statement can call it where it
--- answers that the job is busy.
+-- The caller has got a lock, so holders need not wait for the end of its notes. Whoever else has
+-- missed it says so again.
+CREATE OR REPLACE FUNCTION {schema}.stop_wanting(lock_id bigint) RETURNS void
+LANGUAGE plpgsql VOLATILE SECURITY DEFINER
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_stop_wanting$
+#variable_conflict use_variable
+DECLARE
+  at    CONSTANT timestamptz := clock_timestamp();
+  notes CONSTANT tid[] := ARRAY(
+    SELECT note.ctid
+    FROM wanted_lock note
+    WHERE note.until > at
+      AND note.lock_id = lock_id
+    FOR UPDATE SKIP LOCKED);
+BEGIN
+  IF notes <> '{}' AND session_may_insert('finished') THEN
+    DELETE FROM wanted_lock note
+    WHERE note.ctid = ANY (notes);
+  END IF;
+END
+$venturi_stop_wanting$;
+
+-- Notes that the caller has missed the row of a job. It returns `answer`, so that a statement can
+-- call it where it answers that the job is busy.
 CREATE OR REPLACE FUNCTION {schema}.want_job(job bigint, answer int DEFAULT 0) RETURNS int
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -100,40 +133,59 @@ AS $venturi_want_job$
 DECLARE
   run CONSTANT int := current_run(job);
 BEGIN
-  -- Settling and recovery try again after 1.3 seconds at most, and a queue after 50 ms.
+  -- Settling and recovery try again after 1.3 seconds at most.
   IF run IS NOT NULL THEN
     PERFORM want_lock(row_lock_id(job, run), lasts => '1.5 s');
     RETURN answer;
   END IF;
-  -- A retry needs the keys, too. A sender that took one meanwhile would hold it while it waits.
-  PERFORM want_lock(key_lock_id(ended.kind || ' ' || own.key), lasts => '250 ms')
+  PERFORM want_lock(row_lock_id(job, NULL));
+  -- A retry needs the keys, too.
+  PERFORM want_lock(key_lock_id(ended.kind || ' ' || own.key))
   FROM finished ended
   CROSS JOIN LATERAL (VALUES ('once ' || ended.unique_key), (ended.dedup_key)) own (key)
   WHERE ended.id = job
     AND own.key IS NOT NULL;
-  PERFORM want_lock(row_lock_id(job, NULL), lasts => '250 ms');
   RETURN answer;
 END
 $venturi_want_job$;
 
--- True if a new holder should stay away from this job's row, or else from this key.
-CREATE OR REPLACE FUNCTION {schema}.is_lock_wanted(job bigint, key text) RETURNS boolean
+-- Notes that a signal on a queue's own connection has met a lock. The arguments are those of
+-- store_signal. Returns the job, if there is one.
+CREATE OR REPLACE FUNCTION {schema}.want_recipient(id bigint, kinds text[], once_key text)
+RETURNS bigint
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_want_recipient$
+DECLARE
+  names CONSTANT text[] := CASE WHEN id IS NULL THEN with_declared_names(kinds) END;
+  job   CONSTANT bigint := coalesce(current_job(id), (key_holders(names, once_key))[1]);
+BEGIN
+  PERFORM want_lock(key_lock_id(known.name || ' once ' || once_key))
+  FROM unnest(names) known (name);
+  IF job IS NOT NULL THEN
+    PERFORM want_lock(row_lock_id(job, NULL));
+  END IF;
+  RETURN job;
+END
+$venturi_want_recipient$;
+
+-- True if a new holder should stay away from this job's row, or else from the lock of a key.
+CREATE OR REPLACE FUNCTION {schema}.is_lock_wanted(job bigint, key_lock bigint) RETURNS boolean
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 SET enable_bitmapscan = off
 SET jit = off
 AS $venturi_is_lock_wanted$
-#variable_conflict use_variable
 DECLARE
-  at      CONSTANT timestamptz := clock_timestamp();
-  run     CONSTANT int := CASE WHEN job IS NOT NULL THEN current_run(job) END;
-  lock_id CONSTANT bigint :=
-    CASE WHEN job IS NULL THEN key_lock_id(key) ELSE row_lock_id(job, run) END;
+  at       CONSTANT timestamptz := clock_timestamp();
+  run      CONSTANT int := CASE WHEN job IS NOT NULL THEN current_run(job) END;
+  own_lock CONSTANT bigint := coalesce(key_lock, row_lock_id(job, NULL));
+  run_lock CONSTANT bigint := CASE WHEN run IS NOT NULL THEN row_lock_id(job, run) END;
 BEGIN
   -- A handler that completes its job can't commit a note, so complete_jobs takes this lock instead.
   IF run IS NOT NULL AND (
-    CASE WHEN pg_try_advisory_lock_shared(lock_id) THEN NOT pg_advisory_unlock_shared(lock_id)
+    CASE WHEN pg_try_advisory_lock_shared(run_lock) THEN NOT pg_advisory_unlock_shared(run_lock)
          ELSE true END)
   THEN
     RETURN true;
@@ -141,31 +193,38 @@ BEGIN
   RETURN EXISTS (
     SELECT FROM wanted_lock note
     WHERE note.until > at
-      AND note.lock_id = lock_id
+      AND note.lock_id + 0 IN (own_lock, run_lock)
       AND note.since BETWEEN at - interval '3 s' AND at);
 END
 $venturi_is_lock_wanted$;
 
--- Waits while somebody wants this job's row, or else this key. The caller locks it next.
-CREATE OR REPLACE FUNCTION {schema}.give_way(job bigint, key text) RETURNS void
+-- Waits while somebody wants this job's row, or else the lock of a key. The caller takes it next.
+CREATE OR REPLACE FUNCTION {schema}.give_way(job bigint, key_lock bigint) RETURNS void
 LANGUAGE plpgsql VOLATILE
 AS $venturi_give_way$
 DECLARE
-  held     CONSTANT text := coalesce(current_setting('venturi.held', true), '');
-  own      CONSTANT text := format('(%s)', coalesce(job, hashtext(key)));
+  jobs     CONSTANT bigint[] := nullif(current_setting('venturi.held_jobs', true), '');
+  keys     CONSTANT bigint[] := nullif(current_setting('venturi.held_keys', true), '');
   deadline timestamptz;
   ignored  text;
 BEGIN
-  -- A transaction that has the lock already would wait for itself. After some 100 locks it is an
+  -- A transaction that has the lock already would wait for itself. After so many locks it is an
   -- import, which the others have to wait for anyway.
-  IF strpos(held, own) > 0 OR length(held) > 1000 THEN
+  IF job = ANY (jobs) OR key_lock = ANY (keys) OR cardinality(jobs || keys) >= 64 THEN
     RETURN;
+  ELSIF job IS NULL THEN
+    ignored := set_config('venturi.held_keys', (keys || key_lock)::text, true);
+  ELSE
+    ignored := set_config('venturi.held_jobs', (jobs || job)::text, true);
   END IF;
-  ignored := set_config('venturi.held', held || own, true);
 
   -- With an older snapshot, it would not see that the other one has got through.
-  WHILE sees_new_commits() AND is_lock_wanted(job, key) LOOP
-    -- The wait is a courtesy, so it must not cause a timeout.
+  WHILE sees_new_commits() AND is_lock_wanted(job, key_lock) LOOP
+    -- Others wait for the commit of this transaction. If they gave way to each other, the server
+    -- would not see that deadlock.
+    EXIT WHEN EXISTS (SELECT FROM unnest(jobs) held (id) WHERE is_lock_wanted(held.id, NULL))
+      OR EXISTS (SELECT FROM unnest(keys) held (id) WHERE is_lock_wanted(NULL, held.id));
+    -- The wait is a courtesy, so it must not cause a timeout of this session.
     deadline := coalesce(deadline, clock_timestamp() + least(
       interval '3 s',
       nullif(current_setting('lock_timeout')::interval, '0'),

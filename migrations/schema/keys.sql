@@ -25,7 +25,7 @@ CREATE TABLE {schema}.once (
   is_over    boolean,
   -- The lane of the job, because its erasure may come when the job is gone.
   lane       text        COLLATE "C",
-  -- The jobs of earlier periods that could still run when the key was taken, for a cancel by key.
+  -- Earlier jobs with the key that had not completed when it was taken, for a cancel by key.
   former_jobs bigint[],
   CONSTRAINT once_pkey PRIMARY KEY (kind, key)
 );
@@ -58,16 +58,17 @@ COMMENT ON TABLE {schema}.wanted_job IS
 -- says so here, and they wait for a moment. functions/giving_way.sql writes and deletes the rows.
 CREATE TABLE {schema}.wanted_lock (
   -- The row counts until then. It comes first in the key, so that readers skip all old rows.
-  until   timestamptz NOT NULL,
+  until     timestamptz NOT NULL,
   -- A hash of the job or the key.
-  lock_id bigint      NOT NULL,
-  -- The time of the first miss, if there were several in a row.
-  since   timestamptz NOT NULL,
+  lock_id   bigint      NOT NULL,
+  -- The time and the transaction of the first miss, if there were several in a row.
+  since     timestamptz NOT NULL,
+  since_xid bigint      NOT NULL,
   CONSTRAINT wanted_lock_pkey PRIMARY KEY (until, lock_id)
 );
 
 COMMENT ON TABLE {schema}.wanted_lock IS
-  'Rows and keys that a worker or an operator could not lock. Signals and enqueues give way.';
+  'Rows and keys that a worker or a queue could not lock. Signals and enqueues give way.';
 
 -- What a bulk requeue has brought back, for each dedup key. Of several dead jobs with one key, only
 -- the one with the newest task may return. A later batch or call may find only an older one, and

@@ -26,6 +26,7 @@ impl QueueEngine {
 
     pub(super) fn inquiry_failed(&mut self, now: Instant, call: Call<AnyStatement>, fault: &Fault) {
         if fault.is_lock_timeout() {
+            self.blocked.want = call.request.after_lock_timeout();
             return self.blocked.push(now, call);
         }
         let doing = call.request.doing();

@@ -40,6 +40,8 @@ pub(super) struct BlockedCalls {
     /// No line is empty.
     lines: BTreeMap<Key, Line>,
     gap_until: Option<Instant>,
+    /// What to send next, so that the holders of the last call's lock give way.
+    pub(super) want: Option<AnyStatement>,
 }
 
 impl BlockedCalls {

@@ -110,6 +110,8 @@ enum QueuePurpose {
     Look(Look),
     /// Wakes the jobs that may go on.
     Wake,
+    /// Asks the holders of a lock to give way to a blocked call.
+    Want,
 }
 
 impl Purpose for QueuePurpose {
@@ -309,7 +311,9 @@ impl QueueEngine {
     /// Enqueues and recoveries never wait for a row, and the short wait would cost them a transaction block.
     fn lock_wait(&self, purpose: &QueuePurpose) -> LockWait {
         match purpose {
-            QueuePurpose::Inquire(_) | QueuePurpose::Look(_) | QueuePurpose::Wake => self.blocked.lock_wait(),
+            QueuePurpose::Inquire(_) | QueuePurpose::Look(_) | QueuePurpose::Wake | QueuePurpose::Want => {
+                self.blocked.lock_wait()
+            }
             _ => LockWait::Long,
         }
     }
@@ -343,6 +347,7 @@ impl QueueEngine {
         }
         self.next_wake()
             .or_else(|| self.next_notification())
+            .or_else(|| Some((self.blocked.want.take()?, QueuePurpose::Want)))
             .or_else(|| self.recovery.take())
             .or_else(|| self.next_look(now))
             .or_else(|| self.next_setup_check(now))
@@ -446,6 +451,7 @@ impl QueueEngine {
             QueuePurpose::Recover(id, done) => self.recovered(id, done, reply.take::<Recover>()?),
             QueuePurpose::Inquire(call) => self.inquired(now, call, reply),
             QueuePurpose::Look(look) => self.looked(now, &look, reply.take::<ReadEnds>()?),
+            QueuePurpose::Want => {}
             QueuePurpose::Wake => {
                 let woken = reply.take::<Wake>()?;
                 woken.jobs.iter().for_each(|(job, kind)| self.news.add_named(kind, *job, 0.0));
@@ -517,6 +523,8 @@ impl QueueEngine {
             QueuePurpose::Inquire(call) => self.inquiry_failed(now, call, fault),
             QueuePurpose::Look(_) => self.look_failed(now, fault),
             QueuePurpose::Wake => self.news.has_left_wakes = fault.is_lock_timeout(),
+            // The call is tried again anyway.
+            QueuePurpose::Want => {}
             // The caller does not learn how many jobs earlier passes have recovered, but no job is lost.
             QueuePurpose::Stale(id, _) | QueuePurpose::Recover(id, _) => {
                 self.answer(id, Err(fault.to_error("recovering expired claims")));

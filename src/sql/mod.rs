@@ -77,6 +77,12 @@ pub(crate) trait Operation: Debug + Send + Sync + 'static {
         false
     }
 
+    /// What a queue sends when this has met a lock, so that its holders give way. It is a statement of its own, because the
+    /// timeout has ended this one's transaction.
+    fn after_lock_timeout(&self) -> Option<statement::AnyStatement> {
+        None
+    }
+
     /// Calls of a queue with the same key are executed in their order, even if one of them has to wait for a lock.
     fn order_key(&self) -> Option<String> {
         None

@@ -96,6 +96,7 @@ pub(crate) trait AnyOperation: Debug + Send + Sync {
     fn announce(&self, reply: &Reply, news: &mut News);
     fn notified_kinds(&self) -> Option<Vec<&str>>;
     fn is_batch(&self) -> bool;
+    fn after_lock_timeout(&self) -> Option<AnyStatement>;
     fn order_key(&self) -> Option<String>;
     #[cfg(test)]
     fn name(&self) -> &'static str;
@@ -136,6 +137,10 @@ impl<O: Operation> AnyOperation for O {
 
     fn is_batch(&self) -> bool {
         O::is_batch(self)
+    }
+
+    fn after_lock_timeout(&self) -> Option<AnyStatement> {
+        O::after_lock_timeout(self)
     }
 
     fn order_key(&self) -> Option<String> {

@@ -194,7 +194,7 @@ impl Scene {
             Way::Coalesce => task,
             Way::Unique => task.once_until_ended(key),
         })?;
-        if !self.queue.job(job.id)?.is_some_and(|it| it.status == JobStatus::Pending) {
+        if self.queue.job(job.id)?.is_none_or(|it| it.status != JobStatus::Pending) {
             self.breach(Check::TaskRuns, "no pending job stands for the task");
         }
         self.keys.insert(job.id, key);

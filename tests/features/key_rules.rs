@@ -178,3 +178,29 @@ fn a_job_that_stops_no_lane_or_whose_rival_runs_elsewhere_still_conflicts() {
         assert_eq!(ask!(site, retry(dead)).unwrap(), RetryOutcome::Conflict(later));
     }
 }
+
+#[test]
+fn a_cancel_by_key_reaches_each_job_that_has_lost_the_key_and_come_back() {
+    for site in sites::<()>() {
+        let unique = || Submit::new(Book(1)).once_until_ended("k");
+        let stopper = site.lose(unique());
+        site.queue.enqueue(unique()).unwrap();
+        ask!(site, retry(stopper)).unwrap();
+        ask!(site, cancel_by_key::<Book>("k")).unwrap();
+        assert_eq!(site.ran(), []);
+
+        let for_an_hour = |key| Submit::new(Publish(1)).once(key, HOUR);
+        let cancelled = site.queue.enqueue(for_an_hour("retried")).unwrap().id;
+        site.queue.cancel(cancelled).unwrap();
+        site.lose(for_an_hour("dead"));
+        site.schema.advance(2 * HOUR).unwrap();
+        site.queue.enqueue(for_an_hour("retried")).unwrap();
+        site.queue.enqueue(Submit::new(Publish(1)).once_until_ended("dead")).unwrap();
+        ask!(site, retry(cancelled)).unwrap();
+        for key in ["retried", "dead"] {
+            ask!(site, cancel_by_key::<Publish>(key)).unwrap();
+        }
+        ask!(site, retry_all(JobFilter::new())).unwrap();
+        assert_eq!(site.ran(), []);
+    }
+}

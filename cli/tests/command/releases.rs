@@ -43,7 +43,7 @@ fn call(binary: &str, place: &Place, words: &str) -> Vec<String> {
 fn add_fields(path: &str, value: &Value, fields: &mut BTreeSet<String>) {
     let kind = match value {
         Value::Object(members) => {
-            let inside = |name| if path.is_empty() { format!("{name}") } else { format!("{path}.{name}") };
+            let inside = |name: &str| if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") };
             return members.iter().for_each(|(name, member)| add_fields(&inside(name), member, fields));
         }
         Value::Array(items) => {

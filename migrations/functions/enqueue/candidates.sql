@@ -12,16 +12,20 @@ BEGIN
   -- A caller that does not wait is a queue's own connection, which holds them for one statement.
   IF wait THEN
     FOREACH key IN ARRAY keys LOOP
-      PERFORM give_way(job => NULL, key => key);
+      PERFORM give_way(job => NULL, key_lock => key_lock_id(key));
     END LOOP;
   END IF;
   FOREACH key IN ARRAY keys LOOP
     lock_id := key_lock_id(key);
     IF NOT pg_try_advisory_xact_lock(lock_id) THEN
       IF wait IS NOT TRUE THEN
+        PERFORM want_lock(lock_id);
         RETURN false;
       END IF;
       PERFORM pg_advisory_xact_lock(lock_id);
+    ELSIF wait IS NOT TRUE THEN
+      -- Several queues may miss each other all the time, which must not keep transactions out.
+      PERFORM stop_wanting(lock_id);
     END IF;
   END LOOP;
   RETURN true;
@@ -89,7 +93,7 @@ BEGIN
 
     -- FOR UPDATE also waits for a signal that is on its way.
     IF wait THEN
-      PERFORM give_way(pending.id, key => NULL);
+      PERFORM give_way(pending.id, key_lock => NULL);
       SELECT job.id INTO held FROM live job
       WHERE job.id = pending.id AND job.state + 0 < {state.claimed}
       FOR UPDATE;

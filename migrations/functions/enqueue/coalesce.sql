@@ -85,7 +85,8 @@ BEGIN
       SELECT FROM live later
       WHERE later.kind = known.name
         AND later.lane = own.lane
-        AND later.visible_at >= CASE own.run_count WHEN 0 THEN own.visible_at ELSE own.created_at END
+        AND later.visible_at >=
+          CASE own.run_count WHEN 0 THEN own.visible_at ELSE own.created_at END
         AND later.state > {state.ready}
         AND later.run_count = 0
         AND later.lane > ''
@@ -123,7 +124,7 @@ BEGIN
       AND coalesce(job.carry::text, 'null') = 'null'
       AND takes_tasks(job.id, job.run_count)
       -- This call never waits, so it gives way by storing a job.
-      AND NOT is_lock_wanted(job.id, key => NULL)
+      AND NOT is_lock_wanted(job.id, key_lock => NULL)
       AND (task.lane IS NULL OR NOT is_followed_in_order(job.id))
       -- A repair may have changed the payload.
       AND is_same_json(task.payload,

@@ -92,14 +92,15 @@ BEGIN
 END
 $venturi_pending_rival$;
 
--- True if the chain of this job is unfinished, or if a bulk retry could bring it back.
-CREATE OR REPLACE FUNCTION {schema}.may_go_on(job bigint) RETURNS boolean
+-- True if the chain of this job is unfinished, or if a bulk retry could bring it back. False means
+-- that it was cancelled, so that only a retry by its ID could. NULL means that it is over.
+CREATE OR REPLACE FUNCTION {schema}.chain_goes_on(job bigint) RETURNS boolean
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 SET enable_bitmapscan = off
 SET jit = off
-AS $venturi_may_go_on$
+AS $venturi_chain_goes_on$
 DECLARE
   latest CONSTANT bigint := current_job(job);
 BEGIN
@@ -109,27 +110,29 @@ BEGIN
      WHERE own.id = latest),
     (SELECT own.status = {status.dead} AND own.cancel_requested_at IS NULL
      FROM finished own
-     WHERE own.id = latest),
-    false);
+     WHERE own.id = latest
+       AND own.status + 0 > {status.completed}));
 END
-$venturi_may_go_on$;
+$venturi_chain_goes_on$;
 
--- A key's period is over, and a new job is about to take it. The earlier ones may go on beside that
--- one, so the key remembers the last 100 of them for a cancel.
+-- A new job is about to take a key. The earlier ones may go on beside it, or be retried. So the key
+-- remembers 100 of them for a cancel, and of those that were cancelled only the last few.
 CREATE OR REPLACE FUNCTION {schema}.keep_former_jobs(names text[], once_key text) RETURNS void
 LANGUAGE plpgsql VOLATILE
 AS $venturi_keep_former_jobs$
 BEGIN
   UPDATE once call
   SET former_jobs = nullif(ARRAY(
-    SELECT first_job(former.id)
-    FROM unnest(call.former_jobs || call.job_id) former (id)
-    WHERE may_go_on(former.id)
-    ORDER BY former.id DESC
-    LIMIT 100), '{}')
+    SELECT first_job(ranked.id)
+    FROM (
+      SELECT former.id, judged.goes_on,
+        row_number() OVER (PARTITION BY judged.goes_on ORDER BY former.id DESC) AS nth
+      FROM unnest(array_remove(call.former_jobs, call.job_id) || call.job_id) former (id)
+      CROSS JOIN LATERAL chain_goes_on(former.id) judged (goes_on)) ranked
+    WHERE ranked.nth <= CASE ranked.goes_on WHEN true THEN 100 WHEN false THEN 5 END), '{}')
   WHERE call.kind = ANY (names COLLATE "C")
     AND call.key = once_key COLLATE "C"
-    AND (call.former_jobs IS NOT NULL OR may_go_on(call.job_id));
+    AND (call.former_jobs IS NOT NULL OR chain_goes_on(call.job_id) IS NOT NULL);
 END
 $venturi_keep_former_jobs$;
 
@@ -180,7 +183,8 @@ END
 $venturi_mark_newest_tasks$;
 
 -- `rival` has the key of a dead job, and would keep that one from coming back. Returns NULL instead
--- if the rival is in an ordered lane that the dead job stops, because each would wait for the other.
+-- if the rival is in an ordered lane that the dead job stops, because each would wait for the
+-- other.
 -- `died_at` is -infinity for a job that stops no lane, because it was cancelled or has completed.
 CREATE OR REPLACE FUNCTION {schema}.unless_held_up(
   rival bigint, kind text, lane text, died_at timestamptz)

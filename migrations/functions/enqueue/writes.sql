@@ -162,10 +162,7 @@ LANGUAGE plpgsql VOLATILE
 AS $venturi_store_once_key$
 BEGIN
   IF used_names IS NOT NULL THEN
-    -- A unique task only gets the key of a job that is over, and no bulk retry brings that back.
-    IF task.until_ended IS NOT TRUE THEN
-      PERFORM keep_former_jobs(used_names, task.once_key);
-    END IF;
+    PERFORM keep_former_jobs(used_names, task.once_key);
     PERFORM take_key(used_names, task.once_key, job, task.lane);
   END IF;
   INSERT INTO once (kind, key, job_id, lane, expires_at)

@@ -81,7 +81,7 @@ BEGIN
     looks  := CASE WHEN job = looked THEN looks + 1 ELSE 1 END;
     looked := job;
     IF job IS NOT NULL THEN
-      PERFORM give_way(job, key => NULL);
+      PERFORM give_way(job, key_lock => NULL);
     END IF;
     SELECT l.kind, l.run_count, l.cancel_requested_at IS NOT NULL INTO kind, runs, is_cancelled
     FROM live l WHERE l.id = job FOR KEY SHARE;

@@ -2,8 +2,8 @@
 -- Trap: under SERIALIZABLE, a scan of all of live or any read of the journal would conflict with the
 -- steps of other jobs.
 
--- What this server adds to the IDs of transactions that a run remembers. Each node of Citus counts its
--- own, and the schema may move during the run. So the bits above the lower 48 name the node.
+-- What this server adds to the IDs of transactions that a run remembers. Each node of Citus counts
+-- its own, and the schema may move during the run. So the bits above the lower 48 name the node.
 CREATE OR REPLACE FUNCTION {schema}.xid_offset() RETURNS bigint
 LANGUAGE plpgsql STABLE
 AS $venturi_xid_offset$

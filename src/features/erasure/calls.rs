@@ -13,6 +13,7 @@ use super::queries::{
 };
 use crate::driver::queue::QueueHandle;
 use crate::error::{Error, ErrorKind};
+use crate::features::admin::calls::busy::BusyWaits;
 use crate::features::admin::outcomes::CancelOutcome;
 use crate::features::admin::queries::cancel::Cancel;
 use crate::features::admin::queries::touch::{Touch, Touched};
@@ -41,7 +42,8 @@ pub(super) async fn erase(
     erasure.check()?;
     let Erasure { lane, kinds, is_dry, patience, so_far } = erasure;
     let target = Target { lane, kinds };
-    let mut eraser = Eraser { queue, target, is_dry, patience, done: so_far, window: BATCH, batch: BATCH };
+    let waits = BusyWaits::within(patience);
+    let mut eraser = Eraser { queue, target, is_dry, patience, waits, done: so_far, window: BATCH, batch: BATCH };
     eraser.check_caller().await?;
     while !eraser.done.is_finished() {
         eraser.step().await.map_err(|error| partly_done(eraser.done.total(), &error))?;
@@ -57,6 +59,7 @@ struct Eraser<'a> {
     target: Target,
     is_dry: bool,
     patience: Duration,
+    waits: BusyWaits,
     done: Erased,
     /// Rows of each table that the next search reads.
     window: i32,
@@ -195,7 +198,7 @@ impl Eraser<'_> {
         let statuses = vec![JobStatus::Pending, JobStatus::Claimed];
         let touch = Touch { ids, statuses, runs: Vec::new(), patient: false, by: Some(USER.to_owned()) };
         let mut running = Vec::new();
-        for (job, answer) in self.queue.run(Cancel(touch)).await? {
+        for (job, answer) in self.waits.change(self.queue, touch, Cancel).await? {
             match answer {
                 Touched::Outcome(CancelOutcome::Cancelled, _) => self.done.cancelled += 1,
                 Touched::Outcome(CancelOutcome::Requested, _) | Touched::Busy => running.push(job),
@@ -226,7 +229,7 @@ impl Eraser<'_> {
     /// Each statement deletes the jobs that have no children, so a family takes one for each generation.
     async fn delete(&mut self, mut ids: Vec<i64>) -> Result<(), Error> {
         while !ids.is_empty() {
-            let fates = self.queue.run(EraseJobs(std::mem::take(&mut ids))).await?;
+            let fates = self.erase_when_free(std::mem::take(&mut ids)).await?;
             let has_deleted = fates.iter().any(|(_, fate)| matches!(fate, Fate::Gone { kind: Some(_), .. }));
             for (job, fate) in fates {
                 match fate {
@@ -240,6 +243,19 @@ impl Eraser<'_> {
             }
         }
         Ok(())
+    }
+
+    /// A dead job takes signals, so its senders may hold it. A cancel waits for them, and keeps further ones away.
+    async fn erase_when_free(&mut self, ids: Vec<i64>) -> Result<Vec<(i64, Fate)>, Error> {
+        let fates = self.queue.run(EraseJobs(ids)).await?;
+        let (locked, mut fates): (Vec<_>, Vec<_>) =
+            fates.into_iter().partition(|(_, fate)| matches!(fate, Fate::Left(Leftover::Locked(_))));
+        if !locked.is_empty() {
+            let ids = Vec::from_iter(locked.into_iter().map(|(job, _)| job));
+            self.cancel(ids.clone()).await?;
+            fates.extend(self.queue.run(EraseJobs(ids)).await?);
+        }
+        Ok(fates)
     }
 
     fn count(&mut self, jobs: &[&OfLane]) {

@@ -49,7 +49,7 @@ impl crate::r#async::Queue {
 
     /// As [`cancel`](Self::cancel), for the job with this once key. The key stays taken for the rest of its period.
     ///
-    /// It also cancels the jobs that had the key in earlier periods, if they are unfinished or dead.
+    /// It also cancels the jobs that had the key before, if they are unfinished or dead.
     ///
     /// # Errors
     /// As [`job_by_key`](Self::job_by_key) and [`cancel`](Self::cancel).
@@ -93,7 +93,7 @@ impl crate::blocking::Queue {
 
     /// As [`cancel`](Self::cancel), for the job with this once key. The key stays taken for the rest of its period.
     ///
-    /// It also cancels the jobs that had the key in earlier periods, if they are unfinished or dead.
+    /// It also cancels the jobs that had the key before, if they are unfinished or dead.
     ///
     /// # Errors
     /// As [`job_by_key`](Self::job_by_key) and [`cancel`](Self::cancel).

@@ -38,7 +38,7 @@ pub(super) async fn wait<T: Attaches>(
     queue.wait_for::<T>(id, timeout).await
 }
 
-/// A key may have a job under each name of its kind, and one of each earlier period. None of them must go on.
+/// A key may have a job under each name of its kind, and earlier ones that have lost it. None of them must go on.
 ///
 /// The outcome is that of the first job that was unfinished, if any was.
 pub(super) async fn cancel(queue: &QueueHandle, job: Recipient) -> Result<CancelOutcome, Error> {

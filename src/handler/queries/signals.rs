@@ -4,6 +4,7 @@ use tokio_postgres::types::Json as AsJson;
 
 use super::steps::{StepEntry, step_entry};
 use crate::sql::prelude::*;
+use crate::sql::statement::AnyStatement;
 use crate::text::Json;
 
 #[derive(Clone, Debug)]
@@ -60,12 +61,38 @@ impl Operation for SendSignal {
         Some(format!("{:?}", (self.job, self.kinds.first(), &self.key, &self.name)))
     }
 
+    fn after_lock_timeout(&self) -> Option<AnyStatement> {
+        Some(WantRecipient { job: self.job, kinds: self.kinds.clone(), key: self.key.clone() }.into())
+    }
+
     fn announce(&self, (outcome, job): &Self::Output, news: &mut News) {
         news.may_go_on.extend(job.filter(|_| matches!(outcome, SignalOutcome::Sent | SignalOutcome::NotNeeded)));
     }
 }
 
-/// The same in a transaction of the application's.
+/// Asks the transactions that hold a job or its key to give way.
+#[derive(Clone, Debug)]
+pub(crate) struct WantRecipient {
+    pub(crate) job: Option<i64>,
+    pub(crate) kinds: Vec<String>,
+    pub(crate) key: Option<String>,
+}
+
+impl Operation for WantRecipient {
+    type Output = ();
+    const TEXT: Text = sql!("want_recipient");
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(self.job), param(&self.kinds), param(&self.key)]
+    }
+
+    fn read(&self, _: &[Row]) -> Result<(), ReadError> {
+        Ok(())
+    }
+}
+
+/// A signal in a transaction of the application's.
 #[derive(Clone, Debug)]
 pub(crate) struct SendSignalInside {
     pub(crate) signal: SendSignal,

@@ -344,6 +344,7 @@ fn workflows() -> Vec<AnyStatement> {
         }
         .into(),
         SendSignalInside { signal: signal.clone(), notifies: true }.into(),
+        WantRecipient { job: None, kinds: vec!["a".into()], key: Some("k".into()) }.into(),
         PushOrStart { signal: SendSignal { key: Some("k".into()), ..signal.clone() }, job: job("a"), notifies: true }
             .into(),
         signal.into(),

@@ -24,7 +24,8 @@
 --   5 cancelled: instead of 0 or 3, when the job has ended as cancelled
 -- Locks: FOR UPDATE SKIP LOCKED in the order of the input; never waits, so it forms no cycles with renew and recover.
 -- Index: live_pkey, then TIDs; finished_pkey and journal_run only for what was not accepted.
--- Writes finished (the row is the last journal entry) or journal (earlier runs); wanted_lock for a busy row.
+-- Writes finished (the row is the last journal entry) or journal (earlier runs); wanted_lock for a
+--   busy row.
 -- Trap: OFFSET 0 keeps the planner of PostgreSQL 18 from answering EXISTS by hashing all of a table.
 -- Trap: a renewal may change a row between snapshot and lock. The row then has a newer ctid, which this statement cannot see. It
 --   stays locked, unchanged, and busy. hand_over would see it, and store a successor for each attempt.

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
 use test_support::wait::{for_a_while, until};
 use venturi::admin::ChangeOutcome;
+use venturi::enqueue::Effect;
 use venturi::{Priority, RetryOutcome, Submit};
 
 use super::chains::{call, dies};
@@ -75,7 +76,7 @@ fn each_end_of_a_run_is_stored_while_senders_overlap() {
         (Op::CompleteIn, is_completed),
         (dies(), |job| job.status == JobStatus::Dead),
     ];
-    for (front, call) in [(Front::Threads, PUSH), (Front::Futures, PUSH_OR_START)] {
+    for (front, call) in test_support::front_ends([(Front::Threads, PUSH), (Front::Futures, PUSH_OR_START)]) {
         for (end, is_stored) in &ends {
             let place = Place::new(front);
             let job = place.start_keyed(std::slice::from_ref(end));
@@ -106,7 +107,7 @@ fn each_change_of_an_operator_reaches_the_job_of_a_busy_dedup_key() {
 
 #[test]
 fn an_operator_reaches_a_dead_chat_while_senders_overlap() {
-    for (front, call) in [(Front::Threads, PUSH_OR_START), (Front::Futures, PUSH)] {
+    for (front, call) in test_support::front_ends([(Front::Threads, PUSH_OR_START), (Front::Futures, PUSH)]) {
         let changes: [fn(&Place, JobId) -> bool; 5] = [
             |place, job| matches!(call!(place.retry(job)), RetryOutcome::Requeued { .. }),
             |place, _| call!(place.retry_all(JobFilter::new())).requeued == 1,
@@ -120,6 +121,32 @@ fn an_operator_reaches_a_dead_chat_while_senders_overlap() {
             place.work();
             place.beside_requests(call, || assert!(change(&place, job), "change {nth} beside {call}"));
         }
+    }
+}
+
+#[test]
+fn the_calls_of_a_queue_get_the_key_and_the_series_that_transactions_share() {
+    both(|place| {
+        let chat = || Submit::new(Flow(Vec::new())).once_until_ended(KEY);
+        place.beside_requests(PUSH_OR_START, || {
+            assert_eq!(call!(place.push_or_start(chat(), "message", &1, None)), SignalOutcome::Sent);
+            assert_eq!(place.push_by_key(1, "own"), SignalOutcome::Sent);
+            assert_eq!(call!(place.enqueue(chat())).effect, Effect::Repeated);
+        });
+        place.beside_requests(ENQUEUE, || {
+            assert_eq!(call!(place.enqueue(Submit::new(Flow(Vec::new())).dedup_key("feed"))).effect, Effect::Replaced);
+        });
+    });
+}
+
+#[test]
+fn an_erasure_reaches_a_waiting_or_dead_chat_while_senders_overlap() {
+    for (front, end) in [(Front::Threads, Op::Nap(DAY)), (Front::Futures, dies())] {
+        let place = Place::new(front);
+        call!(place.enqueue(Submit::new(Flow(vec![end.clone()])).once_until_ended(KEY).lane("acme")));
+        place.work();
+        place.beside_requests(PUSH, || assert!(call!(place.erase_lane("acme")).is_complete()));
+        assert_eq!(place.value("SELECT count(*) FROM jobs"), "0");
     }
 }
 
@@ -161,6 +188,39 @@ fn a_sender_gives_way_only_for_a_moment_and_never_to_itself() {
         place.queue.push_signal(venturi::Recipient::key::<Flow>(KEY), "own", &1, None).expect("sent"),
         SignalOutcome::Sent
     );
+}
+
+/// Two of them would wait for each other, if each holds the job that the other one signals next.
+#[test]
+fn a_sender_that_holds_a_wanted_job_does_not_give_way_for_another_one() {
+    test_support::not_on_citus!("it watches the session that sleeps");
+    let place = Place::new(Front::Threads);
+    let ([held, next], mut client) = ([(); 2].map(|()| place.start(&[Op::Chat])), place.session());
+    client.batch_execute(&format!("BEGIN; SELECT push_signal({held}, 'debit', '1')")).expect("it is sent");
+    let call = format!("SELECT want_job({held}); SELECT push_signal({next}, 'credit', '1')");
+    assert!(!gives_way(&place, &mut client, next, &call));
+}
+
+#[test]
+fn senders_give_way_again_as_soon_as_a_long_transaction_has_ended() {
+    test_support::not_on_citus!("it calls functions that are meant for the node");
+    // Only a server of its own has no other open transactions.
+    let server = cluster::Cluster::start().expect("a server");
+    venturi::blocking::migrate(&Database::new(&server.url()).expect("a URL")).expect("tables");
+    let [mut long, mut worker] = [(); 2].map(|()| Client::connect(&server.url(), NoTls).expect("a connection"));
+    long.batch_execute("BEGIN; SELECT txid_current()").expect("it begins");
+    let has_waited = "SELECT venturi.want_job(1);
+        UPDATE venturi.wanted_lock SET since = since - interval '4 s', until = until + interval '1 day'";
+    worker.batch_execute(has_waited).expect("a note");
+    let mut is_wanted = || -> bool {
+        worker
+            .batch_execute("SELECT venturi.want_lock(lock_id, '1 day') FROM venturi.wanted_lock LIMIT 1")
+            .expect("a note");
+        worker.query_one("SELECT venturi.is_lock_wanted(1, NULL)", &[]).expect("an answer").get(0)
+    };
+    assert!(!is_wanted());
+    long.batch_execute("COMMIT").expect("it ends");
+    assert!(is_wanted());
 }
 
 #[test]

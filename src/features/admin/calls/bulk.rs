@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use super::busy::change_when_free;
+use super::busy::BusyWaits;
 use super::scan::{LARGEST_SCATTERED_WINDOW, MAX_SEARCHES, Scan, rows};
 use crate::error::Error;
 use crate::features::admin::queries::bulk::{AheadOfDescendants, ChainLink, NewestLinks, ReadPresent, WindowEnd};
@@ -76,8 +76,8 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
         change: fn(Touch) -> O,
         tally: impl FnMut(T) -> bool,
     ) -> Result<(u64, Option<Cursor>), Error> {
-        let (queue, statuses) = (self.queue, self.scan.statuses.clone());
-        self.change_batches(|found| change_when_free(queue, touch_all(queue, &found, &statuses), change), tally).await
+        let (queue, statuses, waits) = (self.queue, self.scan.statuses.clone(), BusyWaits::default());
+        self.change_batches(|found| waits.change(queue, touch_all(queue, &found, &statuses), change), tally).await
     }
 
     /// Changes the jobs that match. `tally` counts an outcome, and returns whether its job still matched.

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::CANCELLABLE;
 use super::bulk::{Bulk, Order, touch_all};
-use super::busy::change_when_free;
+use super::busy::BusyWaits;
 use super::scan::Scan;
 use crate::error::Error;
 use crate::features::admin::outcomes::{CancelOutcome, CancelledAll};
@@ -34,9 +34,9 @@ pub(crate) async fn cancel_all(queue: &impl Runner, filter: JobFilter) -> Result
     let cancelled = filter.statuses.is_empty().then_some(JobStatus::Cancelled);
     let statuses: Vec<JobStatus> = CANCELLABLE.into_iter().chain(cancelled).collect();
     let scan = &Scan::new(JobFilter { may_go_on: true, ..filter }, &statuses)?;
-    let dead = &AtomicU64::new(0);
+    let (dead, waits) = (&AtomicU64::new(0), &BusyWaits::default());
     let cancel = |found: FoundJobs| async move {
-        let answers = cancel_batch(queue, scan, &found).await?;
+        let answers = cancel_batch(queue, waits, scan, &found).await?;
         let is_recorded = |job: &&JobInfo| {
             let answer = (job.id.get(), Touched::Outcome(CancelOutcome::AlreadyFinished, None));
             job.status == JobStatus::Dead && !job.is_cancelled() && answers.contains(&answer)
@@ -50,7 +50,12 @@ pub(crate) async fn cancel_all(queue: &impl Runner, filter: JobFilter) -> Result
 }
 
 /// A child comes back with its parent only if the filter matches that parent, too.
-async fn cancel_batch(queue: &impl Runner, scan: &Scan, found: &FoundJobs) -> Result<Answers, Error> {
+async fn cancel_batch(
+    queue: &impl Runner,
+    waits: &BusyWaits,
+    scan: &Scan,
+    found: &FoundJobs,
+) -> Result<Answers, Error> {
     let mut parents: BTreeSet<i64> = found.jobs.iter().filter_map(|job| job.parent).map(JobId::get).collect();
     if !parents.is_empty() {
         for matching in scan.among_chains(parents.iter().copied().collect()).all(queue).await?.jobs {
@@ -63,7 +68,7 @@ async fn cancel_batch(queue: &impl Runner, scan: &Scan, found: &FoundJobs) -> Re
     for are_alone in [false, true] {
         let mut touch = touch_all(queue, found, &scan.statuses);
         touch.ids.retain(|id| alone.contains(id) == are_alone);
-        answers.extend(change_when_free(queue, touch, |touch| CancelBatch::new(touch, are_alone)).await?);
+        answers.extend(waits.change(queue, touch, |touch| CancelBatch::new(touch, are_alone)).await?);
     }
     Ok(answers)
 }

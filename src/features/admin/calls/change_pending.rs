@@ -1,7 +1,7 @@
 //! Changing the priority of pending jobs, and postponing them.
 
 use super::bulk::{Bulk, Order, touch_all};
-use super::busy::change_when_free;
+use super::busy::BusyWaits;
 use super::change_current;
 use super::scan::Scan;
 use crate::error::{Error, ErrorKind};
@@ -35,11 +35,11 @@ pub(crate) async fn set_priority_all(
         let what = "changing priorities: only pending jobs can get another one; remove the status from the filter";
         return Err(Error::new(ErrorKind::Config, what));
     }
-    let change = PendingChange::Priority(priority);
+    let (change, waits) = (PendingChange::Priority(priority), &BusyWaits::default());
     let change_batch = |found| async move {
         // A job that has run since it was found is still meant.
         let touch = Touch { runs: Vec::new(), ..touch_all(queue, &found, &PENDING) };
-        change_when_free(queue, touch, |touch| ChangePending { touch, change }).await
+        waits.change(queue, touch, |touch| ChangePending { touch, change }).await
     };
     let mut changed = 0;
     let tally = |outcome| {

@@ -1,5 +1,5 @@
--- ahead_of_descendants: the dead jobs that the failed descendants of these parents would overtake in
---   an ordered lane, and those descendants. Without such a lane there is no row.
+-- ahead_of_descendants: the dead jobs that the failed descendants of these parents would overtake
+--   in an ordered lane, and those descendants. Without such a lane there is no row.
 --   $1 parents bigint[]
 --   $2 from bigint  $3 below bigint   only jobs with these ids count
 --   $4 most int

@@ -1,6 +1,6 @@
 -- job_of_key: the job with a once key. The first row is the job that a signal finds.
 --   $1 kinds text[] (the kind, and then its former names)  $2 key text
---   $3 with_former bool   also the jobs of earlier periods that may go on
+--   $3 with_former bool   also the earlier jobs with the key that have not completed
 -- Rows: id bigint. The job may be gone. A renamed kind may have one under each name.
 -- Locks: none.  Index: kind_state_pkey, once_pkey, live_pkey.
 WITH kind AS MATERIALIZED (

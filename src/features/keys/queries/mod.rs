@@ -7,7 +7,7 @@ use crate::sql::prelude::*;
 pub(crate) struct JobOfKey {
     pub(crate) kinds: Vec<String>,
     pub(crate) key: String,
-    /// Also the jobs of earlier periods that may go on.
+    /// Also the earlier jobs with the key that have not completed.
     pub(crate) with_former: bool,
 }
 

@@ -14,8 +14,8 @@ WITH expired AS MATERIALIZED (
     (SELECT interval '1 day' FROM {schema}.live l WHERE l.id = e.job_id),
     (SELECT greatest(interval '1 day', (now() - least(greatest(f.finished_at, now() - interval '1 year'), now())) / 10)
      FROM {schema}.finished f WHERE f.id = e.job_id AND f.status + 0 > {status.completed} AND {schema}.is_once_key(e.key)),
-    -- A cancel by key has to find the jobs of earlier periods.
-    (SELECT interval '1 day' FROM unnest(e.former_jobs) former (id) WHERE {schema}.may_go_on(former.id) LIMIT 1)) AS stays_for
+    -- A cancel by key has to find the jobs that had it before.
+    (SELECT interval '1 day' FROM unnest(e.former_jobs) former (id) WHERE {schema}.chain_goes_on(former.id) LIMIT 1)) AS stays_for
   FROM {schema}.once e
   WHERE e.expires_at >= to_timestamp($1::float8) AND e.expires_at < now()
   ORDER BY e.expires_at

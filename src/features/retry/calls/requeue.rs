@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::error::Error;
 use crate::features::admin::calls::bulk::{Bulk, Order, touch_all};
-use crate::features::admin::calls::busy::change_when_free;
+use crate::features::admin::calls::busy::BusyWaits;
 use crate::features::admin::calls::scan::Scan;
 use crate::features::admin::calls::{ENDS, FAILED, only_outcome, touch_one};
 use crate::features::admin::queries::find::FoundJobs;
@@ -38,10 +38,10 @@ pub(crate) async fn requeue_all(queue: &impl Runner, mut filter: JobFilter) -> R
     };
     let bulk = Bulk::begin(queue, Scan::new(filter.clone(), &ENDS)?, Order::ForRequeue).await?;
     let filter = &JobFilter { unchanged_since: bulk.decided_at(), ..filter };
-    let cancelled = &AtomicU64::new(0);
+    let (cancelled, waits) = (&AtomicU64::new(0), &BusyWaits::default());
     let requeue = |found: FoundJobs| async move {
-        let mut answers = requeue_children(queue, filter, &found.jobs).await?;
-        answers.extend(change_when_free(queue, touch_all(queue, &found, &filter.statuses), Requeue::new).await?);
+        let mut answers = requeue_children(queue, waits, filter, &found.jobs).await?;
+        answers.extend(waits.change(queue, touch_all(queue, &found, &filter.statuses), Requeue::new).await?);
         let passed_over = found.jobs.iter().filter(|job| job.cancel_requested_at.is_some());
         cancelled.fetch_add(passed_over.count() as u64, Ordering::Relaxed);
         Ok(answers)
@@ -53,6 +53,7 @@ pub(crate) async fn requeue_all(queue: &impl Runner, mut filter: JobFilter) -> R
 /// Requeues the failed descendants of a batch that match the filter, too. In a later batch they would come too late for their parents.
 async fn requeue_children(
     queue: &impl Runner,
+    waits: &BusyWaits,
     filter: &JobFilter,
     batch: &[JobInfo],
 ) -> Result<Vec<(i64, Touched<RequeueOutcome>)>, Error> {
@@ -82,7 +83,7 @@ async fn requeue_children(
     while let Some(generation) = generations.pop() {
         for jobs in generation.chunks(usize::try_from(BATCH).unwrap_or(1)) {
             let found = FoundJobs { jobs: jobs.to_vec(), ..FoundJobs::default() };
-            answers.extend(change_when_free(queue, touch_all(queue, &found, &FAILED), Requeue::new).await?);
+            answers.extend(waits.change(queue, touch_all(queue, &found, &FAILED), Requeue::new).await?);
         }
     }
     // The others are counted with their own batch.

@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use super::descendants::{Descendants, cancelled_alone, parents_among, record};
 use crate::error::{Error, ErrorKind};
 use crate::features::admin::calls::bulk::{Bulk, Order};
-use crate::features::admin::calls::busy::change_when_free;
+use crate::features::admin::calls::busy::BusyWaits;
 use crate::features::admin::calls::scan::Scan;
 use crate::features::admin::calls::{current_job, read_expected};
 use crate::features::admin::queries::find::{FoundJobs, ReadJob};
@@ -43,7 +43,7 @@ pub(crate) async fn retry(queue: &impl Runner, id: JobId) -> Result<RetryOutcome
     if job.children > 0 && job.pending_state.is_some_and(|state| state != PendingState::Retrying) {
         return retry_children(queue, &job).await;
     }
-    let retry = Retry { queue, decided_at: None, left: Mutex::default() };
+    let retry = Retry { queue, decided_at: None, left: Mutex::default(), waits: BusyWaits::default() };
     Ok(match retry.jobs(vec![job]).await?.pop() {
         Some((_, Touched::Outcome(outcome, _))) => outcome,
         _ => RetryOutcome::NotNeeded,
@@ -69,7 +69,7 @@ pub(crate) async fn retry_all(queue: &impl Runner, mut filter: JobFilter) -> Res
     let names_parent = filter.parent.is_some();
     let scan = Scan::new(filter, &STATUSES)?.pending_only_if(PendingState::Retrying);
     let bulk = Bulk::begin(queue, scan, Order::ForRequeue).await?;
-    let retry = &Retry { queue, decided_at: bulk.decided_at(), left: Mutex::default() };
+    let retry = &Retry { queue, decided_at: bulk.decided_at(), left: Mutex::default(), waits: BusyWaits::default() };
     let retry_batch = |found: FoundJobs| async move {
         let jobs = if names_parent { found.jobs } else { retry.without_cancelled_families(found.jobs).await? };
         retry.jobs(retry.without_cancelled_dead(jobs, names_parent).await?).await
@@ -102,6 +102,7 @@ struct Retry<'a, Q> {
     /// When the jobs were chosen, by the server's clock. `None` means that the call is for one job.
     decided_at: Option<SystemTime>,
     left: Mutex<Left>,
+    waits: BusyWaits,
 }
 
 impl<Q: Runner> Retry<'_, Q> {
@@ -116,7 +117,7 @@ impl<Q: Runner> Retry<'_, Q> {
         }
         if !retrying.is_empty() {
             let outcome = |it| if it == RunNowOutcome::Ready { RetryOutcome::Ready } else { RetryOutcome::NotNeeded };
-            let ready = change_when_free(self.queue, self.touch(&retrying), RunNow::end_backoff).await?;
+            let ready = self.waits.change(self.queue, self.touch(&retrying), RunNow::end_backoff).await?;
             answers.extend(ready.into_iter().map(|(id, answer)| (id, answer.map(outcome))));
         }
         Ok(answers)
@@ -154,7 +155,7 @@ impl<Q: Runner> Retry<'_, Q> {
         let mut touch = self.touch(&jobs);
         touch.ids.extend(&along);
         let requeue = |touch| Requeue::keeping_delays(touch, uncancelled.clone());
-        let back = change_when_free(self.queue, touch.clone(), requeue).await?;
+        let back = self.waits.change(self.queue, touch.clone(), requeue).await?;
         let (descendants, back): (Vec<_>, Vec<_>) = back.into_iter().partition(|(id, _)| along.contains(id));
         // Their parents are back, so the call waits for them.
         let busy: Vec<i64> = descendants.iter().filter(|(_, it)| *it == Touched::Busy).map(|(id, _)| *id).collect();

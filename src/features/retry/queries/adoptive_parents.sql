@@ -1,5 +1,5 @@
--- adoptive_parents: which of these jobs have children. A successor has those that its predecessor has
---   left, although its journal names none.
+-- adoptive_parents: which of these jobs have children. A successor has those that its predecessor
+--   has left, although its journal names none.
 --   $1 ids bigint[]
 -- Rows: id bigint.  Locks: none.  Index: live_children, finished_children.
 SELECT job.id

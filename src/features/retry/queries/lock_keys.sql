@@ -8,10 +8,8 @@ SELECT set_config('venturi.locked', coalesce(array_agg(k.id) FILTER (WHERE k.loc
 FROM (
   SELECT f.id, NOT EXISTS (
       SELECT FROM unnest(array_remove(ARRAY['once ' || f.unique_key, f.dedup_key], NULL)) k (key)
-      CROSS JOIN LATERAL hashtextextended(
-        format('venturi %s %s %s', (parse_ident(E'{schema_in_text}'))[1], f.kind, k.key), 0) own (lock_id)
-      WHERE CASE WHEN pg_try_advisory_xact_lock(own.lock_id) THEN false
-                 ELSE NOT {schema}.want_lock(own.lock_id, '250 ms') END) AS locked
+      WHERE NOT pg_try_advisory_xact_lock(hashtextextended(
+        format('venturi %s %s %s', (parse_ident(E'{schema_in_text}'))[1], f.kind, k.key), 0))) AS locked
   FROM {schema}.finished f
   WHERE f.id = ANY ($1::bigint[])
     AND (SELECT count(pg_advisory_xact_lock(hashtextextended(E'venturi requeue {schema_in_text}', 0))::text)

@@ -12,7 +12,8 @@
 -- A bulk call passes over a failed unique job that has lost its key, and over its descendants, because another job has taken over its work.
 -- Of several jobs with one dedup key, the one with the newest task comes back. Another part of the call, or a later call, may find
 -- only an older job. So `requeue_marker` remembers it, and also a job that was cancelled.
--- No job that waits in the lane of a dead one keeps that from coming back. enqueue/key_rules.sql has these rules.
+-- No job that waits in the lane of a dead one keeps that from coming back. enqueue/key_rules.sql
+-- has these rules.
 -- A job keeps its id, age, runs and priority. Its failures are forgiven. It keeps its carry only if it did not complete.
 -- Rows: one per id: job, kind, due_in float8 (NULL: no delay is kept), answer
 --   0 requeued   1 not finished   2 not there
@@ -26,7 +27,8 @@
 WITH asked AS MATERIALIZED (SELECT DISTINCT i.id, i.runs FROM unnest($1::bigint[], $4::int[]) i (id, runs) ORDER BY i.id),
 held AS MATERIALIZED (
   SELECT f.id, f.kind, f.lane, f.dedup_key, f.unique_key, f.parent, f.status,
-    CASE WHEN f.dedup_key IS NULL THEN f.created_at ELSE {schema}.task_time(f.id, f.created_at) END AS task_at,
+    CASE WHEN f.dedup_key IS NULL THEN f.created_at
+         ELSE {schema}.task_time(f.id, f.created_at) END AS task_at,
     CASE WHEN f.status = {status.dead} AND f.cancel_requested_at IS NULL THEN f.finished_at
          ELSE '-infinity' END AS died_at
   FROM asked a
@@ -142,9 +144,7 @@ SELECT a.id AS job, f.kind, extract(epoch FROM d.due_at - clock_timestamp())::fl
        WHEN (f.cancel_requested_at IS NOT NULL OR $9::bool AND f.status = {status.cancelled})
          AND a.id <> ALL ($10::bigint[]) THEN {requeue.other_status}
        WHEN f.id IS NOT NULL AND f.status = ANY ($2::smallint[]) AND f.run_count = coalesce(a.runs, f.run_count) THEN
-         -- Senders that wait for a key would hold it while they give way. So the keys come first.
-         CASE WHEN a.id = ANY (nullif(current_setting('venturi.locked', true), '')::bigint[])
-              THEN {schema}.want_job(a.id, {requeue.busy}) ELSE {requeue.busy} END
+         {schema}.want_job(a.id, {requeue.busy})
        WHEN f.id IS NOT NULL THEN {requeue.other_status}
        WHEN EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = a.id OFFSET 0) THEN {requeue.not_finished}
        ELSE {requeue.not_found} END::smallint AS answer,

@@ -48,7 +48,8 @@ SELECT a.id AS job, l.kind,
        WHEN l.state < {state.scheduled} THEN {run_now.already_ready}
        WHEN l.state = {state.claimed} THEN {run_now.running}
        WHEN l.state = {state.scheduled} THEN
-         CASE WHEN a.is_meant THEN {schema}.want_job(a.id, {run_now.busy}) ELSE {run_now.other_status} END
+         CASE WHEN a.is_meant THEN {schema}.want_job(a.id, {run_now.busy})
+              ELSE {run_now.other_status} END
        WHEN EXISTS (SELECT 1 FROM {schema}.finished f WHERE f.id = a.id OFFSET 0) THEN {run_now.already_finished}
        ELSE {run_now.not_found} END::smallint AS answer
 FROM asked a

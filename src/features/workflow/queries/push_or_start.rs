@@ -5,6 +5,7 @@ use tokio_postgres::types::Json as AsJson;
 use crate::handler::queries::signals::{SendSignal, SignalOutcome};
 use crate::job::submit::NewJob;
 use crate::sql::prelude::*;
+use crate::sql::statement::AnyStatement;
 
 #[derive(Clone, Debug)]
 pub(crate) struct PushOrStart {
@@ -43,6 +44,10 @@ impl Operation for PushOrStart {
 
     fn order_key(&self) -> Option<String> {
         self.signal.order_key()
+    }
+
+    fn after_lock_timeout(&self) -> Option<AnyStatement> {
+        self.signal.after_lock_timeout()
     }
 
     fn announce(&self, output: &Self::Output, news: &mut News) {

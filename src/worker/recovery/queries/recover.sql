@@ -55,7 +55,8 @@ missed AS MATERIALIZED (
   FROM unnest($1::bigint[], $2::int[]) found (id, run_count)
   CROSS JOIN LATERAL (
     SELECT job.id FROM {schema}.live job
-    WHERE job.id = found.id AND job.run_count = found.run_count AND (job.claim_expires_at < now()) IS TRUE
+    WHERE job.id = found.id AND job.run_count = found.run_count
+      AND (job.claim_expires_at < now()) IS TRUE
     OFFSET 0) job
   WHERE found.id NOT IN (SELECT held.id FROM held))
 SELECT id, run_count, kind, status::smallint AS status, delay,

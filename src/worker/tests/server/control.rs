@@ -193,6 +193,24 @@ impl Server {
     }
 
     fn cancel(&mut self, id: i64, cancel: &Touch) -> Touched<CancelOutcome> {
+        let answer = self.cancel_row(id, cancel);
+        if matches!(answer, Touched::Outcome(..)) && self.finished.get(&id).is_none_or(|(_, how)| *how != "completed") {
+            self.mark_newest_task(id);
+        }
+        answer
+    }
+
+    fn mark_newest_task(&mut self, id: i64) {
+        let Some(row) = self.live.get(&id).or(self.finished.get(&id).map(|(row, _)| row)) else { return };
+        if let Some(key) = requeued_key(row) {
+            let marker = self.requeue_markers.entry(key).or_insert((id, row.tasked));
+            if row.tasked > marker.1 {
+                *marker = (id, row.tasked);
+            }
+        }
+    }
+
+    fn cancel_row(&mut self, id: i64, cancel: &Touch) -> Touched<CancelOutcome> {
         let Some(row) = self.live.get_mut(&id) else {
             if let Some((row, "dead")) = self.finished.get_mut(&id).filter(|(row, _)| !row.cancel_requested) {
                 row.cancel_requested = true;
@@ -237,9 +255,7 @@ impl Server {
             .map(|(id, row)| (id, self.heir(id, row, &free, &may, !requeue.patient)))
             .collect();
         for (id, _) in heirs.iter().filter(|(id, heir)| id == heir && !requeue.patient) {
-            if let Some(key) = requeued_key(&self.finished[id].0) {
-                self.requeue_markers.insert(key, (*id, self.finished[id].0.tasked));
-            }
+            self.mark_newest_task(*id);
         }
         ids.iter().map(|id| (*id, self.requeue_one(*id, heirs.get(id).copied()))).collect()
     }
