@@ -109,10 +109,10 @@ BEGIN
     RETURN;
   END IF;
 
-  kinds := ARRAY(
-    SELECT DISTINCT declared[1]
-    FROM (SELECT unnest(kinds) UNION SELECT unnest(s.names) FROM kind_state s WHERE s.kind = ANY (kinds)) k (kind), declared_names(k.kind) declared
-    WHERE declared IS NOT NULL ORDER BY 1);
+  kinds := current_names_of(ARRAY(
+    SELECT unnest(kinds)
+    UNION
+    SELECT unnest(s.names) FROM kind_state s WHERE s.kind = ANY (kinds)));
   PERFORM derive_names(kinds);
   PERFORM store_strictest_limits(g.names)
   FROM (SELECT DISTINCT names_of(n.kind) FROM unnest(kinds) k (kind), unnest(declared_names(k.kind)) n (kind) ORDER BY 1) g (names);

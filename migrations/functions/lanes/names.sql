@@ -1,6 +1,22 @@
 -- Which names belong to one kind. apply_declarations joins names under its lock, and marks those that moves.sql has to part.
 
--- All names that declarations connect with this one, the current name first. NULL: no worker declares it.
+-- Whether a worker declares this name. It reads one declaration, where declared_names reads all.
+CREATE OR REPLACE FUNCTION {schema}.is_declared(kind text) RETURNS boolean
+LANGUAGE plpgsql
+AS $venturi_is_declared$
+#variable_conflict use_variable
+BEGIN
+  RETURN EXISTS (
+    SELECT
+    FROM declaration d
+    WHERE d.kind = kind
+      AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker OFFSET 0));
+END
+$venturi_is_declared$;
+
+-- All names that declarations connect with this one, the current name first. NULL: no worker
+-- declares it. The result is the same for each of these names. It costs a row for each name and
+-- worker, so a caller that has several names of one kind asks for one of them only.
 CREATE OR REPLACE FUNCTION {schema}.declared_names(kind text) RETURNS text[]
 LANGUAGE plpgsql
 AS $venturi_declared_names$
@@ -12,13 +28,42 @@ BEGIN
       UNION
       SELECT n.name, n.nth FROM reached r
       CROSS JOIN LATERAL (
-        SELECT DISTINCT d.names FROM declaration d
-        WHERE d.kind = r.name AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker OFFSET 0)) d
-      CROSS JOIN unnest(d.names) WITH ORDINALITY n (name, nth))
+        SELECT d.names, array_agg(d.worker) AS workers
+        FROM declaration d
+        WHERE d.kind = r.name
+        GROUP BY d.names) d
+      CROSS JOIN unnest(d.names) WITH ORDINALITY n (name, nth)
+      -- Workers with the same code declare the same names, and it is enough that one of them runs.
+      WHERE EXISTS (
+        SELECT
+        FROM unnest(d.workers) declarer (name)
+        WHERE EXISTS (SELECT FROM worker w WHERE w.name = declarer.name OFFSET 0)
+        OFFSET 0))
     SELECT array_agg(n.name ORDER BY n.nth, n.name)
     FROM (SELECT r.name, max(r.nth) AS nth FROM reached r WHERE r.nth > 0 GROUP BY r.name) n);
 END
 $venturi_declared_names$;
+
+-- The current names of the kinds that have any of these names, as workers declare them.
+CREATE OR REPLACE FUNCTION {schema}.current_names_of(any_names text[]) RETURNS text[]
+LANGUAGE plpgsql
+AS $venturi_current_names_of$
+DECLARE
+  one_name    text;
+  declared    text[];
+  seen        text[] := '{}';
+  found_names text[] := '{}';
+BEGIN
+  FOREACH one_name IN ARRAY any_names LOOP
+    CONTINUE WHEN one_name = ANY (seen);
+    declared := declared_names(one_name);
+    CONTINUE WHEN declared IS NULL;
+    seen := seen || declared;
+    found_names := found_names || declared[1];
+  END LOOP;
+  RETURN ARRAY(SELECT unnest(found_names) ORDER BY 1);
+END
+$venturi_current_names_of$;
 
 -- The names that should belong together. While no worker has the current name, as in a restart or a rollback, its jobs and starts still count.
 -- The workers that run meanwhile can withdraw only the names that they have declared.
@@ -31,7 +76,7 @@ DECLARE
   stored   CONSTANT text[] := (SELECT s.names FROM kind_state s WHERE s.kind = kind);
   gone     text[];
 BEGIN
-  IF (stored @> declared AND declared_names(stored[1]) IS NULL) IS NOT TRUE THEN
+  IF (stored @> declared AND NOT is_declared(stored[1])) IS NOT TRUE THEN
     RETURN declared;
   END IF;
   gone := ARRAY(
@@ -59,12 +104,22 @@ AS $venturi_kept_names$
 DECLARE
   -- Only the first name is certainly newer than the others. Among these, a name is older than the one that has declared it.
   newest CONSTANT text := (
-    SELECT n.name FROM unnest(joined) WITH ORDINALITY n (name, nth) WHERE declared_names(n.name) IS NOT NULL
-    ORDER BY n.nth > 1 AND declared_names((SELECT s.declared_by FROM kind_state s WHERE s.kind = n.name)) IS NOT NULL, n.nth LIMIT 1);
+    SELECT n.name
+    FROM unnest(joined) WITH ORDINALITY n (name, nth)
+    WHERE is_declared(n.name)
+    ORDER BY
+      n.nth > 1 AND is_declared((SELECT s.declared_by FROM kind_state s WHERE s.kind = n.name)),
+      n.nth
+    LIMIT 1);
+  declared CONSTANT text[] := declared_names(newest);
   wanted CONSTANT text[] := coalesce(wanted_names(newest), joined);
 BEGIN
-  -- The second condition leaves out a name that another kind declares.
-  RETURN ARRAY(SELECT n.name FROM unnest(joined) n (name) WHERE n.name = ANY (wanted) AND (newest = ANY (wanted_names(n.name))) IS NOT FALSE);
+  RETURN ARRAY(
+    SELECT n.name
+    FROM unnest(joined) n (name)
+    WHERE n.name = ANY (wanted)
+      -- A name that is not declared together with the newest one may be declared by another kind.
+      AND (n.name = ANY (declared) OR (newest = ANY (wanted_names(n.name))) IS NOT FALSE));
 END
 $venturi_kept_names$;
 

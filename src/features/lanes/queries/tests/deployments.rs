@@ -129,6 +129,19 @@ fn a_name_that_is_declared_again_brings_back_no_rule_that_was_removed() {
 }
 
 #[test]
+fn the_start_of_a_worker_reads_each_declaration_of_its_kind_a_few_times_however_many_names_it_has() {
+    let names: Vec<&'static str> = "a b c d e f g h i j k l m n o p q r s t".split(' ').collect();
+    let declare = |worker: usize| declaration(&format!("w{worker}"), &names, Limits::default());
+    let mut db = Db::new();
+    for worker in 1..32 {
+        db.ask(declare(worker));
+    }
+    let (buffers, _) = snapshots::buffers_of(&mut db, &declare(32));
+    let declarations = 32 * 20;
+    assert!(buffers < 15 * declarations, "{buffers} buffers");
+}
+
+#[test]
 fn rules_follow_a_rename_and_its_rollback() {
     assert_rules_after(&["a +a ba b", "a ba +b a", "a +a ba b ba a", "a +a . ba . b . ba . a", "a +a ba b cb c"], 4);
 }

@@ -6,6 +6,16 @@ use super::*;
 const FETCHED: &str = "SELECT sum(pg_stat_get_xact_blocks_fetched(oid))::bigint FROM pg_class \
                        WHERE relnamespace = to_regnamespace(E'{schema_in_text}')";
 
+/// The buffers of a statement whose effects are undone, and its reply.
+pub(super) fn buffers_of<S: Operation>(db: &mut Db, statement: &S) -> (i64, S::Output) {
+    db.run("BEGIN");
+    let before = db.value::<i64>(FETCHED);
+    let reply = ask_inside(&mut db.client, &db.texts, statement).unwrap();
+    let buffers = db.value::<i64>(FETCHED) - before;
+    db.run("ROLLBACK");
+    (buffers, reply)
+}
+
 /// A server of its own, because the transactions of other tests would keep row versions, too.
 struct Dump {
     db: Db,
@@ -57,14 +67,8 @@ impl Dump {
         ));
     }
 
-    /// The buffers of a statement whose effects are undone, and its reply.
     fn buffers<S: Operation>(&mut self, statement: &S) -> (i64, S::Output) {
-        self.db.run("BEGIN");
-        let before = self.db.value::<i64>(FETCHED);
-        let reply = ask_inside(&mut self.db.client, &self.db.texts, statement).unwrap();
-        let buffers = self.db.value::<i64>(FETCHED) - before;
-        self.db.run("ROLLBACK");
-        (buffers, reply)
+        buffers_of(&mut self.db, statement)
     }
 
     fn has_list(&mut self) -> bool {
