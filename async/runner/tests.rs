@@ -86,6 +86,8 @@ fn start(payload: &str, drops: &Arc<Drops>) -> Run {
     let job = ClaimedJob {
         suspect: false,
         expired: false,
+        needs_record: false,
+        slot_wait: std::time::Duration::ZERO,
         batch_limit: None,
         id: RunId { job: 7, run: 1 },
         kind: Mine::KIND.to_owned(),

@@ -105,6 +105,8 @@ fn new_run(worker_loop: &WorkerLoop<String>, job: i64) -> WorkerMessage {
     let job = ClaimedJob {
         suspect: false,
         expired: false,
+        needs_record: false,
+        slot_wait: std::time::Duration::ZERO,
         batch_limit: None,
         id,
         kind: "noop".to_owned(),

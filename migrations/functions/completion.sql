@@ -2,9 +2,11 @@
 
 -- Completes all of these runs, or none. `ids` are ascending, and their rows are locked in that order.
 -- The answer is about the first run that no longer has its job, as src/handler/queries/complete.sql says.
+--   slot_wait   the seconds from the claim to the start, if the job was fetched ahead
 -- Trap: under SERIALIZABLE, a scan of all of live would conflict with each other completion.
 CREATE OR REPLACE FUNCTION {schema}.complete_jobs(
-  worker text, ids bigint[], runs int[], last_note text, attachments json[], OUT answer smallint)
+  worker text, ids bigint[], runs int[], last_note text, attachments json[],
+  slot_wait double precision, OUT answer smallint)
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 SET plan_cache_mode = force_generic_plan
@@ -40,7 +42,10 @@ BEGIN
     WITH gone AS (
       DELETE FROM live job
       WHERE job.id = ANY (ids)
-      RETURNING job.*, {status.completed} AS status, {event.completed} AS outcome, 0 AS failed,
+      RETURNING id, created_at, visible_at, run_count, failure_count, priority, claimed_by, carry,
+        is_cancelled_alone, {kept_columns},
+        claimed_at + make_interval(secs => slot_wait) AS claimed_at,
+        {status.completed} AS status, {event.completed} AS outcome, 0 AS failed,
         NULL::json AS new_carry, last_note AS note, attachments[width_bucket(job.id, ids)] AS attachment),
     stored AS (
       {finish}

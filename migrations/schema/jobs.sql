@@ -76,7 +76,10 @@ CREATE TABLE {schema}.live (
   keeps_place         boolean,
   -- The dead or cancelled job whose follow-up this is.
   follows             bigint,
-  CONSTRAINT live_pkey PRIMARY KEY (id),
+  -- The run that was fetched ahead of a free slot, and so may not have begun. It applies while it
+  -- equals `run_count`. See functions/fetch_ahead.sql.
+  ahead_run           int,
+  CONSTRAINT live_pkey PRIMARY KEY (id) WITH (fillfactor = 45),
   CONSTRAINT live_valid CHECK (
     priority BETWEEN 0 AND 2
     AND state BETWEEN -1 AND 2
@@ -88,9 +91,11 @@ CREATE TABLE {schema}.live (
       ELSE coalesce(claim_expires_at, cancel_requested_at) IS NULL AND claimed_by IS NULL
     END)
 ) WITH (
+  -- A claim writes a second, larger version of each row and of its entry in live_pkey. If it fits
+  -- on the same page, a backlog costs the server a tenth less.
+  fillfactor = 45,
   -- Each job leaves dead rows, however small the table is. So vacuum comes after a fixed number of
   -- them, and at full speed. It never truncates, because that takes an exclusive lock.
-  fillfactor = 70,
   autovacuum_vacuum_scale_factor = 0,
   autovacuum_vacuum_threshold = 5000,
   autovacuum_vacuum_insert_scale_factor = 0,

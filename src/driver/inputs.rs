@@ -62,6 +62,8 @@ impl<M> Inputs<M> {
                 }
             }
         }
+        // A batch reports all its jobs at once.
+        news.reserve(self.inbox.as_ref().map_or(0, |inbox| inbox.len().min(MOST_AT_ONCE)));
         while let Some(inbox) = &mut self.inbox {
             match inbox.as_mut().poll_next(cx) {
                 Poll::Ready(Some(message)) => news.push(Incoming::Message(message)),

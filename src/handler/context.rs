@@ -384,7 +384,8 @@ impl<C> Context<C> {
             steps.begin_completion();
         }
         let (note, attachment) = (note.map(|note| text::note(&note)), self.attachment.clone());
-        Ok(Complete { worker: Arc::clone(&self.worker.info.0.name), id: self.facts.id, note, attachment })
+        let (worker, slot_wait) = (Arc::clone(&self.worker.info.0.name), self.facts.slot_wait.as_secs_f64());
+        Ok(Complete { worker, id: self.facts.id, note, attachment, slot_wait })
     }
 
     /// `true` when the handler has asked to complete the job in its own transaction.

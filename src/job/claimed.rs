@@ -22,6 +22,10 @@ pub(crate) struct ClaimedJob {
     pub(crate) suspect: bool,
     /// `true` when the job should have started earlier. It must not start any more.
     pub(crate) expired: bool,
+    /// If it was fetched ahead, the server has to store its start before its handler begins.
+    pub(crate) needs_record: bool,
+    /// How long it has waited in the worker for a slot. `claimed_at` is later by that time.
+    pub(crate) slot_wait: Duration,
     /// The most jobs in its batch, after a call has failed as a whole.
     pub(crate) batch_limit: Option<usize>,
     pub(crate) trace: Option<Arc<str>>,
@@ -59,6 +63,7 @@ pub(crate) struct JobFacts {
     pub(crate) created_at: SystemTime,
     pub(crate) visible_at: SystemTime,
     pub(crate) claimed_at: SystemTime,
+    pub(crate) slot_wait: Duration,
     pub(crate) failure_count: i32,
     pub(crate) trace: Option<Arc<str>>,
     pub(crate) lane: Option<Arc<str>>,
@@ -76,6 +81,7 @@ impl JobFacts {
             created_at: job.created_at,
             visible_at: job.visible_at,
             claimed_at: job.claimed_at,
+            slot_wait: job.slot_wait,
             failure_count: job.failure_count,
             trace: job.trace.clone(),
             lane: job.lane.clone().filter(|lane| !lane.is_empty()),

@@ -1,7 +1,7 @@
 //! A context without a worker or a server, for tests that call a handler.
 
 use std::sync::Arc;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use crate::connection::database::{DEFAULT_SCHEMA, SchemaName};
 use crate::driver::thread::wall;
@@ -59,6 +59,7 @@ fn facts(kind: &'static str, now: SystemTime) -> JobFacts {
         created_at: now,
         visible_at: now,
         claimed_at: now,
+        slot_wait: Duration::ZERO,
         failure_count: 0,
         trace: None,
         lane: None,

@@ -34,6 +34,23 @@ macro_rules! builder_setters {
             self
         }
 
+        /// In a backlog, claims up to this many jobs before slots are free for them. Default: 0. More than 10,000 count as
+        /// 10,000.
+        ///
+        /// A slot then starts its next job without waiting for the database, so short jobs run several times as fast. The
+        /// worker takes only what its handlers get done in 50 ms, and gives the jobs back if they have to wait for 250 ms.
+        /// So a generous number such as 1,000 does no harm.
+        ///
+        /// A kind with a rate, an order, a cap, reserved slots, batches or one attempt is never fetched ahead. After a crash,
+        /// up to this many more jobs wait for their leases to end, and some of them run twice. `build` rejects it beside
+        /// `shared_slots`.
+        #[must_use]
+        #[doc(alias = "prefetch")]
+        pub fn fetch_ahead(mut self, jobs: usize) -> Self {
+            self.config.set_fetch_ahead(jobs);
+            self
+        }
+
         /// Runs at most `max` jobs of this task at once, however its handler is registered. 0 counts as 1.
         ///
         /// Use it for a kind that needs a scarce resource. The limit holds for this worker alone. `build` rejects it for

@@ -57,6 +57,12 @@ impl<'a> Capacity<'a> {
         Self { kinds, free: jobs, class: Class::Batch(index) }
     }
 
+    /// For so many jobs of any of these kinds, which need no free slots.
+    pub(super) fn of_window(cx: &'a WorkerContext, indexes: &[usize], jobs: usize) -> Self {
+        let open = |&index: &usize| Some(OpenKind { index, rule: cx.rules.kind(index)?, slots: jobs });
+        Self { kinds: indexes.iter().filter_map(open).collect(), free: jobs, class: Class::FreeSlots }
+    }
+
     /// The same slots for the kinds that fit.
     pub(super) fn only(&self, fits: impl Fn(usize) -> bool) -> Self {
         Self { kinds: self.kinds.iter().filter(|kind| fits(kind.index)).cloned().collect(), ..*self }

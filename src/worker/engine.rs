@@ -13,7 +13,7 @@ use super::notice::{Admission, Directive, Notice};
 use super::notify::{Notifier, subscription::Subscription};
 use super::notify::{outbox::OutboxBeats, peers::Peers};
 use super::remaining::Remaining;
-use super::runs::{cancellations::Cancelling, stall::StallDetector};
+use super::runs::{cancellations::Cancelling, stall::StallDetector, window_checks::WindowChecks};
 use super::status::HealthStatus;
 use super::{Input, Link, Output, Rules};
 
@@ -71,6 +71,7 @@ impl Engine {
             Scheduled::new(Reconciler::default()),
             Scheduled::new(Subscription::default()),
             Scheduled::new(Cancelling::default()),
+            Scheduled::new(WindowChecks::default()),
             Scheduled::new(Notifier::default()),
             Scheduled::new(Peers::default()),
             Scheduled::new(OutboxBeats::default()),
@@ -185,6 +186,7 @@ impl Engine {
             cx.shutdown.end_drain(cx.now, &mut cx.runs, is_quiet);
             self.route();
         }
+        self.start_from_window();
         Link::ALL.into_iter().for_each(|link| self.drive(link));
         let cx = &mut self.cx;
         if !cx.is_running() && cx.runs.is_empty() && !self.duties.iter().any(|duty| duty.delays_stop(cx)) {
@@ -202,6 +204,13 @@ impl Engine {
         self.cx.shutdown.tick(now, &mut self.cx.runs);
         self.duties.iter().for_each(|duty| duty.tick(&self.cx));
         self.route();
+    }
+
+    fn start_from_window(&mut self) {
+        if self.cx.rules.config.fetch_ahead > 0 {
+            let kept_slots = self.duties.exchanger.duty.kept_slots(&self.cx);
+            self.cx.runs.start_from_window(self.cx.now, kept_slots);
+        }
     }
 
     /// Connects, or sends the most urgent statement.
@@ -251,12 +260,17 @@ impl Engine {
                 }
                 Directive::Rank(ranks) => cx.ranks = ranks,
                 Directive::Start(sent_at, jobs) => cx.runs.start(cx.now, sent_at, jobs),
+                Directive::AddToWindow(sent_at, jobs) => cx.runs.add_to_window(cx.now, sent_at, jobs),
+                Directive::WindowChecked(sent_at) => cx.runs.window_checked(cx.now, sent_at),
+                Directive::StartRecorded(id) => cx.runs.start_recorded(cx.now, id),
+                Directive::GiveBack(id) => _ = cx.runs.take_back(id),
+                Directive::Cooling(kinds) => cx.runs.set_cooling(cx.now, kinds),
                 Directive::Fill(jobs) => cx.runs.fill_batches(cx.now, jobs),
                 Directive::StartBatch(kind) => cx.runs.start_batch(cx.now, kind),
                 Directive::Cancel(id) => cx.runs.cancel(id),
                 Directive::Progressed(id) => cx.runs.progressed(id),
                 Directive::Confirm(id, confirmation) => cx.runs.confirm(id, confirmation),
-                Directive::Settle(result) => self.duties.exchanger.duty.settle(result),
+                Directive::Settle(result) => self.duties.exchanger.duty.settle(cx, result),
                 Directive::Orphan(id) => self.duties.exchanger.duty.release_orphan(cx, id),
                 Directive::Row(id, row) => cx.runs.set_row(id, row),
                 Directive::ClaimLost(id) => cx.runs.claim_lost(cx.now, id),

@@ -10,6 +10,8 @@
 //! 3. It never claims a suspect, and it waits while less urgent jobs should have their turn.
 //! 4. Among several kinds, it leaves the first rows to the work connection, so that they don't choose the same ones.
 //!
+//! In a worker that fetches ahead, it fills the window instead, under the rules of `claim/ahead.rs`.
+//!
 //! It is opened when it is needed for the first time. While it is down, the work connection does everything.
 
 use std::time::{Duration, Instant};
@@ -18,6 +20,7 @@ use tokio_postgres::error::SqlState;
 
 use super::claim::Claimer;
 use super::lease::doubt::JobsInDoubt;
+use super::queries::claim::Purpose;
 use super::queries::exchange::SettleAndClaim;
 use super::runs::result::RunResult;
 use super::settle::Settler;
@@ -100,18 +103,20 @@ impl Exchanger {
         }
     }
 
-    pub(super) fn settle(&mut self, result: Box<RunResult>) {
+    pub(super) fn settle(&mut self, cx: &WorkerContext, result: Box<RunResult>) {
         self.claimer.run_ended(&result.settlement);
-        self.settler.add(result);
+        self.settler.add(cx, result);
+    }
+
+    /// The free slots that jobs from the window must not take.
+    pub(super) fn kept_slots(&self, cx: &WorkerContext) -> usize {
+        self.claimer.kept_slots(cx)
     }
 
     pub(super) fn release_orphan(&mut self, cx: &WorkerContext, id: RunId) {
         if !self.has_result(id) {
-            self.settler.add(RunResult::released(
-                id,
-                None,
-                "the reply to its claim was lost, or the server has lost its end",
-            ));
+            let why = "the reply to its claim was lost, or the server has lost its end";
+            self.settler.add(cx, RunResult::released(id, None, why));
             cx.out.observe(Event::Orphan { job: id.job_id(), run: id.run_count() });
         }
     }
@@ -134,14 +139,21 @@ impl Exchanger {
 
     fn second_helps(&self, cx: &WorkerContext) -> bool {
         let config = &cx.rules.config;
-        config.concurrency / 2 >= config.least_beside
-            && cx.is_running()
-            && config.drain.is_none()
-            && config.shared_slots.is_none()
-            && cx.rules.kinds.iter().all(|kind| kind.cap.is_none() && kind.reserved == 0 && kind.batch.is_none())
-            && self.claimer.has_plain_backlog(cx)
-            && !self.settler.goes_alone()
-            && !self.reconcile_waits
+        let has_work = match self.claimer.portion(cx) {
+            Some(portion) => portion >= config.least_beside && self.claimer.second_may_fetch_ahead(cx),
+            None => {
+                config.concurrency / 2 >= config.least_beside
+                    && config.drain.is_none()
+                    && config.shared_slots.is_none()
+                    && cx
+                        .rules
+                        .kinds
+                        .iter()
+                        .all(|kind| kind.cap.is_none() && kind.reserved == 0 && kind.batch.is_none())
+                    && self.claimer.has_plain_backlog(cx)
+            }
+        };
+        has_work && cx.is_running() && !self.settler.goes_alone() && !self.reconcile_waits
     }
 
     fn poll(&mut self, cx: &WorkerContext) -> Option<Call<Self>> {
@@ -169,9 +181,14 @@ impl Exchanger {
 
     /// Settles results, and claims jobs for the slots that become free.
     fn exchange(&mut self, cx: &WorkerContext, link: Link) -> Option<Call<Self>> {
-        let is_split = cx.connections.is_up(Link::Second) && self.second_helps(cx);
-        let most = if is_split { cx.rules.config.concurrency.div_ceil(2) } else { usize::MAX };
-        let settle = self.settler.batch(cx, link, most);
+        let settle = match self.claimer.portion(cx) {
+            Some(portion) if self.settler.waits_for_portion(cx, portion) => None,
+            Some(_) => self.settler.batch(cx, link, self.claimer.largest_portion(cx)),
+            None if cx.connections.is_up(Link::Second) && self.second_helps(cx) => {
+                self.settler.batch(cx, link, cx.rules.config.concurrency.div_ceil(2))
+            }
+            None => self.settler.batch(cx, link, usize::MAX),
+        };
         if let (Some(settle), Link::Work) = (&settle, link) {
             self.claimer.settling(cx, &self.settler.kinds_of(&settle.rows));
         }
@@ -208,7 +225,9 @@ impl Exchanger {
         self.settler.warn_of_unread(cx, rows, &reply.unread);
         self.settler.settled(cx, sent_at, rows, reply.settled, &reply.successors);
         if let Some((claim, claimed)) = sent.claim.as_ref().zip(reply.claim) {
-            self.settler.gather(cx, sent_at);
+            if claim.purpose == Purpose::FreeSlots {
+                self.settler.gather(cx, sent_at);
+            }
             self.claimer.claimed(cx, link, sent_at, claim, claimed);
         }
         Ok(())

@@ -223,6 +223,25 @@ impl Rules {
         self.shortest_lease() / RENEWALS_PER_LEASE
     }
 
+    /// False if the code of this kind forbids it. The server knows of rates and orders.
+    ///
+    /// Caps, reserved slots and batches count slots. And a job that has one attempt must not run again after a crash.
+    pub(crate) fn may_fetch_ahead(&self, kind: usize) -> bool {
+        let is_plain = |rule: &KindRule| rule.cap.is_none() && rule.reserved == 0 && rule.batch.is_none();
+        self.config.fetch_ahead > 0
+            && self.kind(kind).is_some_and(is_plain)
+            && !self.policy_of(Some(kind)).is_last_attempt(0)
+    }
+
+    /// True if the start of this job has to be stored, after it was fetched ahead. A last attempt must not be repeated.
+    fn needs_record(&self, kind: usize, job: &ClaimedJob) -> bool {
+        job.needs_record || self.policy_of(Some(kind)).is_last_attempt(job.failure_count)
+    }
+
+    fn is_blocking(&self, kind: usize) -> bool {
+        self.kind(kind).is_some_and(|rule| rule.blocking)
+    }
+
     fn timeout_of(&self, kind: usize) -> Option<Duration> {
         self.kind(kind)?.timeout
     }

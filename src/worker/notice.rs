@@ -169,6 +169,16 @@ pub(super) enum Directive {
     Rank(Ranks),
     /// With the time at which their claim was sent.
     Start(Instant, Vec<ClaimedJob>),
+    /// The same for jobs that were fetched ahead.
+    AddToWindow(Instant, Vec<ClaimedJob>),
+    /// The jobs of the window may still begin, by a check that was sent at this time.
+    WindowChecked(Instant),
+    /// The server has stored the start of this job from the window.
+    StartRecorded(RunId),
+    /// This job must not begin, unless it has.
+    GiveBack(RunId),
+    /// As [`Notice::Cooling`].
+    Cooling(BTreeSet<usize>),
     /// Jobs that were claimed for open batches.
     Fill(Vec<ClaimedJob>),
     /// With the index of its kind.

@@ -79,6 +79,8 @@ pub(crate) struct Config {
     pub(crate) concurrency: usize,
     /// True if the application has set it.
     pub(crate) has_own_concurrency: bool,
+    /// The most jobs that are claimed beyond the slots.
+    pub(crate) fetch_ahead: usize,
     pub(crate) shared_slots: Option<SharedSlots>,
     /// The fewest results that the second link carries. Only tests change it.
     pub(crate) least_beside: usize,
@@ -113,6 +115,7 @@ impl Config {
         Self {
             concurrency: default_concurrency(cores),
             has_own_concurrency: false,
+            fetch_ahead: 0,
             shared_slots: None,
             least_beside: LEAST_BESIDE,
             poll_max: DEFAULT_POLL_MAX,
@@ -151,6 +154,11 @@ impl Config {
     pub(crate) fn set_concurrency(&mut self, n: usize) {
         self.concurrency = n.max(MIN_CONCURRENCY);
         self.has_own_concurrency = true;
+    }
+
+    /// More than [`MAX_CONCURRENCY`] counts as that.
+    pub(crate) fn set_fetch_ahead(&mut self, jobs: usize) {
+        self.fetch_ahead = jobs.min(MAX_CONCURRENCY);
     }
 
     pub(crate) fn set_connections(&mut self, n: usize) {
@@ -197,11 +205,13 @@ impl Config {
     }
 
     /// If the worker runs only one job, that is the most urgent one, so less urgent ones get no share.
+    /// It fetches nothing ahead, because a test should see the same order each time.
     #[cfg(all(feature = "testing", feature = "driver"))]
     pub(crate) fn set_drain(&mut self, drain: Drain) {
         if drain.most.is_some() {
             self.priority_ratio = None;
         }
+        self.fetch_ahead = 0;
         self.drain = Some(drain);
     }
 
@@ -223,6 +233,7 @@ impl Config {
     pub(crate) fn validate(&self) -> Result<(), Error> {
         let problems: Vec<String> = [
             self.concurrency_problem(),
+            self.fetch_ahead_problem(),
             self.lease_problem(),
             self.timeout_problem(),
             self.jitter_problem(),
@@ -241,6 +252,13 @@ impl Config {
         let n = self.concurrency;
         (n > MAX_CONCURRENCY).then(|| {
             format!("concurrency is {n}, at most {MAX_CONCURRENCY} is possible; start several workers instead")
+        })
+    }
+
+    fn fetch_ahead_problem(&self) -> Option<String> {
+        (self.fetch_ahead > 0 && self.shared_slots.is_some()).then(|| {
+            "with `fetch_ahead`, a worker would keep its `shared_slots` from the others; leave out one of them"
+                .to_owned()
         })
     }
 

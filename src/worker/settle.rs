@@ -42,6 +42,9 @@ const DELAY_PART: u32 = 4;
 /// The longest such delay, in case the claim was slow for another reason.
 const MAX_DELAY: Duration = Duration::from_millis(5);
 
+/// While jobs wait in the window, results wait this long at most for a whole portion.
+const PORTION_DELAY: Duration = Duration::from_millis(10);
+
 pub(super) struct Settler {
     pending: BTreeMap<RunId, Unsettled>,
     /// How many results the next statement may carry.
@@ -49,6 +52,12 @@ pub(super) struct Settler {
     /// The last exchange failed, so results go without a claim. Otherwise a failing claim would hold them back.
     alone: bool,
     gathering: Gathering,
+    /// How many results were not sent yet.
+    unsent: usize,
+    /// Until then they may wait for a whole portion.
+    portion: Timer,
+    /// The last `not_before` of all results, so that thousands of others need not be read for their timers.
+    last_delay: Timer,
     /// The runs whose output has to be stored first.
     with_output: BTreeSet<RunId>,
 }
@@ -113,16 +122,28 @@ impl Gathering {
 
 impl Settler {
     pub(super) fn new() -> Self {
-        let (pending, size) = (BTreeMap::new(), BatchSize::of_jobs(MAX_BATCH));
-        Self { pending, size, alone: false, gathering: Gathering::default(), with_output: BTreeSet::new() }
+        let (pending, gathering, portion, last_delay, with_output) = Default::default();
+        let size = BatchSize::of_jobs(MAX_BATCH);
+        Self { pending, size, alone: false, gathering, unsent: 0, portion, last_delay, with_output }
     }
 
     /// It replaces the result of a claim with the same numbers, which the server must have forgotten.
-    pub(super) fn add(&mut self, result: Box<RunResult>) {
+    pub(super) fn add(&mut self, cx: &WorkerContext, result: Box<RunResult>) {
         let id = result.settlement.id;
         let pending =
             Unsettled { result, attempt: Attempt::First, not_before: Timer::default(), locked: 0, degraded: None };
-        self.pending.insert(id, pending);
+        if cx.rules.config.fetch_ahead > 0 {
+            // Another job may need the slot of this one, or its retry may be due.
+            let may_wait = pending.is_simple() && cx.runs.get(id).is_some_and(|run| !run.has_slot);
+            self.portion.set_sooner(if may_wait { cx.after(PORTION_DELAY) } else { cx.now });
+        }
+        let replaced = self.pending.insert(id, pending);
+        self.unsent += usize::from(replaced.is_none_or(|it| it.attempt != Attempt::First));
+    }
+
+    /// True while results wait for a portion of this size, because the slots have jobs meanwhile.
+    pub(super) fn waits_for_portion(&self, cx: &WorkerContext, portion: usize) -> bool {
+        cx.runs.waiting_for_slots() > 0 && self.unsent < portion && self.portion.is_running(cx.now)
     }
 
     pub(super) fn has(&self, id: RunId) -> bool {
@@ -153,7 +174,8 @@ impl Settler {
     }
 
     pub(super) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        cx.soonest(self.pending.values().map(|it| it.not_before).chain([self.gathering.timer()]))
+        let delays = self.last_delay.is_running(cx.now).then(|| self.pending.values().map(|it| it.not_before));
+        cx.soonest(delays.into_iter().flatten().chain([self.gathering.timer(), self.portion]))
     }
 
     /// The jobs of a claim that was sent at this time are about to start.
@@ -183,7 +205,10 @@ impl Settler {
 
     /// True if enough results can go over the second connection.
     pub(super) fn has_for_second(&self, cx: &WorkerContext) -> bool {
-        self.pending.values().filter(|it| it.is_simple()).nth(cx.rules.config.least_beside.saturating_sub(1)).is_some()
+        let least = cx.rules.config.least_beside;
+        // The newest come first, because thousands of older results may be in flight.
+        let mut simple = self.pending.values().rev().filter(|it| it.is_simple());
+        self.unsent >= least && simple.nth(least.saturating_sub(1)).is_some()
     }
 
     /// The results that the next statement of this connection carries, at most `most`.
@@ -194,8 +219,12 @@ impl Settler {
         let alike = ready.filter(|it| *group.get_or_insert(it.group()) == it.group());
         for it in alike.take(self.size.get().min(most)) {
             brief &= it.is_simple();
+            self.unsent -= usize::from(it.attempt == Attempt::First);
             it.attempt = Attempt::InFlight;
             rows.push(it.result.settlement.clone());
+        }
+        if self.unsent == 0 {
+            self.portion.stop();
         }
         let (kept, _) = group?;
         let discard = !kept && cx.rules.config.discard_completed;
@@ -224,6 +253,8 @@ impl Settler {
         self.size.answered(sent.len(), cx.since(sent_at));
         for (id, reply) in replies {
             let Some(mut it) = self.pending.remove(&id) else { continue };
+            // A later result with the same numbers may have replaced the one that was sent.
+            self.unsent -= usize::from(std::mem::replace(&mut it.attempt, Attempt::InDoubt) == Attempt::First);
             match reply {
                 Settled::Accepted | Settled::Landed => stored(cx, it.result, RowState::Gone),
                 Settled::Cancelled => cancelled(cx, it.result),
@@ -234,6 +265,7 @@ impl Settler {
                 }
                 Settled::Busy => {
                     it.not_before.set(cx.after(LOCKED_RETRY * (1 << it.locked)));
+                    self.last_delay.set(it.not_before.after(cx.now).max(self.last_delay.after(cx.now)));
                     it.locked = (it.locked + 1).min(LOCKED_DOUBLINGS);
                     self.pending.insert(id, it);
                 }
@@ -253,6 +285,7 @@ impl Settler {
     }
 
     pub(super) fn give_up(&mut self, cx: &WorkerContext) {
+        self.unsent = 0;
         for (id, it) in std::mem::take(&mut self.pending) {
             cx.out.notice(Notice::LeftClaimed(id, it.result.kind, LeftReason::NotStored));
         }
@@ -262,6 +295,7 @@ impl Settler {
     fn returned(&mut self, sent: &[Settlement]) {
         for row in sent {
             if let Some(it) = self.pending.get_mut(&row.id) {
+                self.unsent -= usize::from(it.attempt == Attempt::First);
                 it.attempt = Attempt::InDoubt;
             }
         }
@@ -286,7 +320,8 @@ impl Settler {
             return self.give_up_handover(cx, id, fault);
         }
         if let Some(retry) = &mut it.degraded {
-            return it.not_before.set(cx.after(retry.next_delay()));
+            it.not_before.set(cx.after(retry.next_delay()));
+            return self.last_delay.set(it.not_before.after(cx.now).max(self.last_delay.after(cx.now)));
         }
         it.degraded = Some(Box::new(Retry::new(cx.rules.seed)));
         let what = format!("the server refused to store what this run left: {}", fault.message);

@@ -53,6 +53,14 @@ pub(crate) struct Orders {
     pub(crate) has_trips: bool,
 }
 
+impl Orders {
+    /// Each new worker draws again, so workers with and without the setting take over each other's jobs.
+    fn fetch_ahead(&self) -> usize {
+        let seed = self.name.bytes().fold(self.seed, |seed, byte| seed.wrapping_mul(31).wrapping_add(byte.into()));
+        Dice::scrambled(seed).pick(&[0, 100])
+    }
+}
+
 /// Runs a worker or a producer in a copy of this program. Otherwise it returns at once.
 pub(crate) fn serve() -> Outcomes {
     let Ok(orders) = std::env::var(ORDERS) else { return Ok(()) };
@@ -90,6 +98,7 @@ macro_rules! worker {
             .database(Database::new(&$orders.url)?)
             .claimed_by(&$orders.name)
             .concurrency(SLOTS)
+            .fetch_ahead($orders.fetch_ahead())
             .lease(LEASE)
             .backoff(Backoff::new(Duration::from_millis(200), Duration::from_secs(1)))
             .backstop(None)

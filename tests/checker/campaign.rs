@@ -10,7 +10,7 @@ use super::generate::generate;
 use super::play::play;
 use super::reduce::reduce;
 use super::server::Server;
-use super::{Outcomes, lock, shared_keys};
+use super::{Outcomes, backlogs, lock, shared_keys};
 
 /// A play mostly waits, so this many keep about one core busy.
 pub(super) const SIDE_BY_SIDE: usize = 10;
@@ -22,12 +22,14 @@ pub(super) fn check(server: &Server, seeds: impl Iterator<Item = u64> + Send, re
     let played = side_by_side(seeds.take_while(|_| !has_failed.load(Relaxed)), |seed| {
         let play_began = Instant::now();
         // These are short and have no workload to reduce, so their breach tells the whole story.
-        if seed % 2 == 0 {
-            let breaches = shared_keys::play(server, seed).map(|found| found.first().map(ToString::to_string));
-            if let Some(breach) = breaches.unwrap_or_else(|error| Some(error.to_string())) {
-                has_failed.store(true, Relaxed);
-                return Err(format!("seed {seed} of the shared keys: {breach}").into());
-            }
+        let (scene, breaches) = match seed % 2 {
+            0 => ("the shared keys", shared_keys::play(server, seed)),
+            _ => ("the backlogs", backlogs::play(server, seed)),
+        };
+        let breach = breaches.map(|found| found.first().map(ToString::to_string));
+        if let Some(breach) = breach.unwrap_or_else(|error| Some(error.to_string())) {
+            has_failed.store(true, Relaxed);
+            return Err(format!("seed {seed} of {scene}: {breach}").into());
         }
         let verdict = play(server, &generate(seed).0).inspect_err(|_| has_failed.store(true, Relaxed))?;
         if play_began.elapsed() > SLOW_PLAY {

@@ -19,6 +19,7 @@ mod task;
 mod workload;
 
 // Playing it
+mod backlogs;
 mod batches;
 mod busy_keys;
 mod conversations;

@@ -100,6 +100,28 @@ fn each_fault_is_noticed_with_a_busy_key() -> Outcomes {
 
 #[test]
 #[ignore = "scripts/check-random --planted plays them"]
+fn each_fault_is_noticed_in_a_backlog() -> Outcomes {
+    let faults = [
+        (Check::Slots, "kinds_with_rate_or_order", "rule.lane_starts IS NOT NULL", "false"),
+        (Check::Attempts, "claim_by_turns", "ahead_run = CASE WHEN is_ahead", "ahead_run = CASE WHEN false"),
+        (Check::Deadline, "claim_by_turns", "IS TRUE, j.start_by,", "IS TRUE, NULL::timestamptz,"),
+        (Check::RunTime, "complete_jobs", "secs => slot_wait", "secs => 0"),
+    ];
+    let results = side_by_side(faults.into_iter(), |(check, function, right, wrong)| {
+        let server = Server::start()?;
+        server.plant(function, right, wrong)?;
+        for seed in 0..100 {
+            if super::backlogs::play(&server, seed)?.iter().any(|breach| breach.check == check) {
+                return Ok(());
+            }
+        }
+        Err(format!("no seed has noticed that {function} lacks {right}").into())
+    });
+    results.into_iter().collect()
+}
+
+#[test]
+#[ignore = "scripts/check-random --planted plays them"]
 fn each_fault_is_noticed_with_a_postponed_job() -> Outcomes {
     let faults = [
         (Check::LaneOrder, Verb::RunNow, "next_in_order", " OR j.keeps_place"),

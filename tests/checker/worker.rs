@@ -89,6 +89,7 @@ impl Worker {
                     .database(if spec.deaf { database.listen(false) } else { database })
                     .claimed_by(number.to_string())
                     .concurrency(spec.slots)
+                    .fetch_ahead(if spec.shares_slots { 0 } else { spec.fetch_ahead })
                     .poll_max(if setup.polls { POLL } else { ms(NEVER) })
                     .lease(if setup.short_leases { SHORT_LEASE } else { ms(NEVER) })
                     .timeout(spec.times_out.then_some(ms(SOON)))

@@ -83,6 +83,7 @@ pub(super) struct Retries {
 pub(super) struct WorkerSpec {
     pub(super) kinds: Vec<Kind>,
     pub(super) slots: usize,
+    pub(super) fetch_ahead: usize,
     pub(super) futures: bool,
     /// The share of the slots that the first kind has.
     pub(super) share: Option<Share>,

@@ -27,6 +27,22 @@ fn a_waiting_worker_hears_of_new_and_delayed_jobs_without_a_poll() {
 }
 
 #[test]
+fn a_backlog_is_fetched_ahead_in_a_lane_and_without_one() {
+    both(|site| {
+        let queue = site.queue("producer");
+        for lane in [None, Some("acme")] {
+            let job = |nth: u32| {
+                let job = lane.into_iter().fold(Submit::new(Mail(nth)), Submit::lane);
+                if nth % 10 == 0 { job.start_within(HOUR) } else { job }
+            };
+            let jobs = call!(queue.enqueue_many((0..500).map(job))).unwrap();
+            let _worker = site.work();
+            jobs.iter().for_each(|job| site.await_status(job.id, JobStatus::Completed));
+        }
+    });
+}
+
+#[test]
 fn keys_merge_and_repeat_jobs_and_a_deadline_cancels_one() {
     both(|site| {
         let queue = site.queue("producer");

@@ -252,6 +252,7 @@ impl Site {
                 $front::Worker::builder(shop)
                     .database(database)
                     .concurrency(8)
+                    .fetch_ahead(100)
                     .poll_max(poll_max)
                     .register::<Mail>()
                     .register::<Webhook>()

@@ -46,6 +46,10 @@ DECLARE
   vacated  text;
   in_round text[];
 BEGIN
+  -- In a short round, each lane has ended many jobs.
+  IF array_position(lanes, lanes[1], 2) IS NOT NULL AND of_kind = ALL (kinds) THEN
+    lanes := ARRAY(SELECT DISTINCT unnest(lanes));
+  END IF;
   FOREACH vacated IN ARRAY lanes LOOP
     is_held := is_held AND lock_lane(of_kind, NULL, vacated);
   END LOOP;

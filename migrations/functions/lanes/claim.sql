@@ -124,6 +124,7 @@ DECLARE
   result  record;
   queue   claim_queue;
   visits  lane_visit[];
+  jobs    int;
 BEGIN
   IF claim.suspect THEN
     reached := recall_passed_lanes(reached, claim);
@@ -155,12 +156,16 @@ BEGIN
 
   queue := CASE WHEN changed.lanes = '{}' THEN only_queue(survey.queues) END;
   IF queue.first_job IS NULL AND survey.room[queue.place] > 0 THEN
-    at      := clock_timestamp();
-    backlog := (queue.place, limited, date_part('epoch', began), date_part('epoch', queue.first_turn), NULL);
-    round   := serve_round(claim, backlog, '{}', least(survey.room[queue.place], 100), at);
-    tids    := round.tids;
-    backlog := CASE WHEN cardinality(tids) = claim.want AND cardinality(survey.queues) = 1 AND queue.first_change IS NULL
-                      AND survey.has_kin IS NOT TRUE THEN round.backlog END;
+    at   := clock_timestamp();
+    jobs := least(survey.room[queue.place], 100);
+    tids := serve_short_round(claim, queue, jobs, surveyed_at => began, at => at);
+    IF tids IS NULL THEN
+      backlog := (queue.place, limited, date_part('epoch', began), date_part('epoch', queue.first_turn), NULL);
+      round   := serve_round(claim, backlog, '{}', jobs, at);
+      tids    := round.tids;
+      backlog := CASE WHEN cardinality(tids) = claim.want AND cardinality(survey.queues) = 1 AND queue.first_change IS NULL
+                        AND survey.has_kin IS NOT TRUE THEN round.backlog END;
+    END IF;
     -- Only a worker that has got this time lets its next claims begin at the cursor.
     took    := coalesce(took, CASE WHEN backlog.place > 0 THEN 0 END);
   ELSIF survey.room[queue.place] = claim.want THEN
@@ -270,11 +275,12 @@ $venturi_serve_lanes$;
 --   bounded    begin to read there
 --   vacated_*  the kinds and lanes of jobs that this statement has ended without a change
 --   survey_lasts  seconds after a survey in which it may go on with the backlog.
+--   is_ahead   the jobs are fetched ahead of free slots, as fetch_ahead.sql says
 -- The function writes the claims itself, because the snapshot of its caller may be too old for a job. Jobs without a lane get an empty
 -- one, which counts them while they run.
 CREATE OR REPLACE FUNCTION {schema}.claim_by_turns(
   worker text, leases double precision[], claim {schema}.claim_request, start text, bounded boolean, vacated_kinds text[], vacated_lanes text[],
-  survey_lasts double precision, favour {schema}.claim_favour)
+  survey_lasts double precision, favour {schema}.claim_favour, is_ahead boolean)
 RETURNS SETOF {schema}.claim_row
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -324,10 +330,15 @@ BEGIN
     RETURN QUERY
     UPDATE live j SET state = {state.claimed}, claimed_by = worker, claimed_at = at, lane = coalesce(j.lane, ''),
       claim_expires_at = at + make_interval(secs => leases[array_position(claim.kinds, j.kind)]),
-      run_count = least(j.run_count, 2147483646) + 1
+      run_count = least(j.run_count, 2147483646) + 1,
+      ahead_run = CASE WHEN is_ahead THEN least(j.run_count, 2147483646) + 1 END
     WHERE j.ctid = ANY (tids)
     RETURNING j.id, j.run_count, j.kind, j.priority, j.created_at, j.visible_at, j.claimed_at, (j.start_by < j.claimed_at) IS TRUE, j.start_by,
-      j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses > 1, coalesce(j.payload, (SELECT p.body FROM payload p WHERE p.job_id = j.id)),
+      j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses > 1,
+      coalesce(j.payload, CASE
+        WHEN is_ahead THEN payload_within_budget(j.id)
+        ELSE (SELECT p.body FROM payload p WHERE p.job_id = j.id)
+      END),
       NULL::boolean, NULL::boolean, NULL::double precision, NULL::boolean, NULL::boolean, NULL::text[], NULL::double precision, NULL::text;
   END IF;
 END

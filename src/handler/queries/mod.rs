@@ -46,6 +46,8 @@ pub(crate) struct Complete {
     pub(crate) id: RunId,
     pub(crate) note: Option<String>,
     pub(crate) attachment: Option<Json>,
+    /// Seconds from the claim to the start. The jobs of a batch have none.
+    pub(crate) slot_wait: f64,
 }
 
 impl Operation for Complete {
@@ -89,6 +91,7 @@ fn completions<'a>(rows: &[&'a Complete]) -> Vec<Param<'a>> {
         column(rows, |row| row.id.run),
         param(rows.first().and_then(|row| row.note.as_deref())),
         column(rows, |row| row.attachment.as_deref().map(AsJson)),
+        param(rows.first().map_or(0.0, |row| row.slot_wait)),
     ]
 }
 

@@ -38,6 +38,8 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/lanes/queues.sql"),
     include_str!("../../../migrations/functions/lanes/choice.sql"),
     include_str!("../../../migrations/functions/lanes/backlog.sql"),
+    include_str!("../../../migrations/functions/lanes/short_round.sql"),
+    include_str!("../../../migrations/functions/fetch_ahead.sql"),
     include_str!("../../../migrations/functions/lanes/claim.sql"),
     include_str!("../../../migrations/functions/lanes/ends.sql"),
     include_str!("../../../migrations/functions/named/kinds.sql"),
@@ -72,6 +74,7 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/older_releases/schema_42.sql"),
     include_str!("../../../migrations/older_releases/schema_42_once.sql"),
     include_str!("../../../migrations/older_releases/schema_42_erasure.sql"),
+    include_str!("../../../migrations/older_releases/schema_46.sql"),
 ];
 
 /// These look at the server and the roles, and need all functions, triggers and views.
@@ -137,8 +140,9 @@ pub(super) const FOR_CLUSTER: [&str; 27] = [
 /// The template of the script that installs the functions of each server.
 pub(crate) fn definitions() -> String {
     // Functions name their tables without the schema, as their copies for Citus expect.
-    let finish = with_parts("{finish}".to_owned()).replace("{schema}.", "");
-    let functions = with_part(&FILES.join("\n"), "{finish}", &finish);
+    let functions = ["{finish}", "{kept_columns}"].into_iter().fold(FILES.join("\n"), |functions, part| {
+        with_part(&functions, part, &with_parts(part.to_owned()).replace("{schema}.", ""))
+    });
     // Most functions rely on the `search_path` of their caller, so the server can't check their bodies here.
     format!("SET LOCAL check_function_bodies = off;\n\n{functions}")
 }

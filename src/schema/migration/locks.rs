@@ -10,7 +10,7 @@ use crate::sql::text::render;
 pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("jobs", 46),
     ("journal_entries", 10),
-    ("live", 46),
+    ("live", 49),
     ("kind_state", 46),
     ("relay", 39),
     ("finished", 46),

@@ -82,4 +82,5 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
     step!(46, "0046_split_once", compatible_from = 5),
     step!(47, "0047_start_workers_cheaply", compatible_from = 5),
     step!(48, "0048_agree_on_keys", compatible_from = 5),
+    step!(49, "0049_fetch_ahead", compatible_from = 5),
 ];

@@ -75,6 +75,7 @@ pub(crate) use crate::worker::queries::peers::*;
 pub(crate) use crate::worker::queries::relay::*;
 pub(crate) use crate::worker::queries::renew::*;
 pub(crate) use crate::worker::queries::settle::*;
+pub(crate) use crate::worker::queries::window::*;
 pub(crate) use crate::worker::recovery::queries::*;
 
 pub(crate) const ME: &str = "here:1:me";
@@ -175,7 +176,7 @@ pub(crate) fn step_result(id: RunId, name: &str) -> StepResult {
 pub(crate) fn samples_inside() -> Vec<AnyStatement> {
     let id = RunId { job: 1, run: 1 };
     let (note, attachment) = (Some("note".into()), Some(json("[1]")));
-    let complete = Complete { worker: ME.into(), id, note, attachment };
+    let complete = Complete { worker: ME.into(), id, note, attachment, slot_wait: 0.0 };
     vec![
         complete.clone().into(),
         CompleteAll(vec![complete]).into(),
@@ -239,6 +240,8 @@ fn inquiries() -> Vec<AnyStatement> {
         CleanupKindCount(old_of("a")).into(),
         AnyStartable { kinds: vec!["a"], skip: vec![1] }.into(),
         Cancellations { worker: ME.into(), runs: vec![id] }.into(),
+        CheckWindow { worker: ME.into(), runs: vec![id], kinds: vec!["a"] }.into(),
+        RecordStarts { worker: ME.into(), runs: vec![id] }.into(),
         ListSchedules.into(),
         SetSchedule(schedule("s")).into(),
         ChangeSchedule { given: crate::features::schedule::ScheduleChange::default(), whole: schedule("s") }.into(),
@@ -470,6 +473,7 @@ pub(crate) fn claim(worker: &str) -> Claim {
         round: None,
         finds_lanes: false,
         named: None,
+        purpose: Purpose::FreeSlots,
         past_locked: false,
         passes_busy: false,
         sharers: Vec::new(),
@@ -534,6 +538,7 @@ pub(crate) fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
         suspect: false,
         waits: Vec::new(),
         successor: None,
+        slot_wait: 0.0,
     }
 }
 

@@ -104,6 +104,8 @@ impl Rig {
         let job = ClaimedJob {
             suspect: false,
             expired: false,
+            needs_record: false,
+            slot_wait: Duration::ZERO,
             batch_limit: None,
             id: id(job),
             kind: PoolJob::KIND.to_owned(),

@@ -107,6 +107,8 @@ fn report_of(payload: &str, carry: Option<&str>) -> RunReport {
     let job = ClaimedJob {
         suspect: false,
         expired: false,
+        needs_record: false,
+        slot_wait: Duration::ZERO,
         batch_limit: None,
         id: RunId { job: 1, run: 1 },
         kind: "script".to_owned(),

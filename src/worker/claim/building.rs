@@ -6,7 +6,7 @@ use super::scans::Starts;
 use super::{Claimer, Last, Scope, Searched};
 use crate::worker::capacity::{Capacity, Class};
 use crate::worker::prelude::*;
-use crate::worker::queries::claim::{Bounds, Claim, Named};
+use crate::worker::queries::claim::{Bounds, Claim, Named, Purpose};
 use crate::worker::queries::settle::Settlement;
 
 impl Claimer {
@@ -18,9 +18,26 @@ impl Claimer {
         settling: &[Settlement],
     ) -> Option<Claim> {
         let ending = cx.runs.slots_freed_by(settling.iter().map(|it| it.id));
-        if link == Link::Second {
-            return self.second_search(cx, &ending);
+        let settled = ending.len() + cx.runs.count_without_slot(settling.iter().map(|it| it.id));
+        let claim = match link {
+            Link::Second if self.portion(cx).is_some() => self.fetch_ahead_on_second(cx, settled),
+            Link::Second => self.second_search(cx, &self.capacity(cx, &ending, ending.len())),
+            Link::Work | Link::Watch => self.next_claim(cx, settling, &ending, settled),
+        };
+        if let Some(claim) = claim.as_ref().filter(|_| cx.rules.config.fetch_ahead > 0) {
+            self.ahead.set_growth(link, claim.size().saturating_sub(settled));
         }
+        claim
+    }
+
+    /// `ending` are the kinds in the slots that the results leave. `settled` also counts the results without a slot.
+    fn next_claim(
+        &mut self,
+        cx: &WorkerContext,
+        settling: &[Settlement],
+        ending: &[usize],
+        settled: usize,
+    ) -> Option<Claim> {
         let occasion = match settling {
             _ if self.outbox_goes_first => Occasion::BeforeBulk,
             _ if self.beat.is_running(cx.now) => Occasion::Beat,
@@ -29,13 +46,31 @@ impl Claimer {
         };
         let is_scarce = self.is_scarce(cx);
         let plan_for = |it: &Self, free: usize| {
-            plan(&it.readiness, it.open_batches(cx), it.capacity(cx, &ending, free), is_scarce, occasion, cx.now)
+            plan(&it.readiness, it.open_batches(cx), it.capacity(cx, ending, free), is_scarce, occasion, cx.now)
         };
-        let free = if self.takes_jobs(cx) { cx.runs.free_slots_after(ending.len()) } else { 0 };
+        let free = if self.takes_jobs(cx) { self.free_slots(cx, ending.len(), settled) } else { 0 };
         let mut next = plan_for(self, free.min(cx.shutdown.claims_left()));
         if let (Plan::Named(slots) | Plan::Search(slots, _), Some(sharing)) = (&next, &mut self.sharing) {
             let shared = sharing.take(cx, slots.slots());
             next = plan_for(self, shared);
+        }
+        let is_for_any_slot = match &next {
+            Plan::Wait => true,
+            Plan::Named(slots) | Plan::Search(slots, _) => slots.class == Class::FreeSlots && !self.outbox_goes_first,
+            Plan::Fill(_) => false,
+        };
+        if let Some(portion) = self.portion(cx).filter(|_| is_for_any_slot) {
+            let floor = self.ahead.floor(portion);
+            if let Some(kinds) = self.permitted_kinds(cx, floor) {
+                let claim = self.fetch_ahead(cx, &kinds, floor, portion, settled);
+                // Results whose rows are locked may fill the window. The slots must not wait for those.
+                if claim.is_some() || cx.runs.waiting_for_slots() > 0 {
+                    return claim;
+                }
+            }
+            if let Plan::Search(slots, want) = &next {
+                return Some(self.probe(cx, slots, *want, floor));
+            }
         }
         match next {
             Plan::Wait => None,
@@ -47,12 +82,55 @@ impl Claimer {
         }
     }
 
+    /// The slots for an ordinary claim, once `ending` slots are free and the results of `settled` runs are stored.
+    fn free_slots(&self, cx: &WorkerContext, ending: usize, settled: usize) -> usize {
+        let most = cx.rules.config.concurrency + cx.rules.config.fetch_ahead + settled;
+        cx.runs.free_slots_after(ending).min(most.saturating_sub(cx.runs.held() + self.ahead.growth()))
+    }
+
+    fn probe(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, want: usize, floor: Floor) -> Claim {
+        let want = i32::try_from(want.min(self.size.get())).unwrap_or(i32::MAX);
+        let suspect = !cx.runs.have_suspect();
+        self.batch_floor = floor;
+        self.search(cx, Claim { want, suspect, purpose: Purpose::Probe, ..self.statement(cx, slots) }, slots, floor)
+    }
+
+    fn fetch_ahead(
+        &mut self,
+        cx: &WorkerContext,
+        kinds: &[usize],
+        floor: Floor,
+        portion: usize,
+        settled: usize,
+    ) -> Option<Claim> {
+        let room = cx.runs.room_in_window(cx.now, settled).saturating_sub(self.ahead.growth());
+        // A small claim is not worth a statement of its own while the slots have jobs.
+        if room < portion && settled == 0 && cx.runs.waiting_for_slots() > 0 {
+            return None;
+        }
+        let window = Capacity::of_window(cx, kinds, room.min(self.largest_portion(cx)));
+        let claim = Claim { purpose: Purpose::Ahead, ..self.statement(cx, &window) };
+        (claim.want > 0).then(|| self.search(cx, claim, &window, floor))
+    }
+
+    fn fetch_ahead_on_second(&mut self, cx: &WorkerContext, settled: usize) -> Option<Claim> {
+        // Without results, the work connection would have used the room.
+        if settled == 0 {
+            return None;
+        }
+        let kinds = self.permitted_kinds(cx, Floor::None)?;
+        let room = cx.runs.room_in_window(cx.now, settled).saturating_sub(self.ahead.growth());
+        let window = Capacity::of_window(cx, &kinds, room.min(self.largest_portion(cx)));
+        Some(Claim { purpose: Purpose::Ahead, ..self.second_search(cx, &window)? })
+    }
+
     fn by_id(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, is_beat: bool) -> Claim {
         if is_beat {
             self.beat.stop();
             self.outbox_goes_first = false;
             cx.out.notice(Notice::BeatTaken);
         }
+        self.stream.claims_by_id(cx);
         let ids = slots.indexes().flat_map(|kind| self.readiness.take_named(kind)).collect();
         let unblocked = slots.kinds.iter().filter(|it| self.limits.of(it.index).is_unblocked());
         let unblocked = unblocked.map(|it| it.rule.kind).collect();
@@ -83,6 +161,7 @@ impl Claimer {
 
     fn search(&mut self, cx: &WorkerContext, mut claim: Claim, capacity: &Capacity<'_>, floor: Floor) -> Claim {
         let mut scope = self.scope(&claim, capacity);
+        self.stream.searches();
         for open in &capacity.kinds {
             let (named, named_due) = self.readiness.take_all(open.index);
             let reach = self.scans.begin(open.index, cx.now);
@@ -111,14 +190,13 @@ impl Claimer {
     }
 
     /// The second connection refills the slots of its results, and leaves all decisions to the first.
-    fn second_search(&self, cx: &WorkerContext, ending: &[usize]) -> Option<Claim> {
-        let slots = self.capacity(cx, ending, ending.len());
+    fn second_search(&self, cx: &WorkerContext, slots: &Capacity<'_>) -> Option<Claim> {
         let mut claim = Claim {
             // The work connection may not have locked these yet.
             past: i32::try_from(self.claiming()).unwrap_or(i32::MAX),
-            bounds: bounds(&slots, &Vec::from_iter(slots.indexes().map(|kind| self.scans.bounds(kind)))),
+            bounds: bounds(slots, &Vec::from_iter(slots.indexes().map(|kind| self.scans.bounds(kind)))),
             finds_lanes: false,
-            ..self.statement(cx, &slots)
+            ..self.statement(cx, slots)
         };
         self.contention.apply(&mut claim);
         (claim.want > 0 && self.takes_jobs(cx)).then_some(claim)
@@ -147,6 +225,7 @@ impl Claimer {
         Scope {
             want: claim.size(),
             class: capacity.class,
+            purpose: claim.purpose,
             kinds: Vec::new(),
             floor: Floor::None,
             is_drawn: false,

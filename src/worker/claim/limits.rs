@@ -41,7 +41,7 @@ pub(super) struct Limit {
     places: Option<u32>,
     waiting: Waiting,
     /// The mean of its latest runs.
-    run_time: Duration,
+    pub(super) run_time: Duration,
     /// Until then, this worker does not rely on the beats of others.
     stands_in: Timer,
 }

@@ -3,6 +3,7 @@
 //! Notices (`notices.rs`) and replies (`replies.rs`, `searches.rs`) change the state of each kind (`readiness.rs`). `plan.rs` chooses the
 //! next claim from these states, `scans.rs` says where a search begins, and `building.rs` makes the statement.
 
+mod ahead;
 mod batches;
 mod boosts;
 mod building;
@@ -21,6 +22,7 @@ mod replies;
 mod scans;
 mod searches;
 mod sharing;
+mod stream;
 mod throttle;
 mod yielding;
 
@@ -29,10 +31,12 @@ use std::time::Instant;
 
 use super::capacity::{Capacity, Class};
 use super::quarantine::Quarantine;
+use super::queries::claim::Purpose;
 use super::queries::next_ready::NextReady;
 use crate::connection::batch_size::BatchSize;
 use crate::worker::prelude::*;
 
+use ahead::{FetchingAhead, LARGEST_PORTION};
 use boosts::Boosts;
 use contention::Contention;
 use handover::Handover;
@@ -45,6 +49,7 @@ use priority_turns::{Floor, PriorityTurns};
 use readiness::Readiness;
 use scans::{Reach, Scans};
 use sharing::Sharing;
+use stream::Stream;
 use throttle::Throttle;
 use yielding::Yielding;
 
@@ -86,12 +91,15 @@ pub(super) struct Claimer {
     throttle: Throttle,
     quarantine: Quarantine,
     sharing: Option<Sharing>,
+    ahead: FetchingAhead,
+    stream: Stream,
 }
 
 /// What a claim is for, beyond what its statement says.
 struct Scope {
     want: usize,
     class: Class,
+    purpose: Purpose,
     /// Empty for a claim by ID.
     kinds: Vec<Searched>,
     floor: Floor,
@@ -124,6 +132,7 @@ impl Claimer {
         let rules = &cx.rules;
         let batches: usize =
             rules.kinds.iter().filter_map(|kind| kind.batch).map(|batch| batch.jobs).max().unwrap_or(0);
+        let portion = (rules.config.concurrency + rules.config.fetch_ahead).min(LARGEST_PORTION);
         // A test should see the same order each time.
         let phase = if rules.config.drain.is_some() { 0 } else { rules.seed };
         let mut priorities = PriorityTurns::new(rules.config.priority_ratio, phase);
@@ -151,7 +160,7 @@ impl Claimer {
             batch_floor: Floor::None,
             undeclared: undeclared.map(|(kind, _)| kind).collect(),
             cooling: BTreeSet::new(),
-            size: BatchSize::of_jobs(rules.config.concurrency.max(batches)),
+            size: BatchSize::of_jobs(rules.config.concurrency.max(batches).max(portion)),
             contention: Contention::default(),
             priorities,
             boosts: Boosts::new(rules.config.priority_ratio, phase),
@@ -159,6 +168,8 @@ impl Claimer {
             throttle: Throttle::default(),
             quarantine: Quarantine::default(),
             sharing: Sharing::new(rules, wake),
+            ahead: FetchingAhead::new(rules),
+            stream: Stream::default(),
         }
     }
 

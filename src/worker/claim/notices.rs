@@ -177,8 +177,14 @@ impl Claimer {
         if is_ours && !rank.is_alone() {
             self.handover.keep_job(cx, kind, job, false);
         }
-        let at_once = is_ours || claimant == Claimant::All || rank.is_alone();
-        self.name(cx, kind, job, if at_once { cx.now } else { rank.next_beat(cx, SLOW_BEAT, cx.now) });
+        let due = if is_ours {
+            self.stream.heard_of_job(cx)
+        } else if claimant == Claimant::All || rank.is_alone() {
+            cx.now
+        } else {
+            rank.next_beat(cx, SLOW_BEAT, cx.now)
+        };
+        self.name(cx, kind, job, due);
     }
 
     fn handler_stopped(&mut self, cx: &WorkerContext, run: &Stopped) {
@@ -188,6 +194,7 @@ impl Claimer {
                 BEAT.min(ran / WAITING_PART)
             }
             Stop::Succeeded(_) if self.is_outbox_open => BEAT,
+            Stop::Succeeded(_) if !self.limits.of(run.kind).may_hold_back() => self.stream.rest_of_pause(cx),
             _ => Duration::ZERO,
         };
         self.results.set_sooner(cx.after(wait));

@@ -23,6 +23,10 @@ impl Floor {
         }
     }
 
+    pub(super) fn index(self) -> usize {
+        usize::try_from(self.code()).unwrap_or(0)
+    }
+
     /// The turn of the nth start. One of each `ratio` starts is for lower priorities, and one of each `ratio` of these for Low.
     ///
     /// In the first `ratio²` starts, the last of each group is chosen. Later a random one is, so that no lane gets all turns.
@@ -163,6 +167,18 @@ impl PriorityTurns {
         if let Some(ratio) = self.ratio {
             self.owe(self.weight(n), ratio);
         }
+    }
+
+    /// The floor of the next claim, for a worker that fetches ahead in portions of this size.
+    pub(super) fn floor_of_portion(&self, portion: usize) -> Floor {
+        self.floor(i64::try_from(portion).unwrap_or(i64::MAX))
+    }
+
+    /// As [`claimed`](Self::claimed), for such a worker. Its claim may be much smaller than a portion.
+    pub(super) fn portion_claimed(&mut self, floor: Floor, paid: usize, got: usize, portion: usize) {
+        let [paid, got, portion] = [paid, got, portion].map(|jobs| u32::try_from(jobs).unwrap_or(u32::MAX));
+        (self.asked, self.widest) = (paid, portion);
+        self.claimed(got, floor);
     }
 
     /// Only one priority has jobs, so none is owed a turn.

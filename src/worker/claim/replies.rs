@@ -9,7 +9,7 @@ use super::{Claimer, Last};
 use crate::connection::fault::Fault;
 use crate::worker::notice::Directive;
 use crate::worker::prelude::*;
-use crate::worker::queries::claim::Claim;
+use crate::worker::queries::claim::{Claim, Purpose};
 use crate::worker::queries::claim_reply::{ClaimReply, LeftAs, LeftJob};
 use crate::worker::queries::next_ready::NextReady;
 use crate::worker::runs::result::RunResult;
@@ -29,6 +29,7 @@ impl Claimer {
     ) {
         let got = reply.size();
         let is_full = got >= sent.size();
+        self.ahead.set_growth(link, 0);
         self.size.answered(got, cx.since(sent_at));
         self.poll.claim_checked(cx, sent_at, sent.look_back, reply.stale);
         self.boosts.claimed(sent.round.as_ref().and_then(|round| round.favour), &reply);
@@ -44,6 +45,10 @@ impl Claimer {
         let exhausted = match scope {
             Some(_) if sent.named.is_some() => self.claimed_by_id(cx, sent_at, &reply),
             Some(scope) => self.searched(cx, &scope, sent, &reply),
+            None if sent.purpose == Purpose::Ahead => {
+                self.count_portion(cx, Floor::None, sent.size(), got);
+                Vec::new()
+            }
             None => {
                 self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), Floor::None);
                 if !is_full {
@@ -60,7 +65,14 @@ impl Claimer {
             cx.out.observe(Event::Claimed { count: got });
         }
         reply.malformed.iter().for_each(|row| cx.out.direct(Directive::Settle(RunResult::unreadable(&cx.rules, row))));
-        cx.out.direct(if fills { Directive::Fill(reply.jobs) } else { Directive::Start(sent_at, reply.jobs) });
+        for (id, kind) in &reply.without_payload {
+            cx.out.direct(Directive::Settle(RunResult::released(*id, cx.rules.kind_index(kind), "not_started")));
+        }
+        cx.out.direct(match sent.purpose {
+            _ if fills => Directive::Fill(reply.jobs),
+            Purpose::Ahead => Directive::AddToWindow(sent_at, reply.jobs),
+            Purpose::FreeSlots | Purpose::Probe => Directive::Start(sent_at, reply.jobs),
+        });
         exhausted.into_iter().for_each(|kind| cx.out.direct(Directive::StartBatch(kind)));
         cx.out.notice(Notice::Claimed { jobs: got, may_be_more });
     }
@@ -111,6 +123,8 @@ impl Claimer {
         rejection: Option<&Fault>,
     ) {
         self.in_flight.take_if(|_| link == Link::Work);
+        self.ahead.set_growth(link, 0);
+        self.ahead.end();
         self.size.failed(sent.size());
         self.expect_any_job(cx);
         if sent.named.as_ref().is_some_and(|named| named.is_beat) {

@@ -12,7 +12,7 @@ use crate::sql::notification::ALL;
 use crate::time::{seconds, sooner};
 use crate::worker::capacity::Class;
 use crate::worker::prelude::*;
-use crate::worker::queries::claim::Claim;
+use crate::worker::queries::claim::{Claim, Purpose};
 use crate::worker::queries::claim_reply::{ClaimReply, LanesReply};
 
 /// How often a lasting backlog lets all kinds be scanned in full. They may have urgent jobs that nobody has announced.
@@ -58,6 +58,8 @@ impl Claimer {
         if !reply.lane_kinds.is_empty() {
             indexes(cx, &reply.lane_kinds).for_each(|kind| self.use_lanes(kind));
             scope.kinds.iter().for_each(|it| self.expect_jobs_of(cx, it.kind));
+            // Their new limits may have a rate.
+            self.ahead.end();
             return Vec::new();
         }
         let is_stream = !self.note_backlog(cx, reply) && self.is_outbox_open && scope.class.batch().is_none();
@@ -81,6 +83,7 @@ impl Claimer {
             is_stream,
         };
         self.count_turn(cx, scope, sent, reply);
+        self.searched_for_window(cx, scope, reply, matches!(self.last, Last::Full) && !is_stream);
         if end.is_full && !end.is_stream && scope.class == Class::FreeSlots {
             self.search_plain_kinds(cx);
         }
@@ -261,7 +264,7 @@ impl Claimer {
         } else {
             self.boosts.slots_claimed(scope.floor, is_full);
         }
-        if !scope.is_drawn {
+        if !scope.is_drawn && scope.purpose == Purpose::FreeSlots {
             self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), scope.floor);
         }
         // Jobs were left waiting, so less urgent ones need their turns.

@@ -45,7 +45,8 @@ impl Method {
     pub(super) fn params(self) -> usize {
         match self {
             Self::Named => 11,
-            Self::Plain | Self::Locking | Self::InLanes => 15,
+            Self::Plain | Self::Locking => 16,
+            Self::InLanes => 17,
         }
     }
 
@@ -72,6 +73,7 @@ impl Method {
             ("{is_free}", include_str!("parts/is_free.sql")),
             ("{batch_limit}", include_str!("parts/batch_limit.sql")),
             ("{limited_kinds}", include_str!("parts/limited_kinds.sql")),
+            ("{for_fetch_ahead}", include_str!("parts/for_fetch_ahead.sql")),
             ("{stale}", include_str!("parts/stale.sql")),
         ];
         parts.iter().fold(template.to_owned(), |sql, (place, part)| with_part(&sql, place, part))
@@ -114,6 +116,19 @@ pub(crate) struct Claim {
     pub(crate) finds_lanes: bool,
     /// Take only these jobs, without a search.
     pub(crate) named: Option<Named>,
+    pub(crate) purpose: Purpose,
+}
+
+/// What a search means for a worker that fetches ahead. `src/worker/claim/ahead.rs` has the rules.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// Each job has a slot.
+    #[default]
+    FreeSlots,
+    /// The same, and it finds out which kinds may be fetched ahead.
+    Probe,
+    /// The jobs may have to wait for slots.
+    Ahead,
 }
 
 /// The jobs of a claim by ID.
@@ -245,6 +260,8 @@ impl Claim {
                 param(round.favour.map(|it| it.floor)),
                 param(round.favour.map(|it| Stamp::from(it.passed_at))),
                 param(round.lingers_as_json()),
+                param(self.purpose == Purpose::Ahead),
+                param(self.purpose == Purpose::Probe),
             ]);
             return params;
         }
@@ -256,6 +273,7 @@ impl Claim {
             param(created_at),
             param(ids.to_vec()),
             param(self.passes_busy),
+            param(self.purpose == Purpose::Ahead),
         ]);
         params
     }

@@ -5,6 +5,7 @@
 --   suspect bool        this job is one
 --   batch_limit int     the most jobs in its batch. NULL: any number
 --   too_late bool       this job should have started earlier, so it must not start any more
+--   needs_record bool   if it is fetched ahead, its start has to be stored first
 -- This reads candidates of all kinds, and then locks the first ones. claim_locking locks them as it reads, so it passes any number
 -- of locked rows. But it locks as many rows of each kind as it wants in all, and another claim may find too few at that moment.
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits.

@@ -10,7 +10,9 @@
 SELECT c.*,
   {batch_limit},
   {limited_kinds},
+  {for_fetch_ahead},
   {stale}
 FROM (SELECT $1::text AS worker, set_config('venturi.lingers', $15::text, true)) s,
   {schema}.claim_by_turns(s.worker, $2::float8[], ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),
-                          $11::text, $11::text IS NOT NULL, NULL, NULL, $12::float8, ($13::int, $14::timestamptz)) c
+                          $11::text, $11::text IS NOT NULL, NULL, NULL, $12::float8, ($13::int, $14::timestamptz),
+                          $16::bool) c

@@ -1,11 +1,11 @@
 //! Reading the reply to a claim.
 
 use std::sync::Arc;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use log::Level;
 
-use super::claim::{Claim, Method};
+use super::claim::{Claim, Method, Purpose};
 use super::lane_cursor::BEFORE_BACKLOG;
 use super::relay::OutboxState;
 use crate::job::claimed::ClaimedJob;
@@ -19,6 +19,8 @@ pub(crate) struct ClaimReply {
     /// By priority, age and id.
     pub(crate) jobs: Vec<ClaimedJob>,
     pub(crate) malformed: Vec<Malformed>,
+    /// Jobs that were fetched ahead without their payloads, because those before them were too large. With their kinds.
+    pub(crate) without_payload: Vec<(RunId, String)>,
     /// A claim of another worker has run out.
     pub(crate) stale: bool,
     /// How many candidates a plain search has read.
@@ -88,6 +90,8 @@ pub(crate) struct LanesReply {
     /// All work of the kinds is in the lanes of one kind and priority.
     pub(crate) one_backlog: bool,
     pub(crate) cursor: Option<String>,
+    /// The kinds that have a rate or an order. Only a probe asks for them.
+    pub(crate) with_rate_or_order: Vec<String>,
 }
 
 /// A claimed row that no handler can take.
@@ -102,7 +106,7 @@ pub(crate) struct Malformed {
 impl ClaimReply {
     /// How many rows were claimed.
     pub(crate) fn size(&self) -> usize {
-        self.jobs.len() + self.malformed.len()
+        self.jobs.len() + self.malformed.len() + self.without_payload.len()
     }
 
     /// True if the claim has seen jobs that it did not get.
@@ -129,16 +133,19 @@ impl ClaimReply {
         for row in jobs {
             match claim.named.as_ref().and_then(|_| get(row, "left_as").unwrap_or(None)) {
                 Some(reason) => reply.left.extend(left_job(row, reason)),
-                None => reply.add(row),
+                None => reply.add(claim, row),
             }
         }
         reply.jobs.sort_by_key(|job| (job.priority, job.created_at, job.id));
         reply
     }
 
-    fn add(&mut self, row: &Row) {
-        match run_id(row).map(|id| (id, claimed_job(id, row))) {
+    fn add(&mut self, claim: &Claim, row: &Row) {
+        match run_id(row).map(|id| (id, claimed_job(claim, id, row))) {
             Ok((_, Ok(job))) => self.jobs.push(job),
+            Ok((id, Err(_))) if claim.purpose == Purpose::Ahead && matches!(json(row, "payload"), Ok(None)) => {
+                self.without_payload.push((id, get(row, "kind").unwrap_or_default()));
+            }
             Ok((id, Err(error))) => self.malformed.push(malformed(id, row, error)),
             Err(error) => log_safely(
                 Level::Warn,
@@ -181,10 +188,11 @@ fn lanes(row: &Row) -> Result<LanesReply, ReadError> {
         took: get(row, "took")?,
         one_backlog: cursor.as_ref().is_some_and(|cursor| cursor.contains(BEFORE_BACKLOG)),
         cursor,
+        with_rate_or_order: get::<Option<_>>(row, "with_rate_or_order")?.unwrap_or_default(),
     })
 }
 
-fn claimed_job(id: RunId, row: &Row) -> Result<ClaimedJob, ReadError> {
+fn claimed_job(claim: &Claim, id: RunId, row: &Row) -> Result<ClaimedJob, ReadError> {
     Ok(ClaimedJob {
         id,
         kind: get(row, "kind")?,
@@ -195,6 +203,8 @@ fn claimed_job(id: RunId, row: &Row) -> Result<ClaimedJob, ReadError> {
         failure_count: get(row, "failure_count")?,
         suspect: get(row, "suspect")?,
         expired: get(row, "too_late")?,
+        needs_record: claim.purpose != Purpose::FreeSlots && get(row, "needs_record")?,
+        slot_wait: Duration::ZERO,
         batch_limit: get::<Option<i32>>(row, "batch_limit")?.and_then(|jobs| usize::try_from(jobs).ok()),
         payload: payload(row, "payload")?,
         carry: json(row, "carry")?,

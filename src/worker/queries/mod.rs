@@ -14,6 +14,7 @@ pub(crate) mod peers;
 pub(crate) mod relay;
 pub(crate) mod renew;
 pub(crate) mod settle;
+pub(crate) mod window;
 
 #[cfg(test)]
 mod tests;

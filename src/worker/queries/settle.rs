@@ -66,6 +66,8 @@ pub(crate) struct Settlement {
     pub(crate) retry: RetryTerms,
     /// The job as which a completed one continues.
     pub(crate) successor: Option<Box<Successor>>,
+    /// Seconds from the claim to the start, if the job was fetched ahead. The stored run counts from there.
+    pub(crate) slot_wait: f64,
 }
 
 /// How a failed job is retried, apart from its delay.
@@ -131,6 +133,8 @@ impl Settle {
         let mut rows: Vec<&Settlement> = self.rows.iter().collect();
         rows.sort_by_key(|row| row.id);
         let mut params = vec![param(&*self.worker), column(&rows, |row| row.id.job), column(&rows, |row| row.id.run)];
+        let has_slot_waits = rows.iter().any(|row| row.slot_wait > 0.0);
+        let slot_waits = has_slot_waits.then(|| Vec::from_iter(rows.iter().map(|row| row.slot_wait)));
         if !self.brief {
             params.push(column(&rows, |row| row.outcome.code()));
             params.push(column(&rows, |row| seconds(row.delay)));
@@ -156,6 +160,9 @@ impl Settle {
             params.push(column(&rows, |row| row.successor.as_ref().map(|it| it.kind)));
             params.push(column(&rows, |row| row.successor.as_ref().map(|it| AsJson(&*it.payload))));
             params.push(column(&rows, |row| row.successor.as_ref().and_then(|it| it.lane.as_deref())));
+        }
+        if !self.brief || !self.discard {
+            params.push(param(slot_waits));
         }
         params
     }

@@ -13,6 +13,8 @@
 --   $16 resets bool[]       the earlier failures no longer count (6, 7, 8)
 --   $17 next_kinds text[]  $18 next_payloads json[]  $19 next_lanes text[]   the successor of a completed job (NULL: none).
 --     None of its children may be in the input.
+--   $20 slot_waits float8[] seconds from the claim to the start, from which the stored run counts.
+--     NULL: no job was fetched ahead
 -- A job that someone asked to cancel ends as cancelled, unless its run has completed without a successor.
 -- Rows: one per run of the input: job, run, successor (if this statement has stored one), unread (of all completed jobs, as parts/unread.sql),
 --   freed_kinds (the kinds whose jobs may wait in the lanes of any of these runs), answer
@@ -35,11 +37,13 @@
 WITH result AS MATERIALIZED (
   SELECT r.*, r.outcome > {event.completed} OR r.next_kind IS NOT NULL AS obeys_cancel
   FROM unnest($2::bigint[], $3::int[], $4::smallint[], $5::float8[], $6::text[], $7::json[], $8::json[], $10::bool[],
-              $11::json[], $12::bool[], $13::bool[], $14::int[], $15::bool[], $16::bool[], $17::text[], $18::json[], $19::text[])
+              $11::json[], $12::bool[], $13::bool[], $14::int[], $15::bool[], $16::bool[], $17::text[], $18::json[], $19::text[],
+              $20::float8[])
     r (id, run_count, outcome, delay, note, attachment, carry, unstarted, waits, suspect, deferred, batch_limit, spared, resets, next_kind,
-       next_payload, next_lane)),
+       next_payload, next_lane, slot_wait)),
 locked AS MATERIALIZED (
   SELECT l.ctid AS tid, r.*,
+         l.claimed_at + make_interval(secs => coalesce(r.slot_wait, 0)) AS began_at,
          (r.outcome = {event.retried} AND NOT r.spared)::int AS failed,
          CASE WHEN r.obeys_cancel AND l.cancel_requested_at IS NOT NULL THEN {event.cancelled} ELSE r.outcome END AS event
   FROM result r
@@ -56,7 +60,9 @@ handed AS MATERIALIZED (
 held AS MATERIALIZED (SELECT h.* FROM handed h WHERE h.successor IS NOT NULL OR NOT h.continues),
 gone AS (
   DELETE FROM {schema}.live j USING held h WHERE h.event <= {event.cancelled} AND j.ctid = h.tid
-  RETURNING j.*, h.event AS status, h.event AS outcome, (h.event = {event.dead})::int AS failed,
+  RETURNING j.id, j.created_at, j.visible_at, j.run_count, j.failure_count, j.priority,
+    j.claimed_by, h.began_at AS claimed_at, j.carry, j.is_cancelled_alone, {kept_columns},
+    h.event AS status, h.event AS outcome, (h.event = {event.dead})::int AS failed,
     CASE h.event WHEN {event.dead} THEN h.carry END AS new_carry, coalesce(h.note, 'continued as job ' || h.successor) AS note, h.attachment,
     h.continues),
 stored AS (
@@ -83,7 +89,7 @@ back AS (
     claim_expires_at = NULL
   FROM held h
   WHERE h.event >= {event.retried} AND j.ctid = h.tid
-  RETURNING j.id, j.run_count, j.claimed_at, h.event, h.note, h.attachment, h.waits),
+  RETURNING j.id, j.run_count, h.began_at AS claimed_at, h.event, h.note, h.attachment, h.waits),
 noted AS (
   INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, claimed_at, note, attachment, waits)
   SELECT id, greatest(run_count, 0), event, $1::text, claimed_at, note, attachment, waits::jsonb FROM back

@@ -3,6 +3,7 @@
 
 mod claiming;
 mod discarding;
+mod fetching_ahead;
 mod plans;
 mod renewing;
 mod settling;

@@ -8,7 +8,7 @@ use std::time::Instant;
 
 use super::Runs;
 use super::result::RunResult;
-use super::run::{RowState, Run};
+use super::run::Run;
 use super::splitting::{FailedCall, Splitting};
 use crate::job::batch::Batch;
 use crate::job::claimed::ClaimedJob;
@@ -178,25 +178,17 @@ impl Runs {
         }
     }
 
-    /// Ends a run that waits in an open batch. Returns false for any other.
-    pub(super) fn take_back(&mut self, id: RunId) -> bool {
-        let Some(kind) = self.runs.get(&id).map(|run| run.kind) else { return false };
-        let Some(open) = self.batches.open.get_mut(&kind) else { return false };
-        let Some(nth) = open.jobs.iter().rposition(|(job, _)| job.id == id) else { return false };
+    /// Returns the job of a run that waits in an open batch.
+    pub(super) fn leave_open_batch(&mut self, id: RunId) -> Option<ClaimedJob> {
+        let kind = self.runs.get(&id)?.kind;
+        let open = self.batches.open.get_mut(&kind)?;
+        let nth = open.jobs.iter().rposition(|(job, _)| job.id == id)?;
         let (job, _) = open.jobs.remove(nth);
         open.bytes -= job.bytes();
         if open.jobs.is_empty() {
             self.batches.open.remove(&kind);
         }
-        self.stop(id);
-        if self.runs.get(&id).is_some_and(|run| run.row == RowState::Claimed) {
-            self.set_row(id, RowState::Unsettled);
-            let released = RunResult { parent: job.parent, ..*RunResult::released(id, Some(kind), "not_started") };
-            self.out.direct(Directive::Settle(Box::new(released)));
-        } else {
-            self.remove(id);
-        }
-        true
+        Some(job)
     }
 
     pub(super) fn take_back_open_batches(&mut self) {

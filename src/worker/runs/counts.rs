@@ -7,11 +7,13 @@ use super::Runs;
 impl Runs {
     /// The first total that is wrong, in words.
     pub(in crate::worker) fn miscount(&self) -> Option<String> {
-        // The kind in each slot. The runs of a batch share one.
-        let slots: BTreeMap<_, _> = self.iter().map(|(id, run)| (run.batch.unwrap_or(id), run.kind)).collect();
+        // The runs of a batch share a slot.
+        let held: BTreeMap<_, _> = self.iter().map(|(id, run)| (run.batch.unwrap_or(id), run.has_slot)).collect();
+        let slots = held.values().filter(|has_slot| **has_slot).count();
         let totals = [
-            ("slots as taken", self.slots, slots.len()),
-            ("slots as taken by kinds", self.per_kind.iter().sum(), slots.len()),
+            ("slots as taken", self.slots, slots),
+            ("runs without a slot", self.window.without_slot, held.len() - slots),
+            ("slots as taken by kinds", self.per_kind.iter().sum(), held.len()),
             ("suspected poison jobs", self.suspects, self.iter().filter(|(_, run)| run.suspect).count()),
         ];
         let (what, kept, counted) = totals.into_iter().find(|(_, kept, counted)| kept != counted)?;

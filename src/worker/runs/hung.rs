@@ -17,7 +17,9 @@ impl Runs {
         let has_not_started = |run: &Run| {
             run.row == RowState::Claimed && !run.timeout.is_set() && self.rules.timeout_of(run.kind).is_some()
         };
-        self.running().all(|(_, run)| hangs(run) || has_not_started(run)) && self.running().any(|(_, run)| hangs(run))
+        // The newest come first, because thousands of older runs may have stopped, and wait to be stored.
+        let running = || self.runs.values().rev().filter(|run| run.is_running());
+        running().all(|run| hangs(run) || has_not_started(run)) && running().any(|run| hangs(run))
     }
 
     /// True if such handlers have all of its slots, or all that it shares.

@@ -1,7 +1,7 @@
 //! The runs that have a slot: starts them, stops them, and turns their ends into results.
 //!
 //! A slot is free again when the handler has stopped **and** the server has taken the result. A thread whose job has timed
-//! out still works, so it keeps its slot.
+//! out still works, so it keeps its slot. Only a job that was fetched ahead leaves its slot earlier (`window.rs`).
 
 pub(super) mod batches;
 pub(super) mod cancellations;
@@ -13,6 +13,9 @@ pub(super) mod result;
 pub(crate) mod run;
 mod splitting;
 pub(super) mod stall;
+mod window;
+pub(super) mod window_checks;
+pub(super) mod window_size;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -32,11 +35,15 @@ use batches::Batches;
 use confirmation::Confirmation;
 use result::RunResult;
 use run::{Abort, AbortReason, HandlerState, RowState, Run};
+use window::Window;
 
 pub(crate) struct Runs {
     /// Boxed, because each change of the map moves the neighbours of its entry.
     runs: BTreeMap<RunId, Box<Run>>,
     batches: Batches,
+    window: Window,
+    /// The runs that may have a timer. A worker may hold thousands of others.
+    timed: BTreeSet<RunId>,
     /// The slots that are taken.
     slots: usize,
     per_kind: Vec<usize>,
@@ -64,6 +71,8 @@ impl Runs {
         Self {
             runs,
             batches: Batches::default(),
+            window: Window::default(),
+            timed: BTreeSet::new(),
             slots: 0,
             per_kind,
             suspects: 0,
@@ -92,6 +101,11 @@ impl Runs {
         (self.rules.config.concurrency + freed).saturating_sub(self.slots)
     }
 
+    /// How many jobs it has claimed. A batch counts as one.
+    pub(super) fn held(&self) -> usize {
+        self.slots + self.window.without_slot
+    }
+
     /// The kind in each slot that becomes free when the results of these runs are settled.
     pub(super) fn slots_freed_by(&self, settled: impl Iterator<Item = RunId>) -> Vec<usize> {
         let mut counts: BTreeMap<RunId, usize> = BTreeMap::new();
@@ -100,7 +114,7 @@ impl Runs {
             *count += 1;
             *count == self.batches.runs(batch).len()
         };
-        let stopped = settled.filter_map(|id| self.get(id)).filter(|run| !run.is_running());
+        let stopped = settled.filter_map(|id| self.get(id)).filter(|run| run.has_slot && !run.is_running());
         stopped.filter(|run| run.batch.is_none_or(&mut is_last)).map(|run| run.kind).collect()
     }
 
@@ -155,11 +169,12 @@ impl Runs {
     }
 
     pub(super) fn timers(&self) -> impl Iterator<Item = Timer> {
-        self.runs.values().flat_map(|run| run.timers())
+        self.timed.iter().filter_map(|id| self.get(*id)).flat_map(Run::timers).chain([self.window.timer()])
     }
 
     /// Starts jobs that were claimed for free slots, by a statement that was sent at that time.
     pub(super) fn start(&mut self, now: Instant, sent_at: Instant, jobs: Vec<ClaimedJob>) {
+        self.window.size.claimed(&jobs);
         for job in jobs {
             let Some(kind) = self.admit(now, &job) else { continue };
             if let Some(limits) = self.rules.kind(kind).and_then(|rule| rule.batch) {
@@ -207,16 +222,42 @@ impl Runs {
     }
 
     fn insert(&mut self, now: Instant, kind: usize, job: &ClaimedJob, batch: Option<RunId>) {
-        let blocking = self.rules.kind(kind).is_some_and(|rule| rule.blocking);
-        let twin = self.runs.insert(job.id, Box::new(Run::new(now, kind, blocking, job, batch)));
-        debug_assert!(twin.is_none(), "a run is claimed once");
-        self.suspects += usize::from(job.suspect);
-        if batch.is_none_or(|batch| self.batches.join(batch, job.id)) {
-            self.per_kind.get_mut(kind).into_iter().for_each(|count| *count += 1);
+        if self.add_run(kind, job.id, Run::new(now, kind, self.rules.is_blocking(kind), job, batch)) {
             self.slots += 1;
             self.handlers += 1;
         }
-        self.out.notice(Notice::RunStarted(job.id, kind));
+    }
+
+    /// Returns false for a run that joins others in their batch.
+    fn add_run(&mut self, kind: usize, id: RunId, run: Run) -> bool {
+        let is_first = run.batch.is_none_or(|batch| self.batches.join(batch, id));
+        self.per_kind.get_mut(kind).into_iter().for_each(|count| *count += usize::from(is_first));
+        self.suspects += usize::from(run.suspect);
+        let twin = self.runs.insert(id, Box::new(run));
+        debug_assert!(twin.is_none(), "a run is claimed once");
+        self.out.notice(Notice::RunStarted(id, kind));
+        is_first
+    }
+
+    /// Ends a run that waits in an open batch or in the window. Returns false for any other.
+    pub(super) fn take_back(&mut self, id: RunId) -> bool {
+        let job = if let Some(job) = self.window.remove(id) {
+            self.runs.get_mut(&id).into_iter().for_each(|run| run.handler = HandlerState::Stopped);
+            job
+        } else if let Some(job) = self.leave_open_batch(id) {
+            self.stop(id);
+            job
+        } else {
+            return false;
+        };
+        if let Some(kind) = self.get(id).filter(|run| run.row == RowState::Claimed).map(|run| run.kind) {
+            self.set_row(id, RowState::Unsettled);
+            let released = RunResult { parent: job.parent, ..*RunResult::released(id, Some(kind), "not_started") };
+            self.out.direct(Directive::Settle(Box::new(released)));
+        } else {
+            self.remove(id);
+        }
+        true
     }
 
     fn start_of(&self, kind: usize, job: ClaimedJob) -> Start {
@@ -234,6 +275,7 @@ impl Runs {
         let timeout = self.rules.timeout_of(run.kind).map(|timeout| later(now, timeout));
         for id in run.batch.into_iter().flat_map(|batch| self.batches.runs(batch)).chain([id]) {
             self.runs.get_mut(&id).into_iter().for_each(|run| run.timeout.set(timeout));
+            self.timed.insert(id);
         }
     }
 
@@ -252,6 +294,9 @@ impl Runs {
 
     fn stop(&mut self, id: RunId) {
         let Some(run) = self.runs.get_mut(&id) else { return };
+        if run.abort.is_none() && !run.last_wait.is_set() {
+            self.timed.remove(&id);
+        }
         run.handler = if run.row == RowState::Unsettled { HandlerState::StoppedLate } else { HandlerState::Stopped };
         self.handlers -= usize::from(run.batch.is_none_or(|batch| self.batches.stopped(batch)));
     }
@@ -282,6 +327,7 @@ impl Runs {
             self.batches.splitting.job_succeeded(run.kind);
         }
         self.out.notice(Notice::HandlerStopped(Stopped { started_at: run.started_at, kind: run.kind, how }));
+        self.leave_slot(now, id, ran);
         self.conclude(id, report);
     }
 
@@ -323,19 +369,28 @@ impl Runs {
 
     fn remove(&mut self, id: RunId) {
         let Some(run) = self.runs.remove(&id) else { return };
+        self.timed.remove(&id);
         self.suspects -= usize::from(run.suspect);
         if run.batch.is_none_or(|batch| self.batches.leave(batch, id)) {
             self.per_kind.get_mut(run.kind).into_iter().for_each(|count| *count -= 1);
-            self.slots -= 1;
+            if run.has_slot {
+                self.slots -= 1;
+            } else {
+                self.window.without_slot -= 1;
+            }
         }
         if run.superseded || run.suspect || self.has_job(id.job) {
             self.out.notice(Notice::Claimable);
         }
     }
 
-    /// Stops handlers that take too long.
+    /// Stops handlers that take too long, and gives back the jobs that wait too long.
     pub(super) fn tick(&mut self, now: Instant) {
-        for (&id, run) in &mut self.runs {
+        if self.window.timer().has_expired(now) {
+            self.close_window();
+        }
+        for &id in &self.timed {
+            let Some(run) = self.runs.get_mut(&id) else { continue };
             if run.last_wait.take(now) {
                 run.is_hung = true;
                 self.out.notice(Notice::Claimable);
@@ -371,6 +426,7 @@ impl Runs {
         if !run.blocking {
             let patience = Timer::at(later(now, self.rules.config.abort_grace));
             run.abort.get_or_insert(Abort { reason: AbortReason::ClaimLost, patience });
+            self.timed.insert(id);
         }
         let kind = self.rules.kind_name(run.kind);
         if self.take_back(id) {
@@ -393,6 +449,7 @@ impl Runs {
     pub(super) fn cancel_all(&mut self) {
         self.told = Told::Cancel;
         self.take_back_open_batches();
+        self.close_window();
         self.running().for_each(|(id, _)| self.out.output(Output::Cancel(id, CancelReason::Shutdown)));
     }
 

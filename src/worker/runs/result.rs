@@ -94,6 +94,7 @@ impl RunResult {
     fn of_run(rules: &Rules, run: &Run, mut settlement: Settlement, counts_as: CountsAs) -> Self {
         let pauses = settlement.outcome == JournalEvent::Paused;
         settlement.retry.resets = run.has_reset_failures || pauses && rules.policy_of(Some(run.kind)).in_a_row;
+        settlement.slot_wait = run.slot_wait.as_secs_f64();
         Self { settlement, kind: Some(run.kind), counts_as, kept: false, parent: run.parent }
     }
 }
@@ -184,6 +185,7 @@ fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
         waits: Vec::new(),
         retry: RetryTerms::default(),
         successor: None,
+        slot_wait: 0.0,
     }
 }
 

@@ -14,6 +14,12 @@ pub(crate) struct Run {
     pub(super) blocking: bool,
     /// The batch whose slot it shares.
     pub(crate) batch: Option<RunId>,
+    /// False while it waits in the window, and when it has left its slot to a job from there.
+    pub(in crate::worker) has_slot: bool,
+    /// Its handler was started from the window.
+    pub(super) is_fetched_ahead: bool,
+    /// How long it has waited there.
+    pub(super) slot_wait: Duration,
     /// As its job was claimed with.
     pub(super) batch_limit: Option<usize>,
     /// Set if the run has failed together with other jobs of its batch.
@@ -41,7 +47,7 @@ pub(crate) struct Run {
     pub(super) last_wait: Timer,
     /// This worker no longer waits for its thread before it retries the job.
     pub(in crate::worker) is_hung: bool,
-    /// From the job's due time to its claim.
+    /// From the job's due time to its claim, or to its start from the window.
     pub(crate) waited: Duration,
     pub(crate) started_at: Instant,
     /// From the start until the handler stopped or timed out. `None` before that.
@@ -100,6 +106,9 @@ impl Run {
             kind,
             blocking,
             batch,
+            has_slot: true,
+            is_fetched_ahead: false,
+            slot_wait: Duration::ZERO,
             batch_limit: job.batch_limit,
             failed_call: None,
             failure_count: job.failure_count,

@@ -28,6 +28,10 @@ impl Duty for StallDetector {
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match notice {
             Notice::Claimed { jobs: 1.., .. } if cx.usable_slots() == 0 => self.wait(cx),
+            // The last free slot may have gone to a job from the window, long after its claim.
+            Notice::Stored(_) if cx.runs.held() > cx.rules.config.concurrency && cx.usable_slots() == 0 => {
+                self.wait(cx);
+            }
             Notice::HandlerStopped(run) => {
                 self.report.stop();
                 if let Stop::Succeeded(ran) = run.how {

@@ -192,6 +192,8 @@ impl Server {
         let job = |id| ClaimedJob {
             suspect: false,
             expired: false,
+            needs_record: false,
+            slot_wait: Duration::ZERO,
             batch_limit: None,
             id: RunId { job: id, run: 1 },
             kind: KIND.to_owned(),

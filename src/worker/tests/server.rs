@@ -11,6 +11,7 @@ pub(crate) mod schedules;
 mod settling;
 pub(crate) mod snapshot;
 mod turns;
+mod window;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
@@ -39,6 +40,7 @@ use crate::worker::queries::own_claims::OwnClaims;
 use crate::worker::queries::peers::{ListPeers, TakeTurns};
 use crate::worker::queries::relay::{OutboxState, RelayNews};
 use crate::worker::queries::renew::Renew;
+use crate::worker::queries::window::{CheckWindow, RecordStarts};
 use crate::worker::recovery::queries::{Recover, Stale};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -65,6 +67,7 @@ pub(crate) struct Row {
     /// When it got its last task, and the version then.
     pub(crate) tasked: (Duration, u64),
     pub(crate) deferred_run: Option<i32>,
+    pub(crate) ahead_run: Option<i32>,
     pub(crate) batch_limit: Option<usize>,
     pub(crate) payload: String,
     pub(crate) carry: Option<String>,
@@ -97,6 +100,11 @@ impl Row {
     /// It was claimed after its latest start.
     fn is_too_late(&self) -> bool {
         self.start_by.is_some_and(|at| at < self.claimed)
+    }
+
+    /// It was fetched ahead, and its start is not stored.
+    pub(crate) fn is_ahead(&self) -> bool {
+        self.ahead_run == Some(self.run_count)
     }
 
     pub(crate) fn is_of(&self, run: i32, worker: &str) -> bool {
@@ -255,6 +263,7 @@ impl Server {
             losses: 0,
             tasked: (created, self.next_version()),
             deferred_run: None,
+            ahead_run: None,
             batch_limit: None,
             payload: job.payload.get().to_owned(),
             carry: None,
@@ -314,6 +323,10 @@ impl Server {
             Reply::new::<Renew>((renewed, at))
         } else if let Some(held) = statement.get::<OwnClaims>() {
             Reply::new::<OwnClaims>(self.held(held))
+        } else if let Some(check) = statement.get::<CheckWindow>() {
+            Reply::new::<CheckWindow>(self.check_window(check))
+        } else if let Some(starts) = statement.get::<RecordStarts>() {
+            Reply::new::<RecordStarts>(self.record_starts(starts))
         } else if let Some(checkpoint) = statement.get::<Checkpoint>() {
             Reply::new::<Checkpoint>(self.checkpoint(checkpoint))
         } else if statement.is::<History>() {

@@ -7,6 +7,7 @@ mod keeping;
 mod lost_commits;
 pub(crate) mod mishaps;
 mod notifications;
+mod window;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
@@ -49,6 +50,7 @@ use crate::worker::queries::next_ready::NextReady;
 use crate::worker::queries::next_work::NextWork;
 use crate::worker::queries::own_claims::OwnClaims;
 use crate::worker::queries::peers::{ListPeers, TakeTurns};
+use crate::worker::queries::window::CheckWindow;
 use crate::worker::recovery::queries::Stale;
 use crate::worker::settings::Config;
 use crate::worker::shared_slots::SharedSlots;
@@ -344,6 +346,9 @@ impl World {
 
     pub(super) fn add_with(&mut self, mut config: Config, kinds: Vec<KindRule>, clock: Clock) -> usize {
         config.shared_slots = self.shared_slots.clone();
+        if config.shared_slots.is_some() {
+            config.fetch_ahead = 0;
+        }
         let index = self.nodes.len();
         let name = format!("host:{index}:sim");
         let seed = mix(self.random ^ index as u64);
@@ -552,7 +557,7 @@ impl World {
         if let Some(engine) = &self.nodes[node].engine {
             let runs = &engine.context().runs;
             let slots: BTreeSet<RunId> = runs.running().map(|(id, run)| run.batch.unwrap_or(id)).collect();
-            assert_eq!(runs.handlers(), slots.len());
+            assert_eq!(runs.handlers() + runs.waiting_for_slots() + runs.starts_to_record().len(), slots.len());
         }
         self.wake_nodes();
         let deadline = self.nodes[node].engine.as_mut().and_then(Engine::deadline);
@@ -632,6 +637,7 @@ impl World {
             }
             None => {}
         }
+        self.audit_fetch_ahead(node, &statement);
         self.audit_rate(node);
         let epoch = self.nodes[node].connected.get(&link).copied();
         let Some(epoch) = epoch.filter(|_| !self.hung) else { return };
@@ -871,6 +877,7 @@ fn writes(statement: &AnyStatement) -> bool {
         || statement.is::<History>()
         || statement.is::<AnyStartable>()
         || statement.is::<Cancellations>()
+        || statement.is::<CheckWindow>()
         || statement.is::<NextReady>()
         || statement.is::<ListPeers>()
         || statement.is::<TakeTurns>()

@@ -60,6 +60,10 @@ pub(super) fn generate(seed: u64) -> (Workload, Features) {
     generator.add_requests(&mut workload);
     generator.dice = interventions;
     generator.add_interventions(&mut workload);
+    let mut windows = Dice::new(seed.rotate_left(8) ^ 7);
+    if windows.one_in(2) {
+        workload.workers.iter_mut().for_each(|worker| worker.fetch_ahead = windows.pick(&[0, 2, 1_000, 1_000]));
+    }
     (workload, generator.used)
 }
 
@@ -159,6 +163,7 @@ impl Generator {
             futures: self.chance(50),
             share: (slots > 1 && self.uses(F::Shares, 70)).then(|| self.pick(&[Share::AtMostOne, Share::AtLeastOne])),
             shares_slots: false,
+            fetch_ahead: 0,
             deaf: self.uses(F::NoNotifications, 40),
             pooled: self.uses(F::NoNotifications, 30),
             times_out: self.uses(F::Timeouts, 70),

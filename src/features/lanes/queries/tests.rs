@@ -9,6 +9,7 @@ mod named_in_lanes;
 mod names;
 mod order;
 mod rates;
+mod short_rounds;
 mod snapshots;
 mod turns;
 

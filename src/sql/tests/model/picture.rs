@@ -93,7 +93,8 @@ fn claimed(reply: &ClaimReply) -> Vec<Line> {
         let ClaimedJob { id, kind, priority, failure_count, suspect, expired, payload, carry, trace, .. } = job;
         let text = format!(
             "claimed {nth}: {id} {kind} {priority:?} failures {failure_count} suspect {suspect} \
-             expired {expired} {payload} {carry:?} {trace:?}"
+             expired {expired} {payload} {carry:?} {trace:?} needs a record {}",
+            job.needs_record
         );
         line(text, [since_1970(job.created_at), since_1970(job.visible_at)])
     };

@@ -339,12 +339,16 @@ impl Stage<'_> {
             sharers: Vec::new(),
             suspect: true,
             named: None,
+            purpose: if it.passes_busy && it.want % 2 == 0 { Purpose::Ahead } else { Purpose::Probe },
             bounds,
             kinds,
         };
         let ids = self.model.live.keys().copied().filter(|id| id % 3 > 0).collect();
         let named = Named { ids, unblocked: claim.kinds.clone(), ..Named::default() };
-        Claim { named: (it.want >= 3 && !it.passes_busy && it.floor == 0).then_some(named), ..claim }
+        if it.want >= 3 && !it.passes_busy && it.floor == 0 {
+            return Claim { named: Some(named), purpose: Purpose::FreeSlots, ..claim };
+        }
+        claim
     }
 
     fn complete(&mut self, number: u8, run: Run) -> Outcome {
@@ -356,7 +360,7 @@ impl Stage<'_> {
             false if self.model.completed(id, &name) => Settled::Completed,
             false => Settled::Refused,
         };
-        let complete = Complete { worker: name, id, note: None, attachment: None }.into();
+        let complete = Complete { worker: name, id, note: None, attachment: None, slot_wait: 0.0 }.into();
         let server = self.real.execute_inside(&complete).map_err(|error| format!("fails: {error}"))?;
         self.compare(&complete, &Reply::new::<Complete>(model), &server, false).map_err(|why| format!("{why}\n{id}"))
     }

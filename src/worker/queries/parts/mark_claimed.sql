@@ -1,6 +1,7 @@
 -- Claims the locked rows, and returns their jobs.
 --   $1 worker text          unique for each start of a worker
 --   $2 leases float8[]      seconds, one per kind
+--   $16 is_ahead bool       they are fetched ahead, as migrations/functions/fetch_ahead.sql says
 -- Traps:
 --   ARRAY(...) makes the step inside run once, and the server asks for the table's size once, not for each row.
 --   A ctid is only used inside the statement that read it.
@@ -11,10 +12,15 @@ UPDATE {schema}.live j SET
   claimed_by       = $1::text,
   claimed_at       = clock_timestamp(),
   claim_expires_at = clock_timestamp() + make_interval(secs => ($2::float8[])[array_position($3::text[], j.kind)]),
-  run_count        = least(j.run_count, 2147483646) + 1
+  run_count        = least(j.run_count, 2147483646) + 1,
+  ahead_run        = CASE WHEN $16::bool THEN least(j.run_count, 2147483646) + 1 END
 WHERE j.ctid = ANY (ARRAY(
     {locked}))
 RETURNING j.id, j.run_count, j.kind, j.priority, j.created_at, j.visible_at, j.claimed_at,
   j.start_by IS NOT NULL AND j.start_by < j.claimed_at AS too_late, CASE WHEN j.failure_count > 0 THEN j.batch_limit END AS batch_limit,
   j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses > 1 AS suspect,
-  coalesce(j.payload, (SELECT p.body FROM {schema}.payload p WHERE p.job_id = j.id)) AS payload
+  j.start_by IS NOT NULL OR j.losses > 0 AS needs_record,
+  coalesce(j.payload, CASE
+    WHEN $16::bool THEN {schema}.payload_within_budget(j.id)
+    ELSE (SELECT p.body FROM {schema}.payload p WHERE p.job_id = j.id)
+  END) AS payload

@@ -8,7 +8,7 @@ fn accepted_results_are_looked_up_in_a_hash_table_not_in_a_list() {
     let mut client = session();
     let sql = db.texts.sql(named("settle"));
     client.batch_execute(&format!("PREPARE explained AS {sql}")).unwrap();
-    let explain = &format!("EXPLAIN (COSTS OFF, VERBOSE) EXECUTE explained ({})", ["NULL"; 19].join(", "));
+    let explain = &format!("EXPLAIN (COSTS OFF, VERBOSE) EXECUTE explained ({})", ["NULL"; 20].join(", "));
     let plan: Vec<String> = client.query(explain, &[]).unwrap().iter().map(|row| row.get(0)).collect();
     assert!(plan.iter().any(|line| line.to_lowercase().contains("hashed subplan")), "{plan:#?}");
     db.run("SELECT 1");
@@ -30,7 +30,7 @@ fn a_bounded_claim_does_not_read_what_an_old_snapshot_keeps_in_the_index() {
     let mut blocks = |text, bounds: &str| {
         // In a transaction that is rolled back, so that the second finds what the first found.
         let explain = format!(
-            "EXPLAIN (ANALYZE, BUFFERS, TIMING OFF) EXECUTE {}('w', '{{60}}', '{{a}}', '{{9}}', 0, 1, 4, 1, '{{}}', true, 0, true, {bounds}, true)",
+            "EXPLAIN (ANALYZE, BUFFERS, TIMING OFF) EXECUTE {}('w', '{{60}}', '{{a}}', '{{9}}', 0, 1, 4, 1, '{{}}', true, 0, true, {bounds}, true, false)",
             text
         );
         let mut trial = db.client.transaction().unwrap();

@@ -12,22 +12,27 @@
 -- Locks: FOR UPDATE SKIP LOCKED in the order of the input; never waits.  Index: live_pkey, kind_state_pkey.
 -- Writes journal (event 9), or finished (outcome 9); wanted_lock for a locked row.
 -- A job that was claimed too late keeps its deadline, because no handler has begun.
+-- One that was fetched ahead may not have begun. Whatever the caller decided, it is ready at once,
+-- without a failure and with its deadline (migrations/functions/fetch_ahead.sql).
 -- least(), greatest() and ON CONFLICT are for rows that were written by hand, as in settle.
 WITH held AS MATERIALIZED (
-  SELECT l.id, l.claimed_by, v.delay, v.suspect, v.resets,
-         CASE WHEN l.cancel_requested_at IS NOT NULL THEN {status.cancelled} WHEN v.dead THEN {status.dead} END AS status,
-         format('lease expired at %s, held by %s',
-                to_char(l.claim_expires_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'), l.claimed_by) AS note
+  SELECT l.id, l.claimed_by, l.is_ahead, (NOT l.is_ahead)::int AS failed, v.suspect, v.resets,
+         CASE WHEN l.is_ahead THEN 0 ELSE v.delay END AS delay,
+         CASE WHEN l.cancel_requested_at IS NOT NULL THEN {status.cancelled}
+              WHEN v.dead AND NOT l.is_ahead THEN {status.dead} END AS status,
+         format('lease expired at %s, held by %s%s',
+                to_char(l.claim_expires_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'), l.claimed_by,
+                CASE WHEN l.is_ahead THEN '; no failure, because it was fetched ahead' END) AS note
   FROM unnest($1::bigint[], $2::int[], $3::text[], $4::bool[], $5::float8[], $6::bool[], $7::bool[])
     v (id, run_count, claimed_by, dead, delay, suspect, resets)
   CROSS JOIN LATERAL (
-    SELECT l.* FROM {schema}.live l
+    SELECT l.*, (l.ahead_run = l.run_count) IS TRUE AS is_ahead FROM {schema}.live l
     WHERE l.id = v.id AND l.run_count = v.run_count AND l.claimed_by = v.claimed_by
       AND l.state + 0 = {state.claimed} AND l.claim_expires_at < now()
     FOR UPDATE SKIP LOCKED) l),
 gone AS (
   DELETE FROM {schema}.live j USING held h WHERE h.status IS NOT NULL AND j.id = ANY (ARRAY[h.id])
-  RETURNING j.*, h.status, {event.stale_recovered} AS outcome, 1 AS failed, NULL::json AS new_carry, h.note, NULL::json AS attachment, h.delay),
+  RETURNING j.*, h.status, {event.stale_recovered} AS outcome, h.failed, NULL::json AS new_carry, h.note, NULL::json AS attachment, h.delay),
 stored AS (
   {finish}
   ON CONFLICT DO NOTHING
@@ -36,9 +41,10 @@ back AS (
   UPDATE {schema}.live j SET
     state            = CASE WHEN h.delay > 0 THEN {state.scheduled} ELSE {ready} END,
     visible_at       = clock_timestamp() + make_interval(secs => h.delay),
-    failure_count    = CASE WHEN h.resets THEN 0 ELSE greatest(least(j.failure_count, greatest(j.run_count, 1) - 1), 0) END + 1,
-    losses           = greatest(least(j.losses, 32766), h.suspect::int) + 1,
-    start_by         = CASE WHEN j.start_by < j.claimed_at THEN j.start_by END,
+    failure_count    = CASE WHEN h.resets THEN 0 ELSE greatest(least(j.failure_count, greatest(j.run_count, 1) - 1), 0) END + h.failed,
+    losses           = CASE WHEN h.is_ahead THEN greatest(j.losses, 1)
+                            ELSE greatest(least(j.losses, 32766), h.suspect::int) + 1 END,
+    start_by         = CASE WHEN h.is_ahead OR j.start_by < j.claimed_at THEN j.start_by END,
     claimed_by       = NULL,
     claim_expires_at = NULL
   FROM held h

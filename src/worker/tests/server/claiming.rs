@@ -10,7 +10,7 @@ use crate::job::lost_claim::{ClaimRecovery, LostClaim};
 use crate::job::task::Priority;
 use crate::sql::statement::AnyStatement;
 use crate::sql::text::KNOWN_NEEDS;
-use crate::worker::queries::claim::Claim;
+use crate::worker::queries::claim::{Claim, Purpose};
 use crate::worker::queries::claim_reply::{ClaimReply, LanesReply};
 use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::queries::next_ready::NextReady;
@@ -181,6 +181,7 @@ impl Server {
         row.run_count += 1;
         row.version = version;
         row.claimed = now;
+        row.ahead_run = (claim.purpose == Purpose::Ahead).then_some(row.run_count);
         row.lane = row.lane.take().or(is_counted.then(String::new));
         row.state =
             State::Claimed { by: worker.to_owned(), expires: now + Duration::from_secs_f64(claim.leases[kind]) };
@@ -203,6 +204,8 @@ impl Server {
             failure_count: row.failures,
             suspect: row.losses > 1,
             expired: row.is_too_late(),
+            needs_record: claim.purpose != Purpose::FreeSlots && (row.start_by.is_some() || row.losses > 0),
+            slot_wait: Duration::ZERO,
             batch_limit: row.batch_limit.filter(|_| row.failures > 0),
             parent: None,
             payload: json(&row.payload),
@@ -257,11 +260,16 @@ impl Server {
         self.journal.push(Entry { id: it.id, by: it.claimed_by.clone(), what: "stale-recovered" });
         let (now, version) = (self.now, self.next_version());
         let row = self.live.get_mut(&it.id.job)?;
-        row.failures += 1;
-        row.losses = row.losses.max(it.suspect.into()) + 1;
+        let it = &if row.is_ahead() { ClaimRecovery { dead: false, delay: 0.0, ..it.clone() } } else { it.clone() };
         row.version = version;
-        // A handler may have begun, unless it was too late for that.
-        row.start_by = row.start_by.filter(|_| row.is_too_late());
+        if row.is_ahead() {
+            row.losses = row.losses.max(1);
+        } else {
+            row.failures += 1;
+            row.losses = row.losses.max(it.suspect.into()) + 1;
+            // A handler may have begun, unless it was too late for that.
+            row.start_by = row.start_by.filter(|_| row.is_too_late());
+        }
         // A cancelled job ends here, whatever its worker decided.
         let end = if row.cancel_requested { Some("cancelled") } else { it.dead.then_some("dead") };
         let (kind, vacated) = (row.kind.to_owned(), row.lane.as_ref().map(|_| row.kind.to_owned()));

@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::job::limits::{Limits, Rate};
 use crate::job::task::Priority;
 use crate::worker::queries::any_startable::AnyStartable;
-use crate::worker::queries::claim::{Claim, Round};
+use crate::worker::queries::claim::{Claim, Purpose, Round};
 use crate::worker::queries::claim_reply::LanesReply;
 use crate::worker::queries::lane_cursor::{JobBounds, LaneCursor};
 
@@ -232,7 +232,14 @@ impl Server {
             claim.kinds.iter().filter(|kind| self.has_limits(kind)).map(|kind| Some(gap_of(kind)?.as_secs_f64()));
         let gaps = gaps.collect();
         let limited = claim.kinds.iter().filter(|kind| self.has_limits(kind)).map(ToString::to_string).collect();
-        LanesReply { limited, places, gaps, ..LanesReply::default() }
+        let asked = claim.kinds.iter().filter(|kind| claim.purpose == Purpose::Probe && self.has_rate_or_order(kind));
+        let with_rate_or_order = asked.map(ToString::to_string).collect();
+        LanesReply { limited, places, gaps, with_rate_or_order, ..LanesReply::default() }
+    }
+
+    fn has_rate_or_order(&self, kind: &str) -> bool {
+        let mut limits = self.lanes.limits.iter().filter(|((of, _), _)| of == kind);
+        limits.any(|(_, it)| it.ordered || it.rate_per_lane.is_some() || it.rate_in_all.is_some())
     }
 
     /// Like `advance_cursor`, for the jobs without a lane.

@@ -4,6 +4,7 @@
 //! A seed that fails prints the reason and a short script that still fails. `scripts/simulate --replay FILE` replays
 //! it. `scripts/simulate --seeds N --from S` runs more seeds.
 
+mod backlogs;
 mod lanes;
 mod leases;
 mod planted;
@@ -74,7 +75,7 @@ fn try_seed(seed: u64, flaw: Option<Flaw>) -> Result<Figures, Failure<Step>> {
 fn try_seeds(first: u64, seeds: u64, progress: bool) -> Result<Figures, String> {
     let tell = |(): &mut (), seed| try_seed(seed, None).map_err(|failure| failure.text(seed));
     let figures = seeds::try_each(first..first + seeds, progress, || (), tell)?;
-    match EXPECTED.into_iter().chain(leases::SEEN).find(|what| !figures.contains_key(what)) {
+    match EXPECTED.into_iter().chain(leases::SEEN).chain(backlogs::SEEN).find(|what| !figures.contains_key(what)) {
         Some(what) if seeds >= MANY => Err(format!("no story has {what}: {figures:?}")),
         _ => Ok(figures),
     }

@@ -31,8 +31,9 @@ pub(super) fn perform(seed: u64, flaw: Option<Flaw>) {
     world.behave(move |_, id| behaviour(&mut Dice::scrambled(seed ^ id.job.unsigned_abs() << 32), id.run));
     let kinds = KINDS.map(|name| KindRule { limits: Rules::new(&mut dice).limits(), ..kind(name) });
     let slots = Vec::from_iter((0..=dice.roll(5)).map(|_| dice.pick(&[1, 3, 16])));
+    let fetch_ahead = Dice::scrambled(!seed).pick(&[0, 0, 100]);
     for slots in &slots {
-        world.add(Config { poll_max: ms(3_600_000), ..config(*slots) }, kinds.to_vec());
+        world.add(Config { poll_max: ms(3_600_000), fetch_ahead, ..config(*slots) }, kinds.to_vec());
     }
     let last = enqueue(&mut dice, &mut world);
     if slots.len() > 1 && dice.one_in(3) {

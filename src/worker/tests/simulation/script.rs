@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use test_support::dice::Dice;
 
+use super::backlogs::add_backlogs;
 use super::lanes::{Rules, add_lanes};
 use super::leases::trials;
 use crate::job::task::Priority;
@@ -142,6 +143,13 @@ pub(super) enum Action {
         delay: u64,
         time: u64,
     },
+    /// Many short jobs. Each nth has a deadline, and the one behind it a low priority.
+    Backlog {
+        jobs: u32,
+        slow: bool,
+        lanes: u32,
+        nth: u32,
+    },
     /// No worker reaches the server.
     NetworkDown {
         time: u64,
@@ -163,6 +171,8 @@ pub(super) enum Action {
 pub(super) struct Worker {
     pub(super) worker: u8,
     pub(super) slots: usize,
+    #[serde(default)]
+    pub(super) fetch_ahead: usize,
     /// The connections for claims and settlements.
     pub(super) connections: usize,
     /// The cap of one kind. In odd workers that is "slow", whose former name leads claims through lanes.
@@ -273,6 +283,10 @@ pub(super) fn script(seed: u64) -> Vec<Step> {
     if dice.one_in(2) {
         add_lanes(&mut dice, &mut steps);
     }
+    let mut dice = Dice::scrambled(seed.rotate_left(8));
+    if dice.one_in(2) {
+        add_backlogs(&mut dice, &mut steps);
+    }
     steps.push(Step { at: CALM, action: Action::WithoutFaults(seed) });
     steps.sort_by_key(|step| step.at);
     steps
@@ -333,6 +347,7 @@ pub(super) fn new_worker(dice: &mut Dice, worker: u64) -> Worker {
     Worker {
         worker: u8::try_from(worker).unwrap(),
         slots: usize::try_from(1 + dice.roll(6)).unwrap(),
+        fetch_ahead: 0,
         connections: usize::try_from(1 + dice.roll(2)).unwrap(),
         cap: dice.one_in(2).then(|| usize::try_from(1 + dice.roll(2)).unwrap()),
         batch: dice.one_in(3).then(|| (dice.pick(&[1, 2, 5, 30]), dice.pick(&[0, 0, 30, 2_000]))),

@@ -193,6 +193,7 @@ fn to_all(world: &mut World, action: &Action) {
         }
         Action::WithoutFaults(seed) => super::prompt::perform(seed, world.server.flaw),
         Action::Crowd { jobs, delay, time } => crowd(world, jobs, delay, time),
+        Action::Backlog { jobs, slow, lanes, nth } => super::backlogs::enqueue(world, kind_of(slow), jobs, lanes, nth),
         Action::NetworkDown { time } => {
             world.count("outages of the network");
             for_a_while(world, time, |world, on| world.cut_off = on);
@@ -250,6 +251,7 @@ fn to_worker(world: &mut World, node: usize, action: &Action) {
 fn start(world: &mut World, worker: &Worker) -> usize {
     let mut rules = config(worker.slots);
     rules.backstop = None;
+    rules.fetch_ahead = worker.fetch_ahead;
     rules.least_beside = if worker.connections > 1 { 1 } else { usize::MAX };
     rules.backoff = Backoff::new(ms(100), ms(2_000));
     rules.shutdown_timeout = ms(worker.shutdown_timeout);
@@ -424,6 +426,7 @@ fn calm(world: &mut World) {
         let worker = Worker {
             worker: u8::MAX,
             slots: 4,
+            fetch_ahead: 0,
             connections: 1,
             cap: None,
             batch: None,

@@ -75,6 +75,7 @@ impl World {
     pub(super) fn start(&mut self, node: usize, start: Start, batch: Option<RunId>) {
         let Start { id, kind, report_start, job } = start;
         assert!(!job.expired, "a job that comes too late never starts: {id} does");
+        self.audit_start_from_window(id, &job);
         let twin = self.nodes[node].handlers.keys().any(|run| run.job == id.job);
         assert!(
             !twin || self.nodes[node].retries_beside_threads,
@@ -83,7 +84,7 @@ impl World {
         if self.nodes.iter().flat_map(|other| other.handlers.keys()).any(|run| run.job == id.job) {
             self.overlaps += 1;
         }
-        self.lost.run_started(node, id, job.claimed_at);
+        self.lost.run_started(node, id, job.claimed_at - job.slot_wait);
         self.nodes[node].handlers.insert(id, Handler { kind, slot: batch.unwrap_or(id), started: false, report_start });
         self.assert_room(node, kind);
         let waits = self.behaviour_of(node, id).filter(|_| batch.is_none()).map(|it| it.waits).unwrap_or_default();

@@ -17,6 +17,8 @@ use crate::worker::tests::server::snapshot::Snapshot;
 pub(super) struct LostCommits {
     ends: Vec<Entry>,
     claims: BTreeSet<RunId>,
+    /// The jobs that were fetched ahead at that time. It may have forgotten the records of their starts.
+    ahead: BTreeSet<i64>,
     /// The time of the claim for which each node has started a run. It tells two claims with the same numbers apart.
     started: BTreeMap<(usize, RunId), SystemTime>,
 }
@@ -34,9 +36,9 @@ impl LostCommits {
         self.claims.iter().any(|id| id.job == job)
     }
 
-    /// True if the server has lost a claim or the end of a run. Then nothing tells a worker that the job has started.
+    /// True if the server has lost a claim, a start or the end of a run. Then nothing tells a worker that the job has started.
     pub(super) fn has_run_of(&self, job: i64) -> bool {
-        self.has_claim_of(job) || self.ends.iter().any(|end| end.id.job == job)
+        self.has_claim_of(job) || self.ahead.contains(&job) || self.ends.iter().any(|end| end.id.job == job)
     }
 
     pub(super) fn run_started(&mut self, node: usize, id: RunId, claimed_at: SystemTime) {
@@ -56,6 +58,7 @@ impl World {
         self.lost.ends.extend(ends);
         self.lost.claims.extend(claims);
         self.server.go_back_to(snapshot);
+        self.lost.ahead.extend(self.server.live.iter().filter(|(_, row)| row.is_ahead()).map(|(job, _)| *job));
     }
 
     /// The same in a crash, which also ends all connections and the statements on their way.

@@ -1,0 +1,57 @@
+-- A worker with `fetch_ahead` claims jobs before slots are free for them, and such a claim sets
+-- `live.ahead_run`. If the worker is lost, nobody knows which of these jobs have begun. So recovery
+-- treats all of them as if they had not: it counts no failure, and keeps their deadlines.
+--
+-- That would be wrong for a job that has begun and has a deadline. And a job that ends each of its
+-- workers would never fail. So a job with a deadline, and one that was lost before, *needs a
+-- record*: its worker removes the mark before it starts the handler (record_starts.sql).
+
+-- True if the last run of this job was lost with its worker. It is VOLATILE, so that it sees a job
+-- that the calling statement has claimed, but is too old to see.
+CREATE OR REPLACE FUNCTION {schema}.was_lost(job bigint) RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_was_lost$
+BEGIN
+  RETURN EXISTS (SELECT FROM live own WHERE own.id = job AND own.losses > 0);
+END
+$venturi_was_lost$;
+
+-- Those of the kinds that have a rate or an order, under any of their names and in any lane. A rate
+-- counts claims, so jobs that wait in a worker could start closer together than it allows.
+CREATE OR REPLACE FUNCTION {schema}.kinds_with_rate_or_order(kinds text[]) RETURNS text[]
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_kinds_with_rate_or_order$
+BEGIN
+  RETURN ARRAY(
+    SELECT own.kind
+    FROM kind_state own
+    WHERE own.kind = ANY (kinds)
+      AND EXISTS (
+        SELECT FROM limits rule
+        WHERE rule.kind = ANY (coalesce(own.names, ARRAY[own.kind]))
+          AND (rule.ordered OR rule.lane_starts IS NOT NULL OR rule.kind_starts IS NOT NULL)
+        OFFSET 0));
+END
+$venturi_kinds_with_rate_or_order$;
+
+-- The large payload of a job, or NULL once this transaction has read 16 MB of them.
+--
+-- A worker sizes its claims by the payloads that it has seen. If a thousand jobs of 1 MB follow
+-- small ones, this keeps them out of its memory. It gives the jobs without a payload back.
+CREATE OR REPLACE FUNCTION {schema}.payload_within_budget(job bigint, OUT body json)
+LANGUAGE plpgsql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_payload_within_budget$
+DECLARE
+  budget CONSTANT bigint := 16000000;
+  spent  CONSTANT bigint := coalesce(nullif(current_setting('venturi.fetched', true), ''), '0');
+BEGIN
+  IF spent < budget THEN
+    SELECT large.body INTO body FROM payload large WHERE large.job_id = job;
+    PERFORM set_config(
+      'venturi.fetched', (spent + coalesce(octet_length(body::text), 0))::text, true);
+  END IF;
+END
+$venturi_payload_within_budget$;
