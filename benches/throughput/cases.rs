@@ -45,6 +45,7 @@ pub(crate) struct Case {
     /// The processes that compute beside it.
     pub(crate) busy: usize,
     pub(crate) lanes: Lanes,
+    pub(crate) fetches_ahead: bool,
 }
 
 /// The lanes and limits of the jobs.
@@ -55,6 +56,8 @@ pub(crate) enum Lanes {
     Kinds,
     /// A limit for the whole kind that is never reached.
     Limit,
+    /// One lane, as in the import of one customer.
+    One,
     /// 1,000 lanes.
     Many,
     /// 1,000 lanes with a limit for each.
@@ -89,23 +92,18 @@ impl Settings {
         let mut cases = vec![Case::SINGLE, Case::BATCHED];
         for concurrency in self.concurrency.iter().copied() {
             for count in self.processes.iter().copied() {
-                cases.extend(Who::ALL.map(|who| Case { who, concurrency, count, busy: 0, lanes: Lanes::None }));
+                cases.extend(Who::ALL.map(|who| Case { who, concurrency, count, ..Case::USUAL }));
             }
         }
-        cases.extend(Who::ALL.map(|who| Case {
-            who,
-            concurrency: CROWDED,
-            count: 1,
-            busy: self.busy,
-            lanes: Lanes::None,
-        }));
-        for lanes in [Lanes::Limit, Lanes::Many, Lanes::Limits] {
-            let workers = [Who::Blocking, Who::Async];
-            cases.extend(workers.map(|who| Case { who, concurrency: CROWDED, count: 1, busy: 0, lanes }));
+        cases.extend(Who::ALL.map(|who| Case { who, busy: self.busy, ..Case::USUAL }));
+        for lanes in [Lanes::Limit, Lanes::One, Lanes::Many, Lanes::Limits] {
+            cases.extend([Who::Blocking, Who::Async].map(|who| Case { who, lanes, ..Case::USUAL }));
         }
-        for count in self.processes.iter().copied() {
-            cases.push(Case { who: Who::Async, concurrency: CROWDED, count, busy: 0, lanes: Lanes::Kinds });
-        }
+        cases.extend(self.processes.iter().map(|&count| Case { count, lanes: Lanes::Kinds, ..Case::USUAL }));
+        let ahead = Case { fetches_ahead: true, ..Case::USUAL };
+        cases.push(Case { who: Who::Blocking, ..ahead });
+        cases.extend(self.processes.iter().map(|&count| Case { count, ..ahead }));
+        cases.extend([Lanes::One, Lanes::Many, Lanes::Kinds].map(|lanes| Case { lanes, ..ahead }));
         cases.retain(|case| self.filter.split(',').any(|part| format!("{}$", case.name()).contains(part)));
         cases
     }
@@ -123,27 +121,29 @@ impl Settings {
 }
 
 impl Case {
+    pub(crate) const USUAL: Self =
+        Self { who: Who::Async, concurrency: CROWDED, count: 1, busy: 0, lanes: Lanes::None, fetches_ahead: false };
     /// The code that most people write: one job at a time, on sixteen connections.
-    pub(crate) const SINGLE: Self =
-        Self { who: Who::Reference, concurrency: 1, count: 16, busy: 0, lanes: Lanes::None };
+    pub(crate) const SINGLE: Self = Self { who: Who::Reference, concurrency: 1, count: 16, ..Self::USUAL };
     /// Code that is written for speed.
-    pub(crate) const BATCHED: Self =
-        Self { who: Who::Reference, concurrency: 256, count: 4, busy: 0, lanes: Lanes::None };
+    pub(crate) const BATCHED: Self = Self { who: Who::Reference, concurrency: 256, count: 4, ..Self::USUAL };
 
     /// A name such as `async/256/2`: the front-end, the jobs at a time and the processes.
     /// `/busy` follows if other processes compute, and `/lanes` and the like if the jobs have them.
+    /// `/ahead` comes last if the workers fetch ahead.
     pub(crate) fn name(self) -> String {
         let busy = if self.busy > 0 { "/busy" } else { "" };
-        format!("{}/{}/{}{busy}{}", self.who.name(), self.concurrency, self.count, self.lanes.name())
+        let ahead = if self.fetches_ahead { "/ahead" } else { "" };
+        format!("{}/{}/{}{busy}{}{ahead}", self.who.name(), self.concurrency, self.count, self.lanes.name())
     }
 
-    /// The reference with as many jobs at a time on as many connections. For jobs with lanes or limits, it is the same worker
-    /// without them.
+    /// The reference with as many jobs at a time on as many connections. With lanes, limits or `fetch_ahead`, it is the same
+    /// worker without them.
     pub(crate) fn same(self) -> Self {
-        if self.lanes == Lanes::None {
+        if self.lanes == Lanes::None && !self.fetches_ahead {
             Self { who: Who::Reference, ..self }
         } else {
-            Self { lanes: Lanes::None, ..self }
+            Self { lanes: Lanes::None, fetches_ahead: false, ..self }
         }
     }
 
@@ -158,6 +158,7 @@ impl Lanes {
             Self::None => "",
             Self::Kinds => "/kinds",
             Self::Limit => "/limit",
+            Self::One => "/one-lane",
             Self::Many => "/lanes",
             Self::Limits => "/lanes+limits",
         }

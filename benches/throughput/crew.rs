@@ -86,7 +86,7 @@ fn listen(nth: usize, lines: Lines<BufReader<ChildStdout>>, words: Sender<Word>)
 impl Member {
     fn start(server: &Server, case: Case, jobs: usize) -> Result<(Self, Lines<BufReader<ChildStdout>>)> {
         let mut child = Command::new(env::current_exe()?)
-            .args(["--drain", case.who.name(), case.lanes.name()])
+            .args(["--drain", case.who.name(), case.lanes.name(), &case.fetches_ahead.to_string()])
             .args([case.concurrency, case.count, jobs / case.processes()].map(|number| number.to_string()))
             .env(URL_VARIABLE, &server.dsn)
             .stdin(Stdio::piped())

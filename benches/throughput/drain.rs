@@ -45,21 +45,29 @@ impl r#async::Handler<Tally> for Nothing {
     }
 }
 
-/// For a claim, each name is a kind.
-#[derive(Serialize, Deserialize)]
-struct AnyKind(Nothing);
+const KINDS: [&str; 20] =
+    ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k", "l", "m", "n", "o", "p", "q", "r", "s", "t"];
 
-impl Task for AnyKind {
-    const KIND: &'static str = "a";
-    const FORMERLY: &'static [&'static str] =
-        &["b", "c", "d", "e", "f", "g", "h", "i", "j", "k", "l", "m", "n", "o", "p", "q", "r", "s", "t"];
+/// The setting of the workers that fetch ahead.
+const FETCH_AHEAD: usize = 4_000;
+
+#[derive(Serialize, Deserialize)]
+struct OfKind<const NTH: usize>(Nothing);
+
+impl<const NTH: usize> Task for OfKind<NTH> {
+    #[expect(clippy::indexing_slicing, reason = "the compiler checks it")]
+    const KIND: &'static str = KINDS[NTH];
     type Carry = ();
 }
 
-impl r#async::Handler<Tally> for AnyKind {
+impl<const NTH: usize> r#async::Handler<Tally> for OfKind<NTH> {
     async fn handle(&self, context: &mut Context<()>, tally: &Tally) -> std::result::Result<Outcome, TaskError> {
         r#async::Handler::handle(&self.0, context, tally).await
     }
+}
+
+macro_rules! register_kinds {
+    ($worker:ident: $($nth:literal)*) => { $worker$(.register::<OfKind<$nth>>())* };
 }
 
 /// The result of one process, in seconds and bytes. All processes use the same clock.
@@ -85,25 +93,28 @@ pub(crate) fn fill(server: &Server, case: Case, jobs: usize) -> Result<()> {
     let limits = match case.lanes {
         Lanes::Kinds => {
             let payload = serde_json::to_string(&Nothing::new())?;
-            let kinds = AnyKind::FORMERLY.iter().chain([&AnyKind::KIND]).cycle().take(jobs);
+            let kinds = KINDS.iter().cycle().take(jobs);
             let jobs: Vec<_> = kinds.map(|kind| Ok(RawJob::new(*kind, &payload)?)).collect::<Result<_>>()?;
             return Ok(queue.enqueue_raw_many(jobs).map(drop)?);
         }
-        Lanes::None | Lanes::Many => Limits::none(),
+        Lanes::None | Lanes::One | Lanes::Many => Limits::none(),
         Lanes::Limit => Limits::none().in_all(1_000),
         Lanes::Limits => Limits::none().per_lane(100),
     };
     if limits != Limits::none() {
         queue.set_limits(Nothing::KIND, None, limits)?;
     }
-    let in_lanes = matches!(case.lanes, Lanes::Many | Lanes::Limits);
     let some = vec![Nothing::new(); AT_ONCE];
     let mut left = jobs;
     while left > 0 {
         let now = left.min(AT_ONCE);
         let jobs = some.iter().take(now).enumerate().map(|(nth, job)| {
             let job = Submit::new(job);
-            if in_lanes { job.lane(format!("lane {nth}")) } else { job }
+            match case.lanes {
+                Lanes::Many | Lanes::Limits => job.lane(format!("lane {nth}")),
+                Lanes::One => job.lane("lane"),
+                Lanes::None | Lanes::Kinds | Lanes::Limit => job,
+            }
         });
         queue.enqueue_many(jobs)?;
         left -= now;
@@ -111,14 +122,21 @@ pub(crate) fn fill(server: &Server, case: Case, jobs: usize) -> Result<()> {
     Ok(())
 }
 
-/// Runs the process: `WHO LANES CONCURRENCY COUNT JOBS`, with the server in `DATABASE_URL`.
+/// Runs the process: `WHO LANES FETCHES_AHEAD CONCURRENCY COUNT JOBS`, with the server in `DATABASE_URL`.
 pub(crate) fn serve(words: &[String]) -> Result<()> {
-    let [who, lanes, concurrency, count, jobs] = words else {
-        return Err("--drain WHO LANES CONCURRENCY COUNT JOBS".into());
+    let [who, lanes, fetches_ahead, concurrency, count, jobs] = words else {
+        return Err("--drain WHO LANES FETCHES_AHEAD CONCURRENCY COUNT JOBS".into());
     };
     let who = Who::ALL.into_iter().find(|it| it.name() == who).ok_or("no front-end has this name")?;
     let lanes = if lanes == Lanes::Kinds.name() { Lanes::Kinds } else { Lanes::None };
-    let case = Case { who, concurrency: concurrency.parse()?, count: count.parse()?, busy: 0, lanes };
+    let case = Case {
+        who,
+        concurrency: concurrency.parse()?,
+        count: count.parse()?,
+        busy: 0,
+        lanes,
+        fetches_ahead: fetches_ahead.parse()?,
+    };
     let (warm, server) = (jobs.parse::<usize>()? / WARM_AFTER, Server::start()?);
     println!("ready");
     io::stdin().lock().read_line(&mut String::new())?;
@@ -154,6 +172,7 @@ fn drain_blocking(server: &Server, case: Case, tally: &Tally, stop: Cancellation
         .database(database(server)?)
         .register::<Nothing>()
         .concurrency(case.concurrency)
+        .fetch_ahead(if case.fetches_ahead { FETCH_AHEAD } else { 0 })
         .build()?;
     worker.run(stop)?;
     Ok(())
@@ -162,7 +181,11 @@ fn drain_blocking(server: &Server, case: Case, tally: &Tally, stop: Cancellation
 /// Needs no executor: `run()` polls the handlers, and `block_on` polls `run()`.
 fn drain_async(server: &Server, case: Case, tally: &Tally, stop: CancellationToken) -> Result<()> {
     let worker = r#async::Worker::builder(tally.clone()).database(database(server)?).concurrency(case.concurrency);
-    let worker = if case.lanes == Lanes::Kinds { worker.register::<AnyKind>() } else { worker.register::<Nothing>() };
+    let worker = worker.fetch_ahead(if case.fetches_ahead { FETCH_AHEAD } else { 0 });
+    let worker = match case.lanes {
+        Lanes::Kinds => register_kinds!(worker: 0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19),
+        _ => worker.register::<Nothing>(),
+    };
     block_on(worker.build()?.run(stop))?;
     Ok(())
 }

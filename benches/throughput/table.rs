@@ -108,6 +108,7 @@ impl Line {
         let Self { case, jobs, median, .. } = self;
         json!({
             "who": case.who.name(), "concurrency": case.concurrency, "count": case.count, "busy": case.busy, "lanes": case.lanes.name(),
+            "fetches_ahead": case.fetches_ahead,
             "processes": case.processes(), "jobs": jobs, "rounds": self.rounds, "jobs_per_second": rounded(median.jobs_per_second),
             "slowest": rounded(self.slowest), "fastest": rounded(self.fastest),
             "ratio_same": rounded(self.to_same), "ratio_single": rounded(self.to_single),

@@ -28,7 +28,7 @@ rect { fill: #8c959f }
 
 /// Jobs per second of each queue.
 pub(crate) fn svg(report: &Report) -> String {
-    let rate = |row: &Row| median(&row.jobs_per_second);
+    let rate = |row: &Row| median(&row.jobs_per_second());
     let rows: Vec<_> = report.rows.iter().collect();
     let most = rows.iter().map(|row| rate(row)).fold(0.0, f64::max);
     let height = TOP + LINE * rows.len() as f64;

@@ -4,7 +4,7 @@ use std::env;
 
 use tokio_postgres::{Client, NoTls};
 
-use crate::Result;
+use crate::{Result, cpu};
 
 pub(crate) struct Server {
     url: String,
@@ -36,6 +36,12 @@ impl Server {
 
     pub(crate) async fn version(&self) -> Result<String> {
         Ok(self.admin.query_one("SHOW server_version", &[]).await?.try_get(0)?)
+    }
+
+    /// The processor time that it has used so far. It has to run on this machine.
+    pub(crate) async fn cpu_ms(&self) -> Result<f64> {
+        let backend: i32 = self.admin.query_one("SELECT pg_backend_pid()", &[]).await?.try_get(0)?;
+        Ok(cpu::server_ms(cpu::parent_of(&backend.to_string()).ok_or("the server runs on another machine")?)?)
     }
 
     pub(crate) async fn new_database(&self, name: &str) -> Result<Database<'_>> {

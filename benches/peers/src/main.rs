@@ -3,7 +3,8 @@
 //! ```sh
 //! cd benches/peers
 //! ../../scripts/with-server cargo run --release            # all queues
-//! ../../scripts/with-server cargo run --release -- pgmq    # those with this text in their names
+//! ../../scripts/with-server cargo run --release -- pgmq    # those with this text in their rows; commas part several
+//! ../../scripts/with-server cargo run --release -- empty 'batches,pgmq'   # only their backlogs of empty jobs
 //! ../../scripts/with-server cargo run --release -- soak    # a steady rate beside an open transaction; a name may follow
 //! ../../scripts/with-server cargo run --release -- dump    # the buffers for a job under limits, beside such a transaction
 //! ../../scripts/with-server cargo run --release -- connections   # one connection for claims against two
@@ -33,6 +34,7 @@
 #![expect(clippy::disallowed_methods, reason = "a benchmark reads the clock")]
 
 mod chart;
+mod cpu;
 mod database;
 mod delay;
 mod measure;
@@ -64,6 +66,7 @@ async fn main() -> Result<()> {
         "soak" => soak::run(&Server::from_env().await?, &argument(2)).await,
         "dump" => soak::limits::compare(&Server::from_env().await?).await,
         "connections" => compare_connections(&Server::from_env().await?).await,
+        "empty" => compare_empty(&Server::from_env().await?, &argument(2)).await,
         filter => compare(&Server::from_env().await?, filter).await,
     }
 }
@@ -77,10 +80,24 @@ async fn compare_connections(server: &Server) -> Result<()> {
         let mut ratios = Vec::new();
         for _ in 0..count("ROUNDS", 3)? {
             let reference = measure::drain(server, &one, jobs, Some(Duration::ZERO), limit).await?;
-            ratios.push(measure::drain(server, &two, jobs, Some(Duration::ZERO), limit).await? / reference);
+            let drained = measure::drain(server, &two, jobs, Some(Duration::ZERO), limit).await?;
+            ratios.push(drained.jobs_per_second / reference.jobs_per_second);
         }
         println!("| {slots} | {} |", report::with_spread(ratios));
     }
+    Ok(())
+}
+
+async fn compare_empty(server: &Server, filter: &str) -> Result<()> {
+    let (jobs, limit) = (count("JOBS", 100_000)?, Duration::from_secs(count("SECONDS", 10)? as u64));
+    let contenders = queues::contenders(filter);
+    let mut report = Report::new(&contenders);
+    for _ in 0..count("ROUNDS", 3)? {
+        for (row, contender) in report.rows.iter_mut().zip(&contenders) {
+            row.drains.push(measure::drain(server, contender, jobs, None, limit).await?);
+        }
+    }
+    println!("{report}");
     Ok(())
 }
 
@@ -95,12 +112,13 @@ async fn compare(server: &Server, filter: &str) -> Result<()> {
         for (row, contender) in report.rows.iter_mut().zip(&contenders) {
             let drained = measure::drain(server, contender, jobs, None, limit).await?;
             let enqueued = measure::enqueue(server, contender, calls).await?;
-            eprintln!("{}, {}: {drained:.0} jobs/s, {enqueued:.0} enqueued/s", row.name, row.settings);
-            row.jobs_per_second.push(drained);
+            let rate = drained.jobs_per_second;
+            eprintln!("{}, {}: {rate:.0} jobs/s, {enqueued:.0} enqueued/s", row.name, row.settings);
+            row.drains.push(drained);
             row.calls_per_second.push(enqueued);
         }
         for (row, contender) in delayed.rows.iter_mut().zip(&with_slots) {
-            row.jobs_per_second.push(measure::drain(server, contender, jobs.div_ceil(5), Some(HANDLER), limit).await?);
+            row.drains.push(measure::drain(server, contender, jobs.div_ceil(5), Some(HANDLER), limit).await?);
         }
         // The loops written by hand don't wait for jobs.
         let first = contenders.iter().filter(|it| it.name == BY_HAND).count();

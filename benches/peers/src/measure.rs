@@ -5,10 +5,10 @@ use std::time::{Duration, Instant};
 use tokio::sync::mpsc::unbounded_channel;
 use tokio::time::{sleep, timeout};
 
-use crate::Result;
 use crate::database::Server;
 use crate::delay::delayed;
 use crate::queues::{Contender, Handlers};
+use crate::{Result, cpu};
 
 const LOOK_EVERY: Duration = Duration::from_millis(5);
 /// Calls and samples that don't count, because connections are opened and plans are made.
@@ -16,7 +16,15 @@ const WARM_UPS: usize = 10;
 /// Longer than any job here waits.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Jobs per second, from the start of the first worker until no unfinished job is left in the tables.
+/// The times are those of the processor, for one job.
+#[derive(Clone, Copy)]
+pub(crate) struct Drained {
+    pub(crate) jobs_per_second: f64,
+    pub(crate) server_us: f64,
+    pub(crate) worker_us: f64,
+}
+
+/// Measures from the start of the first worker until no unfinished job is left in the tables.
 /// If the time of the handlers is given, the network has a delay, too.
 pub(crate) async fn drain(
     server: &Server,
@@ -24,7 +32,7 @@ pub(crate) async fn drain(
     jobs: usize,
     takes: Option<Duration>,
     limit: Duration,
-) -> Result<f64> {
+) -> Result<Drained> {
     let database = server.new_database("drain").await?;
     let url = if takes.is_none() { database.url.clone() } else { delayed(&database.url)? };
     let queue = contender.open(&url).await?;
@@ -32,23 +40,26 @@ pub(crate) async fn drain(
     database.tidy_up().await?;
 
     let (waits, started) = unbounded_channel();
+    let (server_before, own_before) = (server.cpu_ms().await?, cpu::own_ms());
     let begun = Instant::now();
     let stop = queue.work(Handlers { waits, takes: takes.unwrap_or_default() }).await?;
     while started.len() < jobs && begun.elapsed() < limit {
         sleep(LOOK_EVERY).await;
     }
-    let rate = loop {
+    let (done, time) = loop {
         let time = begun.elapsed();
         let left = database.count(queue.unfinished()).await?;
         if left == 0 || time >= limit {
-            break (jobs - left) as f64 / time.as_secs_f64();
+            break ((jobs - left) as f64, time);
         }
         sleep(LOOK_EVERY).await;
     };
+    let worker_us = (cpu::own_ms() - own_before) * 1e3 / done;
+    let server_us = (server.cpu_ms().await? - server_before) * 1e3 / done;
     stop.await?;
     drop(queue);
     database.drop().await?;
-    Ok(rate)
+    Ok(Drained { jobs_per_second: done / time.as_secs_f64(), server_us, worker_us })
 }
 
 /// Calls per second of one producer that waits for each call. The workers run its jobs meanwhile.

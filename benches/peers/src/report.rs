@@ -3,11 +3,13 @@
 use std::fmt::{Display, Formatter};
 use std::time::Duration;
 
+use crate::measure::Drained;
 use crate::queues::Contender;
 
 const HEAD: [&str; 2] = [
-    "| queue | settings | completed jobs | jobs/s | slowest to fastest | jobs/s ÷ the first row |",
-    "|---|---|---|--:|--:|--:|",
+    "| queue | settings | completed jobs | jobs/s | slowest to fastest | jobs/s ÷ the first row \
+     | server CPU, µs | worker CPU, µs |",
+    "|---|---|---|--:|--:|--:|--:|--:|",
 ];
 const IDLE_HEAD: [&str; 2] = [" enqueued/s | wait p50 | wait p99 |", "--:|--:|--:|"];
 
@@ -21,7 +23,7 @@ pub(crate) struct Row {
     pub(crate) name: &'static str,
     pub(crate) settings: &'static str,
     pub(crate) completed: &'static str,
-    pub(crate) jobs_per_second: Vec<f64>,
+    pub(crate) drains: Vec<Drained>,
     pub(crate) calls_per_second: Vec<f64>,
     pub(crate) waits: Vec<Duration>,
 }
@@ -32,7 +34,7 @@ impl Report {
             name: of.name,
             settings: of.settings,
             completed: of.completed,
-            jobs_per_second: Vec::new(),
+            drains: Vec::new(),
             calls_per_second: Vec::new(),
             waits: Vec::new(),
         };
@@ -46,15 +48,17 @@ impl Display for Report {
         let idle_head = if reference.calls_per_second.is_empty() { ["", ""] } else { IDLE_HEAD };
         writeln!(f, "{}{}\n{}{}", HEAD[0], idle_head[0], HEAD[1], idle_head[1])?;
         for row in &self.rows {
-            let Row { name, settings, completed, jobs_per_second: rates, .. } = row;
+            let (Row { name, settings, completed, .. }, rates) = (row, &row.jobs_per_second());
             let [jobs, slowest, fastest] = [
                 median(rates),
                 rates.iter().copied().fold(f64::MAX, f64::min),
                 rates.iter().copied().fold(0.0, f64::max),
             ]
             .map(grouped);
-            let ratio = median_ratio(rates, &reference.jobs_per_second);
+            let ratio = median_ratio(rates, &reference.jobs_per_second());
             write!(f, "| {name} | {settings} | {completed} | {jobs} | {slowest} to {fastest} | {ratio:.2} |")?;
+            let median_of = |part: fn(&Drained) -> f64| median(&Vec::from_iter(row.drains.iter().map(part)));
+            write!(f, " {:.0} | {:.0} |", median_of(|it| it.server_us), median_of(|it| it.worker_us))?;
             if !row.calls_per_second.is_empty() {
                 write!(f, " {} | {} | {} |", grouped(median(&row.calls_per_second)), row.wait(0.5), row.wait(0.99))?;
             }
@@ -65,6 +69,10 @@ impl Display for Report {
 }
 
 impl Row {
+    pub(crate) fn jobs_per_second(&self) -> Vec<f64> {
+        self.drains.iter().map(|it| it.jobs_per_second).collect()
+    }
+
     /// The wait that this part of all jobs did not exceed.
     fn wait(&self, part: f64) -> String {
         let mut waits = self.waits.clone();

@@ -4,7 +4,7 @@ mod by_hand;
 mod graphile_worker;
 mod pgmq;
 mod riverqueue;
-mod venturi;
+pub(crate) mod venturi;
 
 use std::pin::Pin;
 use std::sync::LazyLock;
@@ -93,9 +93,9 @@ pub(crate) struct Contender {
     open: Open,
 }
 
-/// For empty jobs: the references, and then the queues with this text in their names.
+/// For empty jobs: the references, and then the queues with one of these texts in their rows.
 pub(crate) fn contenders(filter: &str) -> Vec<Contender> {
-    use venturi::Mode::{Batches, Slots};
+    use venturi::Mode::{Ahead, Batches, Slots};
     let venturi = |mode, keeps_completed| move |url| Venturi::open(url, mode, keeps_completed);
     let pgmq = |keeps_completed| move |url| Pgmq::open(url, 2, 5_000, keeps_completed);
     let all = vec![
@@ -104,6 +104,8 @@ pub(crate) fn contenders(filter: &str) -> Vec<Contender> {
             ByHand::open(url, by_hand::Mode::DeletesFirst)
         }),
         Contender::new("venturi", "16 slots", "kept", venturi(Slots(16), true)),
+        Contender::new("venturi", "16 slots, 4,000 fetched ahead", "kept", venturi(Ahead(16, 4_000), true)),
+        Contender::new("venturi", "16 slots, 4,000 fetched ahead", "deleted", venturi(Ahead(16, 4_000), false)),
         Contender::new("venturi", "1,000 slots", "kept", venturi(Slots(1_000), true)),
         Contender::new("venturi", "1,000 slots", "deleted", venturi(Slots(1_000), false)),
         Contender::new("venturi", "2 workers, batches of 1,000", "kept", venturi(Batches, true)),
@@ -123,6 +125,9 @@ pub(crate) fn contenders_with_slots(filter: &str) -> Vec<Contender> {
     let all = vec![
         Contender::new(BY_HAND, "4 × 25, claimed first", "deleted", |url| ByHand::open(url, by_hand::Mode::Slots)),
         Contender::new("venturi", "100 slots", "kept", |url| Venturi::open(url, venturi::Mode::Slots(SLOTS), true)),
+        Contender::new("venturi", "100 slots, 500 fetched ahead", "kept", |url| {
+            Venturi::open(url, venturi::Mode::Ahead(SLOTS, 500), true)
+        }),
         Contender::new("graphile_worker", "100 slots, 500 fetched ahead", "deleted", |url| {
             Graphile::open(url, SLOTS, 250)
         }),
@@ -166,7 +171,8 @@ pub(crate) fn contenders_under_limits() -> [Contender; 3] {
 pub(crate) const BY_HAND: &str = "by hand";
 
 fn named(all: Vec<Contender>, filter: &str) -> Vec<Contender> {
-    all.into_iter().filter(|it| it.name == BY_HAND || it.name.contains(filter)).collect()
+    let row = |it: &Contender| format!("{} {} {}", it.name, it.settings, it.completed);
+    all.into_iter().filter(|it| it.name == BY_HAND || filter.split(',').any(|text| row(it).contains(text))).collect()
 }
 
 impl Contender {

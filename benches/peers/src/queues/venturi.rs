@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use venturi::r#async::{BatchHandler, Handler, Queue as Producer, Worker, migrate};
+use venturi::r#async::{BatchHandler, Handler, Queue as Producer, Worker, WorkerBuilder, migrate};
 use venturi::{Batch, BatchJob, CancellationToken, Context, Database, Limits, Outcome, Submit, Task, TaskError};
 
 use super::{Handlers, Nothing, Queue, Stop};
@@ -13,6 +13,8 @@ use crate::Result;
 #[derive(Clone, Copy)]
 pub(super) enum Mode {
     Slots(usize),
+    /// The slots, and the most jobs that are fetched ahead.
+    Ahead(usize, usize),
     OneConnection(usize),
     /// One worker with 16 slots.
     Limited(fn() -> Limits),
@@ -50,6 +52,19 @@ impl BatchHandler<Handlers> for Nothing {
         jobs.iter_mut().for_each(BatchJob::complete);
         Ok(())
     }
+}
+
+#[cfg(feature = "fetch-ahead")]
+pub(crate) fn fetching_ahead<S: Send + Sync + 'static>(
+    worker: WorkerBuilder<S>,
+    jobs: usize,
+) -> Result<WorkerBuilder<S>> {
+    Ok(worker.fetch_ahead(jobs))
+}
+
+#[cfg(not(feature = "fetch-ahead"))]
+pub(crate) fn fetching_ahead<S>(worker: WorkerBuilder<S>, jobs: usize) -> Result<WorkerBuilder<S>> {
+    if jobs == 0 { Ok(worker) } else { Err("this version of venturi fetches nothing ahead".into()) }
 }
 
 impl Venturi {
@@ -91,6 +106,7 @@ impl Queue for Venturi {
         let worker = || Worker::builder(handlers.clone()).database(self.database.clone()).spawner(tokio::spawn);
         let workers = match self.mode {
             Mode::Slots(slots) => vec![worker().register::<Nothing>().concurrency(slots)],
+            Mode::Ahead(slots, jobs) => vec![fetching_ahead(worker().register::<Nothing>().concurrency(slots), jobs)?],
             #[expect(deprecated, reason = "it is the only way to switch the second connection off")]
             Mode::OneConnection(slots) => vec![worker().register::<Nothing>().concurrency(slots).connections(1)],
             Mode::Limited(_) => vec![worker().register::<Nothing>().concurrency(16)],

@@ -12,6 +12,8 @@ pub(super) const POLL: Duration = Duration::from_secs(30);
 pub(super) struct Case {
     pub(super) name: &'static str,
     pub(super) workers: usize,
+    /// The setting of each worker of venturi.
+    pub(super) fetch_ahead: usize,
     /// Requests a second.
     pub(super) rate: f64,
     pub(super) work: Work,
@@ -74,6 +76,8 @@ pub(super) enum Beside {
     Snapshot { jobs: usize },
     /// So many jobs wait behind the limit of this kind.
     Import { jobs: usize, kind: usize },
+    /// So many jobs of the first kind have a low priority, and take all slots that the requests leave.
+    ImportInLanes { jobs: usize, lanes: usize },
     /// One more lane of the first kind cools down, and has one pending job.
     Cooldown,
     /// The service runs beside an open snapshot for minutes, so the dead rows are its own, in all tables.
@@ -83,6 +87,7 @@ pub(super) enum Beside {
 pub(super) const USUAL: Case = Case {
     name: "125 jobs a second",
     workers: 8,
+    fetch_ahead: 0,
     rate: 125.0,
     work: Work::AllKinds,
     beside: None,

@@ -1,13 +1,11 @@
 //! A private server whose commits take 2 ms, and what it spends.
 
-use std::fs;
-
 use serde::{Deserialize, Serialize};
 use test_support::cluster::Cluster;
 use tokio_postgres::Client;
 
-use crate::Result;
 use crate::database::{Server, connect};
+use crate::{Result, cpu};
 
 const SETTINGS: [&str; 5] = [
     "commit_delay = 2000",
@@ -90,27 +88,10 @@ impl Meter {
             return Err("pg_stat_statements has dropped statements, so its sums are too low".into());
         }
         Ok(Cost {
-            cpu_ms: self.cpu_ms()?,
+            cpu_ms: cpu::server_ms(self.cluster.pid().ok_or("the server has stopped")?)?,
             statements: row.try_get(0)?,
             buffers: row.try_get(1)?,
             wal_bytes: row.try_get(2)?,
         })
-    }
-
-    /// The time of all processes of the server, as Linux counts it. Those that have ended count in ticks of 10 ms.
-    fn cpu_ms(&self) -> Result<f64> {
-        let postmaster = self.cluster.pid().ok_or("the server has stopped")?;
-        let field = |pid: &str, file: &str, nth: usize| -> Option<f64> {
-            fs::read_to_string(format!("/proc/{pid}/{file}")).ok()?.split(' ').nth(nth)?.parse().ok()
-        };
-        let mut total: f64 = [15, 16].into_iter().filter_map(|nth| field(&postmaster.to_string(), "stat", nth)).sum();
-        total *= 10.0;
-        for entry in fs::read_dir("/proc")? {
-            let pid = entry?.file_name().to_string_lossy().into_owned();
-            if field(&pid, "stat", 3) == Some(postmaster.into()) {
-                total += field(&pid, "schedstat", 0).unwrap_or(0.0) / 1e6;
-            }
-        }
-        Ok(total)
     }
 }

@@ -61,7 +61,7 @@ async fn measure(queue: &str, case: Case) -> Result<Measured> {
     let (time, dearest) = (seconds("SECONDS", case.time)?, count("PROFILE", 0)?);
     let meter = Meter::start().await?;
     let database = meter.server.new_database("service").await?;
-    let service = open(queue, case.work, &database.url).await?;
+    let service = open(queue, case, &database.url).await?;
     if let (Work::Every(_), Some(insert)) = (case.work, service.history()) {
         connect(&database.url).await?.execute(insert, &[&HISTORY]).await?;
         database.tidy_up().await?;
@@ -102,12 +102,13 @@ async fn measure(queue: &str, case: Case) -> Result<Measured> {
     Ok(Measured { server_version, seconds: time.as_secs(), cost, waits_ms: waits, busiest })
 }
 
-async fn open(queue: &str, work: Work, url: &str) -> Result<Arc<dyn Service>> {
+async fn open(queue: &str, case: Case, url: &str) -> Result<Arc<dyn Service>> {
+    let work = case.work;
     Ok(match (queue, work) {
         ("venturi", Work::Every(feature) | Work::OneKind(feature)) => {
             Arc::new(VenturiFeature::open(url, feature, &NAMES[work.kinds()]).await?)
         }
-        ("venturi", _) => Arc::new(Venturi::open(url, work, true).await?),
+        ("venturi", _) => Arc::new(Venturi::open(url, work, true).await?.fetching_ahead(case.fetch_ahead)),
         ("dbos", Work::Every(feature)) => Arc::new(Dbos::open(url, feature).await?),
         ("riverqueue", _) => Arc::new(River::open(url).await?),
         ("graphile_worker", _) => Arc::new(Graphile::open(url).await?),
@@ -126,7 +127,7 @@ fn warm_up(service: &dyn Service, case: Case) -> Result<Duration> {
 async fn wait_until_completed(database: &Database<'_>, service: &dyn Service, case: Case) -> Result<()> {
     let held_back = match case.beside {
         // It is meant to outlast the run.
-        Some(Beside::Import { .. }) => return Ok(()),
+        Some(Beside::Import { .. } | Beside::ImportInLanes { .. }) => return Ok(()),
         Some(Beside::Cooldown) => 1,
         Some(Beside::Snapshot { .. } | Beside::Dump) | None => 0,
     };

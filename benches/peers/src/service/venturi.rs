@@ -7,7 +7,9 @@ use serde::{Deserialize, Serialize};
 use sqlx::PgTransaction;
 use tokio_postgres::Client;
 use venturi::r#async::{BatchHandler, Handler, Queue, Steps, Worker, migrate};
-use venturi::{Batch, BatchJob, CancellationToken, Context, Database, Limits, Outcome, Submit, Task, TaskError};
+use venturi::{
+    Batch, BatchJob, CancellationToken, Context, Database, Limits, Outcome, Priority, Submit, Task, TaskError,
+};
 use venturi_queue_sqlx::Sqlx;
 
 use super::cases::{Beside, Work};
@@ -18,6 +20,7 @@ use super::{SLOTS, Service};
 use crate::Result;
 use crate::database::connect;
 use crate::queues::Stop;
+use crate::queues::venturi::fetching_ahead;
 
 /// The time of a backoff, of a sleep, and for which a batch lingers.
 const WAIT: Duration = Duration::from_secs(1);
@@ -30,6 +33,7 @@ pub(super) struct Venturi {
     queue: Queue,
     work: Work,
     notify: bool,
+    fetch_ahead: usize,
     admin: Client,
     /// The session that holds the snapshot, in the cases that have one.
     dump: Client,
@@ -99,7 +103,19 @@ impl Venturi {
         queue.set_limits(NAMES[IN_LANES], None, Limits::none().per_lane(3)).await?;
         queue.set_limits(NAMES[WITH_LIMIT], None, Limits::none().in_all(40)).await?;
         queue.set_limits(NAMES[WITH_RATE], None, Limits::none().rate_in_all(100, Duration::from_secs(1))).await?;
-        Ok(Self { database, queue, work, notify, admin: connect(url).await?, dump: connect(url).await? })
+        Ok(Self {
+            database,
+            queue,
+            work,
+            notify,
+            fetch_ahead: 0,
+            admin: connect(url).await?,
+            dump: connect(url).await?,
+        })
+    }
+
+    pub(super) fn fetching_ahead(self, jobs: usize) -> Self {
+        Self { fetch_ahead: jobs, ..self }
     }
 
     /// Leaves the rows that plain jobs leave, without the half hour that these would take.
@@ -123,6 +139,13 @@ impl Venturi {
         self.admin.execute(sql, &[&NAMES[kind], &payloads]).await?;
         Ok(self.admin.batch_execute("ANALYZE").await?)
     }
+
+    async fn import_in_lanes(&self, jobs: usize, lanes: usize) -> Result<()> {
+        let job =
+            |nth| Submit::new(Job::<0>(Payload::untimed())).lane(format!("{}", nth % lanes)).priority(Priority::Low);
+        self.queue.enqueue_many::<Job<0>, _>((0..jobs).map(job)).await?;
+        Ok(self.admin.batch_execute("ANALYZE").await?)
+    }
 }
 
 #[async_trait]
@@ -143,7 +166,7 @@ impl Service for Venturi {
             worker = worker.poll_max(Duration::from_millis(500));
         }
         let shutdown = CancellationToken::new();
-        let running = tokio::spawn(worker.build()?.run(shutdown.clone()));
+        let running = tokio::spawn(fetching_ahead(worker, self.fetch_ahead)?.build()?.run(shutdown.clone()));
         Ok(Box::pin(async move {
             shutdown.cancel();
             running.await??;
@@ -155,6 +178,7 @@ impl Service for Venturi {
         match beside {
             Beside::Snapshot { jobs } => self.keep_dead_rows(jobs).await,
             Beside::Import { jobs, kind } => self.import(jobs, kind).await,
+            Beside::ImportInLanes { jobs, lanes } => self.import_in_lanes(jobs, lanes).await,
             Beside::Cooldown | Beside::Dump => Err("this case needs a lane on every job".into()),
         }
     }

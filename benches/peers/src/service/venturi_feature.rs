@@ -81,7 +81,9 @@ impl Service for VenturiFeature {
         match beside {
             Beside::Cooldown => self.cool_down_a_lane().await,
             Beside::Dump => Ok(self.dump.batch_execute(HOLD_SNAPSHOT).await?),
-            Beside::Snapshot { .. } | Beside::Import { .. } => Err("this case needs the mixed service".into()),
+            Beside::Snapshot { .. } | Beside::Import { .. } | Beside::ImportInLanes { .. } => {
+                Err("this case needs the mixed service".into())
+            }
         }
     }
 

@@ -11,8 +11,12 @@ const fn import(name: &'static str, kind: usize) -> Case {
     Case { name, work: Work::Plain, beside: Some(Beside::Import { jobs: 10_000, kind }), ..USUAL }
 }
 
+const fn import_in_lanes(name: &'static str, lanes: usize) -> Case {
+    Case { name, beside: Some(Beside::ImportInLanes { jobs: 50_000, lanes }), ..USUAL }
+}
+
 /// The first is the reference for all others.
-pub(super) const CASES: [Case; 10] = [
+pub(super) const CASES: [Case; 13] = [
     Case { peers: &["riverqueue", "graphile_worker"], ..USUAL },
     Case { name: "a limit for each customer", work: Work::Every(Feature::PerLane), ..USUAL },
     Case { name: "400 jobs a second", rate: 400.0, peers: &["riverqueue"], ..USUAL },
@@ -21,6 +25,9 @@ pub(super) const CASES: [Case; 10] = [
     Case { name: "a snapshot", ..SNAPSHOT },
     import("an import under a rate", WITH_RATE),
     import("an import under `in_all(40)`", WITH_LIMIT),
+    import_in_lanes("an import in 1,000 lanes", 1_000),
+    import_in_lanes("an import in one lane", 1),
+    Case { fetch_ahead: 1_000, ..import_in_lanes("an import in one lane, fetched ahead", 1) },
     Case { name: "retries and waits", work: Work::Eventful, ..USUAL },
     Case { name: "retries, waits and a snapshot", work: Work::Eventful, ..SNAPSHOT },
 ];
