@@ -86,6 +86,9 @@ mod pages {
     #[doc = include_str!("../docs/operate/connecting.md")]
     struct Connecting;
 
+    #[doc = include_str!("../docs/operate/scaling.md")]
+    struct Scaling;
+
     #[cfg(all(feature = "metrics", feature = "tracing"))]
     #[doc = include_str!("../docs/operate/autoscaling.md")]
     struct Autoscaling;
