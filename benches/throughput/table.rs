@@ -87,7 +87,7 @@ impl Line {
             case.concurrency,
             case.count,
             case.busy,
-            format!("{}{}", case.who.name(), case.lanes.name()),
+            format!("{}{}{}", case.who.name(), case.lanes.name(), if case.fetches_ahead { "/ahead" } else { "" }),
             median.jobs_per_second,
             format!("({:.0}-{:.0})", self.slowest, self.fastest),
             ratio(self.to_same),
