@@ -91,9 +91,6 @@ CREATE TABLE {schema}.live (
       ELSE coalesce(claim_expires_at, cancel_requested_at) IS NULL AND claimed_by IS NULL
     END)
 ) WITH (
-  -- A claim writes a second, larger version of each row and of its entry in live_pkey. If it fits
-  -- on the same page, a backlog costs the server a tenth less.
-  fillfactor = 45,
   -- Each job leaves dead rows, however small the table is. So vacuum comes after a fixed number of
   -- them, and at full speed. It never truncates, because that takes an exclusive lock.
   autovacuum_vacuum_scale_factor = 0,
@@ -107,7 +104,10 @@ CREATE TABLE {schema}.live (
   vacuum_truncate = off,
   toast.autovacuum_vacuum_scale_factor = 0,
   toast.autovacuum_vacuum_threshold = 5000,
-  toast.vacuum_truncate = off);
+  toast.vacuum_truncate = off,
+  -- A claim writes a second, larger version of each row and of its entry in live_pkey. If it fits
+  -- on the same page, a backlog costs the server a tenth less.
+  fillfactor = 45);
 
 COMMENT ON TABLE {schema}.live IS
   'Jobs that are not finished. Never update or delete a claimed row from outside: ask the queue to cancel it.';

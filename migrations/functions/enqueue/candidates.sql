@@ -57,7 +57,10 @@ BEGIN
     AND job.state < {state.claimed}
     AND job.id <> ALL (coalesce(skip, '{}'))
     AND takes_tasks(job.id, job.run_count)
-  ORDER BY job.created_at, job.id
+  -- A job that was fetched ahead took no tasks while it waited, so a newer job may have them. If
+  -- it came back and took the next one, the task between them would run last.
+  ORDER BY CASE WHEN job.ahead_run = job.run_count THEN job.id END DESC NULLS FIRST,
+    job.created_at, job.id
   LIMIT 1;
   RETURN pending;
 END

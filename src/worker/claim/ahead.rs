@@ -3,7 +3,8 @@
 //! Some kinds must not wait in the window, such as those with a rate or a cap. Claims for the window leave them out, but
 //! must not overtake them. So the worker keeps a slot free from time to time, and makes a *probe*: an ordinary claim of
 //! all kinds. If that brings a job which could have waited, nothing more urgent is left. The probe then gives a *permit*
-//! to fetch ahead for a moment. While probes bring only other jobs, the window runs empty, and those get all slots.
+//! to fetch ahead for a moment. If it brings only another job, the window runs empty before the next probe, so that the
+//! jobs in it are not overtaken again. Then the other kinds get all slots.
 //!
 //! For example, an import shares a worker with a kind that has a rate. Claims of 300 jobs fill the window. Every 20 ms
 //! a claim of one job comes between them, which starts a job of the other kind if that is more urgent or older.
@@ -29,6 +30,9 @@ const PERMIT: Duration = Duration::from_millis(100);
 /// The same while a kind may have jobs that the permit does not cover.
 const PERMIT_BESIDE_OTHERS: Duration = Duration::from_millis(20);
 
+/// A probe may have to wait for an exchange, and carries results itself.
+const TIME_FOR_PROBE: Duration = Duration::from_millis(50);
+
 /// Two portions can be in flight while the slots work on a third.
 const PORTIONS: usize = 3;
 
@@ -43,6 +47,8 @@ pub(super) struct FetchingAhead {
     has_backlog: bool,
     /// By floor.
     permits: [Option<Permit>; 3],
+    /// The last probe has given no permit.
+    was_refused: bool,
     /// The claims differ too much in size to count as one each. So their shares are counted apart, in jobs.
     priorities: PriorityTurns,
     /// How many more jobs each connection is claiming than it is settling.
@@ -59,7 +65,8 @@ struct Permit {
 impl FetchingAhead {
     pub(super) fn new(rules: &Rules) -> Self {
         let priorities = PriorityTurns::new(rules.config.priority_ratio, rules.seed);
-        Self { has_backlog: false, permits: Default::default(), priorities, growth_on_work: 0, growth_on_second: 0 }
+        let (has_backlog, permits, was_refused, growth_on_work, growth_on_second) = Default::default();
+        Self { has_backlog, permits, was_refused, priorities, growth_on_work, growth_on_second }
     }
 
     /// Ordinary claims have to find a backlog again.
@@ -103,7 +110,12 @@ impl Claimer {
         if self.in_flight.as_ref().is_some_and(|scope| scope.purpose != Purpose::Ahead) {
             return self.claiming();
         }
-        let Some(portion) = self.portion(cx) else { return 0 };
+        self.slots_for_probe(cx)
+    }
+
+    /// The free slots that an ordinary claim may take, although jobs wait in the window.
+    pub(super) fn slots_for_probe(&self, cx: &WorkerContext) -> usize {
+        let Some(portion) = self.portion(cx).filter(|_| !self.ahead.was_refused) else { return 0 };
         // A full window leaves no room for the job of a probe, so its jobs have to go first.
         let has_room = cx.runs.waiting_for_slots() < cx.runs.free_slots() + cx.rules.config.fetch_ahead;
         usize::from(has_room && self.permitted_kinds(cx, self.ahead.floor(portion)).is_none())
@@ -113,13 +125,23 @@ impl Claimer {
         let has_lanes = |kinds: Vec<usize>| kinds.into_iter().any(|kind| self.searches_lanes(cx, kind));
         self.contention.is_none()
             && self.yielding.0.is_empty()
-            && self.permitted_kinds(cx, Floor::None).is_some_and(|kinds| !has_lanes(kinds))
+            && self.permitted_on_second(cx).is_some_and(|kinds| !has_lanes(kinds))
+    }
+
+    /// The second connection would be idle during each probe. So it goes on, unless it might overtake another kind.
+    pub(super) fn permitted_on_second(&self, cx: &WorkerContext) -> Option<Vec<usize>> {
+        self.permitted_for(cx, Floor::None, PERMIT + TIME_FOR_PROBE)
     }
 
     /// The kinds that a claim with this floor may fetch ahead. `None` if a probe has to come first.
     pub(super) fn permitted_kinds(&self, cx: &WorkerContext, floor: Floor) -> Option<Vec<usize>> {
+        self.permitted_for(cx, floor, PERMIT)
+    }
+
+    /// The permit `lasts` so long if no other kind has jobs.
+    fn permitted_for(&self, cx: &WorkerContext, floor: Floor, mut lasts: Duration) -> Option<Vec<usize>> {
         let permit = self.ahead.permits.get(floor.index())?.as_ref()?;
-        let (mut permitted, mut lasts) = (Vec::new(), PERMIT);
+        let mut permitted = Vec::new();
         for kind in 0..cx.rules.kinds.len() {
             let is_named = matches!(self.readiness.state(kind, cx.now), State::Named { .. });
             if !is_named && !self.has_backlog(cx, kind) {
@@ -153,6 +175,7 @@ impl Claimer {
         }
         if scope.purpose == Purpose::Probe {
             let permit = self.permit_of(cx, scope, reply);
+            self.ahead.was_refused = permit.is_none();
             if let Some(of_floor) = self.ahead.permits.get_mut(scope.floor.index()) {
                 *of_floor = permit;
             }

@@ -85,7 +85,13 @@ impl Claimer {
     /// The slots for an ordinary claim, once `ending` slots are free and the results of `settled` runs are stored.
     fn free_slots(&self, cx: &WorkerContext, ending: usize, settled: usize) -> usize {
         let most = cx.rules.config.concurrency + cx.rules.config.fetch_ahead + settled;
-        cx.runs.free_slots_after(ending).min(most.saturating_sub(cx.runs.held() + self.ahead.growth()))
+        let mut free = cx.runs.free_slots_after(ending);
+        // The jobs in the window were claimed first, so they also start first.
+        if let waiting @ 1.. = cx.runs.waiting_for_slots() {
+            let not_for_window = self.slots_for_probe(cx) + cx.runs.free_reserved_slots();
+            free = free.saturating_sub(waiting).max(not_for_window.min(free));
+        }
+        free.min(most.saturating_sub(cx.runs.held() + self.ahead.growth()))
     }
 
     fn probe(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, want: usize, floor: Floor) -> Claim {
@@ -118,7 +124,7 @@ impl Claimer {
         if settled == 0 {
             return None;
         }
-        let kinds = self.permitted_kinds(cx, Floor::None)?;
+        let kinds = self.permitted_on_second(cx)?;
         let room = cx.runs.room_in_window(cx.now, settled).saturating_sub(self.ahead.growth());
         let window = Capacity::of_window(cx, &kinds, room.min(self.largest_portion(cx)));
         Some(Claim { purpose: Purpose::Ahead, ..self.second_search(cx, &window)? })

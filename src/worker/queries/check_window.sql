@@ -1,7 +1,8 @@
 -- check_window: which of these jobs, which wait in a worker for a slot, may no longer begin?
 --   $1 worker text  $2 ids bigint[]  $3 runs int[]  $4 kinds text[] (all names of the worker)
--- Rows: id, run_count of those that were cancelled, or whose kind or lane is paused or cools down.
--- Locks: none.  Index: live_pkey, kind_state_pkey, lane_cooling.
+-- Rows: id, run_count of those that were lost or cancelled, whose kind is paused, or whose kind or
+--   lane cools down or has new limits.
+-- Locks: none.  Index: live_pkey, kind_state_pkey, lane_cooling, limits_pkey.
 WITH closed AS MATERIALIZED (
   SELECT own.kind
   FROM {schema}.kind_state own
@@ -14,15 +15,41 @@ cooling AS MATERIALIZED (
     SELECT own.names FROM {schema}.kind_state own WHERE own.kind = cooldown.kind OFFSET 0
   ) own ON true
   CROSS JOIN unnest(coalesce(own.names, ARRAY[cooldown.kind])) name (kind)
-  WHERE cooldown.kind = ANY ($4::text[] || ''::text) AND cooldown.cools_until > now())
+  WHERE cooldown.kind = ANY ($4::text[] || ''::text) AND cooldown.cools_until > now()),
+-- The kind is NULL if the worker has lost the job.
+waiting AS MATERIALIZED (
+  SELECT run.id, run.run_count, job.*
+  FROM unnest($2::bigint[], $3::int[]) run (id, run_count)
+  LEFT JOIN LATERAL (
+    SELECT job.kind, coalesce(job.lane, '') AS lane, job.claimed_at, job.cancel_requested_at
+    FROM {schema}.live job
+    WHERE job.id = run.id AND job.run_count = run.run_count
+      AND job.claimed_by = $1::text AND job.state + 0 = {state.claimed}
+      AND job.claim_expires_at > now()
+    OFFSET 0) job ON true),
+-- Only a new claim can tell how many jobs the new limits allow.
+limited AS MATERIALIZED (
+  SELECT own.kind, own.lane
+  FROM (SELECT kind, lane, min(claimed_at) AS claimed_at FROM waiting GROUP BY kind, lane) own
+  LEFT JOIN LATERAL (
+    SELECT state.names FROM {schema}.kind_state state WHERE state.kind = own.kind OFFSET 0
+  ) renamed ON true
+  WHERE EXISTS (
+    SELECT
+    FROM unnest(coalesce(renamed.names, ARRAY[own.kind])) name (kind)
+    CROSS JOIN unnest(ARRAY['', own.lane]) scope (lane)
+    CROSS JOIN LATERAL (
+      SELECT rule.changed_at
+      FROM {schema}.limits rule
+      WHERE rule.kind = name.kind AND rule.lane = scope.lane
+      OFFSET 0) rule
+    -- A change has the time at which its transaction began, and a claim sees it only later.
+    WHERE rule.changed_at > own.claimed_at - interval '100 ms'
+    OFFSET 0))
 SELECT job.id, job.run_count
-FROM unnest($2::bigint[], $3::int[]) run (id, run_count)
-CROSS JOIN LATERAL (
-  SELECT job.id, job.run_count, job.kind, job.lane, job.cancel_requested_at
-  FROM {schema}.live job
-  WHERE job.id = run.id AND job.run_count = run.run_count
-    AND job.claimed_by = $1::text AND job.state + 0 = {state.claimed}
-  OFFSET 0) job
-WHERE job.cancel_requested_at IS NOT NULL
+FROM waiting job
+WHERE job.kind IS NULL
+  OR job.cancel_requested_at IS NOT NULL
   OR job.kind = ANY (ARRAY(SELECT closed.kind FROM closed))
   OR (CASE WHEN job.lane ^@ '/' THEN '' ELSE job.kind END, job.lane) IN (TABLE cooling)
+  OR (job.kind, job.lane) IN (TABLE limited)

@@ -43,7 +43,8 @@ WITH result AS MATERIALIZED (
        next_payload, next_lane, slot_wait)),
 locked AS MATERIALIZED (
   SELECT l.ctid AS tid, r.*,
-         l.claimed_at + make_interval(secs => coalesce(r.slot_wait, 0)) AS began_at,
+         CASE WHEN r.unstarted AND l.ahead_run = l.run_count THEN now()
+              ELSE l.claimed_at + make_interval(secs => coalesce(r.slot_wait, 0)) END AS began_at,
          (r.outcome = {event.retried} AND NOT r.spared)::int AS failed,
          CASE WHEN r.obeys_cancel AND l.cancel_requested_at IS NOT NULL THEN {event.cancelled} ELSE r.outcome END AS event
   FROM result r
@@ -85,6 +86,7 @@ back AS (
     deferred_run     = CASE WHEN h.deferred THEN j.run_count END,
     batch_limit      = CASE WHEN h.event < {event.released} THEN h.batch_limit ELSE j.batch_limit END,
     start_by         = CASE WHEN h.unstarted THEN j.start_by END,
+    ahead_run        = CASE WHEN h.unstarted THEN j.ahead_run END,
     claimed_by       = NULL,
     claim_expires_at = NULL
   FROM held h

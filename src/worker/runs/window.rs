@@ -217,7 +217,7 @@ impl Runs {
         self.out.output(Output::Start(Box::new(self.start_of(kind, job))));
     }
 
-    fn free_reserved_slots(&self) -> usize {
+    pub(in crate::worker) fn free_reserved_slots(&self) -> usize {
         let kinds = self.rules.kinds.iter().enumerate();
         kinds.map(|(kind, rule)| rule.reserved.saturating_sub(self.of_kind(kind))).sum()
     }

@@ -1,7 +1,7 @@
 //! Asks the server if the jobs that were fetched ahead may still begin, and has it store the starts that need a record.
 //!
-//! A claim obeys cancels, pauses and cooldowns, but these may come while its jobs wait. The check needs no notification,
-//! so it also works behind a pooler.
+//! A claim obeys cancels, pauses, cooldowns and limits, but these may come while its jobs wait. The check needs no
+//! notification, so it also works behind a pooler.
 
 use std::time::Instant;
 

@@ -153,7 +153,7 @@ fn an_urgent_job_waits_for_one_window_at_most() {
         for at in (300..1_500).step_by(170).map(ms) {
             world.run_until(at);
             let job = world.enqueue("b", Priority::High, Duration::ZERO);
-            world.run_until(at + if other.reserved > 0 { ms(6) } else { ms(70) });
+            world.run_until(at + if other.reserved > 0 { ms(10) } else { ms(70) });
             assert!(started_at(&world, job).is_some(), "at {at:?} with {other:?}");
         }
     }
@@ -302,4 +302,32 @@ fn large_payloads_make_the_window_small() {
         world.server.enqueue_new(&NewJob { payload: json(&payload), ..new_job("a") });
     }
     assert!((SLOTS + 1..=SLOTS + 40).contains(&most_held(&mut world, S(1))));
+}
+
+#[test]
+fn younger_jobs_of_other_kinds_do_not_starve_the_window() {
+    let others = [KindRule { attempts: Some(1), ..kind("b") }, KindRule { cap: Some(2), ..kind("b") }];
+    // With some of these numbers, a probe comes just when the window has got the last older jobs.
+    for (older, other) in (60..100).zip(others.iter().cycle()) {
+        let mut world = World::new(1);
+        world.latency = ms(2);
+        world.behave(|_, _| Behaviour::takes(ms(2)));
+        world.add(Config { fetch_ahead: 1_000, ..config(1) }, vec![kind("a"), other.clone()]);
+        world.enqueue_many("a", older);
+        world.run_until(ms(1));
+        world.enqueue_many("b", 60);
+        assert!(world.run_while(S(5), |world| !world.all_finished()));
+        let last_older = world.starts.iter().rposition(|(_, id)| id.job <= older as i64).unwrap();
+        assert!(last_older <= older, "{} jobs have overtaken {older} with {other:?}", last_older + 1 - older);
+        assert_eq!(world.entries("released"), 0);
+    }
+}
+
+#[test]
+fn a_waiting_job_does_not_start_once_it_belongs_to_another_worker() {
+    let mut world = in_backlog(kind("a"));
+    let job = *waiting(&world).last().unwrap();
+    world.server.live.get_mut(&job).unwrap().run_count += 1;
+    world.run_until(ms(700));
+    assert_eq!(started_at(&world, job), None);
 }

@@ -86,7 +86,18 @@ fn a_check_names_the_jobs_that_may_no_longer_begin() {
         format!("INSERT INTO {{schema}}.lane (kind, lane, cools_until) VALUES ('{kind}', '{lane}', 'infinity')")
     };
     let renamed = "INSERT INTO {schema}.kind_state (kind, names) VALUES ('a', '{b,a}'), ('b', '{b,a}')";
+    let limit = |kind: &str, lane: &str| {
+        format!("INSERT INTO {{schema}}.limits (kind, lane, per_lane) VALUES ('{kind}', '{lane}', 0)")
+    };
     let changes = [
+        (limit("b", ""), vec![]),
+        (limit("a", ""), vec![1, 2, 3]),
+        (limit("a", "acme"), vec![2]),
+        (format!("{renamed}; {}", limit("b", "/shared")), vec![3]),
+        (format!("{}; UPDATE {{schema}}.limits SET changed_at = 'epoch'", limit("a", "")), vec![]),
+        ("DELETE FROM {schema}.live WHERE id = 1".into(), vec![1]),
+        ("UPDATE {schema}.live SET claimed_by = 'other' WHERE id = 2".into(), vec![2]),
+        ("UPDATE {schema}.live SET claim_expires_at = now() WHERE id = 3".into(), vec![3]),
         (cool("b", "acme"), vec![]),
         (cool("a", "acme"), vec![2]),
         (cool("", "/shared"), vec![3]),
@@ -152,5 +163,30 @@ fn a_stored_run_counts_from_its_start() {
         let id = if table == "journal" { "job_id" } else { "id" };
         let sql = format!("SELECT array_agg(date_part('epoch', claimed_at) ORDER BY {id}) FROM {{schema}}.{table}");
         assert_eq!(db.value::<Vec<f64>>(&sql), [0.0, 1.0, 2.0], "{outcome:?}");
+    }
+}
+
+#[test]
+fn a_job_that_is_given_back_has_had_a_run_of_no_length() {
+    let mut db = Db::new();
+    db.enqueue_one("a");
+    let run = db.fetch_ahead(None).jobs[0].id;
+    db.run("UPDATE {schema}.live SET claimed_at = 'epoch'");
+    db.settle_one(ME, Settlement { unstarted: true, ..bare(run, JournalEvent::Released) });
+    assert!(db.value::<bool>("SELECT at - claimed_at BETWEEN '0' AND '1 s' FROM {schema}.journal"));
+}
+
+#[test]
+fn a_task_joins_the_newest_job_of_its_key_unless_an_older_one_has_run() {
+    const ENQUEUE: &str = "SELECT {schema}.enqueue('a', dedup_key => 'k')";
+    for (has_run, joined) in [(false, 2), (true, 1)] {
+        let mut db = Db::new();
+        let runs = [1, 2].map(|_| {
+            db.run(ENQUEUE);
+            db.fetch_ahead(None).jobs[0].id
+        });
+        db.settle_one(ME, Settlement { unstarted: !has_run, ..bare(runs[0], JournalEvent::Released) });
+        db.settle_one(ME, Settlement { unstarted: true, ..bare(runs[1], JournalEvent::Released) });
+        assert_eq!(db.value::<i64>(ENQUEUE), joined);
     }
 }

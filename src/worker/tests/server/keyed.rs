@@ -55,8 +55,8 @@ impl Server {
         let fits = |(id, row): &(&i64, &Row)| {
             row.kind == kind && row.key.as_deref() == Some(key) && !row.is_claimed() && !skip.contains(id)
         };
-        let oldest = self.live.iter().filter(fits).min_by_key(|(id, row)| (row.created, **id));
-        oldest.map(|(id, row)| (*id, row.version.to_string()))
+        let order = |(id, row): &(&i64, &Row)| (row.is_ahead().then(|| -**id), row.created, **id);
+        self.live.iter().filter(fits).min_by_key(order).map(|(id, row)| (*id, row.version.to_string()))
     }
 
     fn candidate(&self, id: i64, version: String) -> Candidate {

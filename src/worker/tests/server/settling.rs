@@ -90,6 +90,7 @@ impl Server {
         row.visible = now + Duration::from_secs_f64(delay);
         row.version = version;
         row.start_by = row.start_by.filter(|_| it.unstarted);
+        row.ahead_run = row.ahead_run.filter(|_| it.unstarted);
         if outcome != JournalEvent::Released {
             row.carry = it.carry.as_ref().map(|json| json.get().to_owned()).or(row.carry.take());
             row.batch_limit = it.retry.batch_limit;

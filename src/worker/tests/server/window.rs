@@ -6,12 +6,12 @@ use crate::worker::queries::window::{CheckWindow, RecordStarts};
 use super::Server;
 
 impl Server {
-    /// Each cooldown holds up all jobs here.
+    /// Each cooldown holds up all jobs here, and new limits or the end of a lease none.
     pub(super) fn check_window(&self, check: &CheckWindow) -> Vec<RunId> {
         let cools_down = self.cooldowns.iter().any(|until| *until > self.now);
         let is_held_up = |id: &RunId| {
             let row = self.live.get(&id.job).filter(|row| row.is_of(id.run, &check.worker));
-            row.is_some_and(|row| row.cancel_requested || self.paused_kinds.contains(row.kind) || cools_down)
+            row.is_none_or(|row| row.cancel_requested || self.paused_kinds.contains(row.kind) || cools_down)
         };
         check.runs.iter().copied().filter(is_held_up).collect()
     }
