@@ -32,7 +32,7 @@ const OBEYS_WITHIN: Duration = ms(100);
 const HOUR: Duration = Duration::from_secs(3_600);
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Action {
+pub(super) enum Action {
     Nothing,
     Cancel,
     Pause,
@@ -118,10 +118,15 @@ struct Scene {
 
 pub(super) fn play(server: &Server, seed: u64) -> Outcomes<Vec<Breach>> {
     use Action::{Cancel, CoolDown, Kill, Nothing, PassDeadlines, Pause, Shutdown};
+    let action = Dice::scrambled(!seed).pick(&[Nothing, Cancel, Pause, CoolDown, PassDeadlines, Shutdown, Kill]);
+    play_action(server, seed, action)
+}
+
+pub(super) fn play_action(server: &Server, seed: u64, action: Action) -> Outcomes<Vec<Breach>> {
     let (site, mut dice) = (server.site()?, Dice::scrambled(seed));
     let database = Database::new(&site.dsn())?;
     let mut scene = Scene {
-        action: dice.pick(&[Nothing, Cancel, Pause, CoolDown, PassDeadlines, Shutdown, Kill]),
+        action,
         slots: dice.pick(&[1, 2, 4]),
         fetch_ahead: dice.pick(&[5, 1_000, 1_000]),
         lanes: dice.pick(&[0, 1, 1, 30]),

@@ -101,17 +101,18 @@ fn each_fault_is_noticed_with_a_busy_key() -> Outcomes {
 #[test]
 #[ignore = "scripts/check-random --planted plays them"]
 fn each_fault_is_noticed_in_a_backlog() -> Outcomes {
+    use super::backlogs::Action::{Kill, Nothing, PassDeadlines};
     let faults = [
-        (Check::Slots, "kinds_with_rate_or_order", "rule.lane_starts IS NOT NULL", "false"),
-        (Check::Attempts, "claim_by_turns", "ahead_run = CASE WHEN is_ahead", "ahead_run = CASE WHEN false"),
-        (Check::Deadline, "claim_by_turns", "IS TRUE, j.start_by,", "IS TRUE, NULL::timestamptz,"),
-        (Check::RunTime, "complete_jobs", "secs => slot_wait", "secs => 0"),
+        (Nothing, Check::Slots, "kinds_with_rate_or_order", "rule.lane_starts IS NOT NULL", "false"),
+        (Kill, Check::Attempts, "claim_by_turns", "ahead_run = CASE WHEN is_ahead", "ahead_run = CASE WHEN false"),
+        (PassDeadlines, Check::Deadline, "claim_by_turns", "IS TRUE, j.start_by,", "IS TRUE, NULL::timestamptz,"),
+        (Nothing, Check::RunTime, "complete_jobs", "secs => slot_wait", "secs => 0"),
     ];
-    let results = side_by_side(faults.into_iter(), |(check, function, right, wrong)| {
+    let results = side_by_side(faults.into_iter(), |(action, check, function, right, wrong)| {
         let server = Server::start()?;
         server.plant(function, right, wrong)?;
         for seed in 0..100 {
-            if super::backlogs::play(&server, seed)?.iter().any(|breach| breach.check == check) {
+            if super::backlogs::play_action(&server, seed, action)?.iter().any(|breach| breach.check == check) {
                 return Ok(());
             }
         }
