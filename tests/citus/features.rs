@@ -37,7 +37,11 @@ fn a_backlog_is_fetched_ahead_in_a_lane_and_without_one() {
             };
             let jobs = call!(queue.enqueue_many((0..500).map(job))).unwrap();
             let _worker = site.work();
-            jobs.iter().for_each(|job| site.await_status(job.id, JobStatus::Completed));
+            for job in jobs {
+                until("the job is completed", || {
+                    call!(queue.job(job.id)).unwrap().unwrap().status == JobStatus::Completed
+                });
+            }
         }
     });
 }
