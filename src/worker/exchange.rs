@@ -19,6 +19,7 @@ use std::time::{Duration, Instant};
 use tokio_postgres::error::SqlState;
 
 use super::claim::Claimer;
+use super::kinds::KindRule;
 use super::lease::doubt::JobsInDoubt;
 use super::queries::claim::Purpose;
 use super::queries::exchange::SettleAndClaim;
@@ -145,11 +146,7 @@ impl Exchanger {
                 config.concurrency / 2 >= config.least_beside
                     && config.drain.is_none()
                     && config.shared_slots.is_none()
-                    && cx
-                        .rules
-                        .kinds
-                        .iter()
-                        .all(|kind| kind.cap.is_none() && kind.reserved == 0 && kind.batch.is_none())
+                    && cx.rules.kinds.iter().all(KindRule::takes_any_slot)
                     && self.claimer.has_plain_backlog(cx)
             }
         };

@@ -43,6 +43,11 @@ pub(crate) struct KindRule {
 }
 
 impl KindRule {
+    /// True if each job takes one slot, and the kind has neither a cap nor reserved slots.
+    pub(crate) fn takes_any_slot(&self) -> bool {
+        self.cap.is_none() && self.reserved == 0 && self.batch.is_none()
+    }
+
     /// No job may start before the server knows these rules.
     pub(crate) fn needs_declaration(&self) -> bool {
         !self.limits.is_none() || self.attempts.is_some() || self.follow_up.is_some() || !self.formerly.is_empty()

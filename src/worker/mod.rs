@@ -227,9 +227,8 @@ impl Rules {
     ///
     /// Caps, reserved slots and batches count slots. And a job that has one attempt must not run again after a crash.
     pub(crate) fn may_fetch_ahead(&self, kind: usize) -> bool {
-        let is_plain = |rule: &KindRule| rule.cap.is_none() && rule.reserved == 0 && rule.batch.is_none();
         self.config.fetch_ahead > 0
-            && self.kind(kind).is_some_and(is_plain)
+            && self.kind(kind).is_some_and(KindRule::takes_any_slot)
             && !self.policy_of(Some(kind)).is_last_attempt(0)
     }
 

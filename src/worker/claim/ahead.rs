@@ -96,8 +96,7 @@ impl Claimer {
         }
         let window = cx.runs.window_size(cx.now);
         let has_kind = (0..cx.rules.kinds.len()).any(|kind| self.has_backlog(cx, kind) && self.may_wait(cx, kind));
-        let portion = (cx.rules.config.concurrency + window) / PORTIONS;
-        (window > 0 && has_kind).then(|| portion.clamp(1, self.largest_portion(cx)))
+        (window > 0 && has_kind).then(|| whole_portion(cx, window).min(self.largest_portion(cx)))
     }
 
     pub(in crate::worker) fn largest_portion(&self, cx: &WorkerContext) -> usize {
@@ -138,7 +137,7 @@ impl Claimer {
         self.permitted_for(cx, floor, PERMIT)
     }
 
-    /// The permit `lasts` so long if no other kind has jobs.
+    /// `lasts` is the lifetime of the permit while no other kind has jobs.
     fn permitted_for(&self, cx: &WorkerContext, floor: Floor, mut lasts: Duration) -> Option<Vec<usize>> {
         let permit = self.ahead.permits.get(floor.index())?.as_ref()?;
         let mut permitted = Vec::new();
@@ -183,7 +182,7 @@ impl Claimer {
     }
 
     pub(super) fn count_portion(&mut self, cx: &WorkerContext, floor: Floor, asked: usize, got: usize) {
-        let portion = ((cx.rules.config.concurrency + cx.runs.window_size(cx.now)) / PORTIONS).max(1);
+        let portion = whole_portion(cx, cx.runs.window_size(cx.now));
         // A priority that has no more jobs needs no more turns, however small its claim was.
         let paid = if got < asked { asked.max(portion) } else { asked };
         self.ahead.priorities.portion_claimed(floor, paid, got, portion);
@@ -216,4 +215,9 @@ impl Claimer {
     fn has_backlog(&self, cx: &WorkerContext, kind: usize) -> bool {
         self.readiness.state(kind, cx.now) == State::Backlog || self.is_searching(kind)
     }
+}
+
+/// The size of a portion with this window, before the bound on a single claim.
+fn whole_portion(cx: &WorkerContext, window: usize) -> usize {
+    ((cx.rules.config.concurrency + window) / PORTIONS).max(1)
 }

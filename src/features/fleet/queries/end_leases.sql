@@ -1,7 +1,7 @@
 -- end_leases: let the leases of a worker end now, unless it is live. Recovery does the rest.
--- $1 worker text Rows: one: is_live bool; claims bigint (the jobs that it has); skipped bigint
--- (those that recovery could not lock); holder int (the process that locks one of those, if it is
--- known).
+--   $1 worker text
+-- Rows: one: is_live bool; claims bigint (the jobs that it has); skipped bigint (those that
+--   recovery could not lock); holder int (the process that locks one of those, if it is known).
 -- Locks: FOR UPDATE SKIP LOCKED; never waits.  Index: live_lease, all of it; live_pkey;
 --   worker_pkey.
 WITH asked AS MATERIALIZED (

@@ -3,11 +3,13 @@
 --   $2 most int           rows per pass
 --   $3 worker text        this worker, whose own claims are left alone
 -- Rows: id, run_count, kind, failure_count (before this failure), claimed_by, at (now); the longest expired first.
--- resets   only failures in a row count for its kind, and the lost run has stored a step. Then
--- failure_count is 0 attempts, delay (after this failure), least_delay, jitter   the policy of its
--- kind. Without a delay, it has the default one Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits.
--- Locked rows do not count, so they hide no other claims. It finds those that only signals or steps
--- hold, so that recover.sql can make their senders give way.
+--   resets   only failures in a row count for its kind, and the lost run has stored a step. Then
+--     failure_count is 0
+--   attempts, delay (after this failure), least_delay, jitter   the policy of its kind. Without a
+--     delay, it has the default one
+-- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits. Locked rows do not count, so they hide no
+--   other claims. It finds those that only signals or steps hold, so that recover.sql can make
+--   their senders give way.
 -- Index: live_lease, policy_pkey; journal_step for such kinds.
 SELECT s.id, s.run_count, s.kind, f.failure_count, s.claimed_by, now() AS at, r.resets,
   p.attempts, p.delays[least(greatest(f.failure_count, 0), cardinality(p.delays) - 1) + 1] AS delay, p.least_delay, p.jitter
