@@ -26,6 +26,9 @@ jobs:
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v7
+        with:
+          # The check of widths tells new lines from old ones.
+          fetch-depth: 0
       - run: rustup toolchain install "$RUST_OF_LINTS" --profile minimal --component clippy,rustfmt
       - run: rustup default "$RUST_OF_LINTS"
       - run: .ci/run
