@@ -32,7 +32,7 @@ BEGIN
         SELECT FROM limits rule
         WHERE rule.kind = ANY (coalesce(own.names, ARRAY[own.kind]))
           AND (rule.ordered OR rule.lane_starts IS NOT NULL OR rule.kind_starts IS NOT NULL)
-        OFFSET 0));
+        {hint.keep_subquery}));
 END
 $venturi_kinds_with_rate_or_order$;
 

@@ -23,6 +23,11 @@ fn literals() -> HashMap<String, String> {
     all.extend(JournalEvent::ALL.map(|event| ("event", event.as_str(), event.code().into())));
     // The events above it are steps, signals and children. The index `journal_step` has this bound.
     all.push(("event", "before_steps", JournalEvent::CancelRequested.code().into()));
+    // `kind_state.needs`: what a claim has to check for a kind. `limits` also stands for a
+    // cooldown. A greater number is for a feature that this code does not know.
+    all.extend([("needs", "nothing", 0), ("needs", "limits", 1)]);
+    // `live.losses`: a job that was lost with its worker so often in a row is a suspect.
+    all.push(("losses", "of_suspect", 2));
     let placeholder = |group, name: &str| format!("{group}.{}", name.to_lowercase().replace('-', "_"));
     all.into_iter().map(|(group, name, number)| (placeholder(group, name), number.to_string())).collect()
 }

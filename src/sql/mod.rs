@@ -7,6 +7,7 @@
 pub(crate) mod citus;
 pub(crate) mod client;
 pub(crate) mod code;
+mod hints;
 pub(crate) mod interest;
 pub(crate) mod job_rows;
 pub(crate) mod news;

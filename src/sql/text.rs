@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use super::{code, text_form};
+use super::{code, hints, text_form};
 use crate::connection::database::SchemaName;
 
 /// Says how much this code knows about kinds. It leaves the jobs of a kind alone whose `kind_state.needs` is greater.
@@ -190,7 +190,7 @@ pub(crate) fn with_part(sql: &str, place: &str, part: &str) -> String {
     whole + rest
 }
 
-/// Puts the schema and the numbers of [`code`] into a template.
+/// Puts the schema, the numbers of [`code`] and the [`hints`] into a template.
 ///
 /// `{schema}` and `{channel}` (which has the schema's name) become a quoted identifier, `{schema_in_text}` the same inside an
 /// `E'…'` literal. All in one pass, so that a name that looks like a place stays a name.
@@ -207,7 +207,7 @@ pub(crate) fn render(template: &str, schema: &SchemaName) -> String {
         "schema" | "channel" => Some(quoted.as_str()),
         "schema_in_text" => Some(in_text.as_str()),
         "known_needs" => Some(needs.as_str()),
-        _ => code::literal(place),
+        _ => code::literal(place).or_else(|| hints::sql(place)),
     };
     let mut sql = String::with_capacity(template.len() + 256);
     let mut rest = template;

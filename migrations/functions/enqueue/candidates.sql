@@ -98,11 +98,11 @@ BEGIN
     IF wait THEN
       PERFORM give_way(pending.id, key_lock => NULL);
       SELECT job.id INTO held FROM live job
-      WHERE job.id = pending.id AND job.state + 0 < {state.claimed}
+      WHERE job.id = pending.id AND job.state {hint.no_index} < {state.claimed}
       FOR UPDATE;
     ELSE
       SELECT job.id INTO held FROM live job
-      WHERE job.id = pending.id AND job.state + 0 < {state.claimed}
+      WHERE job.id = pending.id AND job.state {hint.no_index} < {state.claimed}
       FOR UPDATE SKIP LOCKED;
       IF held IS NULL THEN
         answer := 'busy';

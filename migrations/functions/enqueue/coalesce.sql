@@ -79,7 +79,7 @@ BEGIN
           AND later.priority = each_of.priority
           AND later.lane = own.lane
           AND (later.created_at, later.id) > (own.created_at, job)
-        OFFSET 0) ready
+        {hint.keep_subquery}) ready
       UNION ALL
       -- Delayed jobs. One that is due sooner runs first anyway.
       SELECT FROM live later
@@ -90,8 +90,8 @@ BEGIN
         AND later.state > {state.ready}
         AND later.run_count = 0
         AND later.lane > ''
-        AND later.id + 0 > job
-      OFFSET 0) later);
+        AND later.id {hint.no_index} > job
+      {hint.keep_subquery}) later);
 END
 $venturi_is_followed_in_order$;
 

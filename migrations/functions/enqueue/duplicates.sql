@@ -65,7 +65,7 @@ LANGUAGE plpgsql STABLE
 AS $venturi_last_run_has_failed$
 BEGIN
   RETURN (
-    SELECT e.event IN ({event.retried}, {event.stale_recovered}) FROM journal e, generate_series(1, (SELECT 1)) in_order
+    SELECT e.event IN ({event.retried}, {event.stale_recovered}) FROM journal e, {hint.in_index_order}
     WHERE e.job_id = job AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT 1);
 END
 $venturi_last_run_has_failed$;

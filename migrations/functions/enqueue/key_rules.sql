@@ -36,7 +36,7 @@ BEGIN
       FROM once call
       WHERE call.kind = known.name COLLATE "C"
         AND call.key = unique_key COLLATE "C"
-      OFFSET 0) call
+      {hint.keep_subquery}) call
     WHERE call.job_id <> job
       AND (call.expires_at > clock_timestamp() AND call.is_over IS NULL
         OR holds_key(call.job_id, call.key, until_ended => true))
@@ -62,7 +62,7 @@ BEGIN
   -- A wait stores its step only when it is over.
   RETURN (
     SELECT run.waits <> '[]'
-    FROM journal run, generate_series(1, (SELECT 1)) in_order
+    FROM journal run, {hint.in_index_order}
     WHERE run.job_id = job
       AND run.claimed_by IS NOT NULL
     ORDER BY run.run_no DESC
@@ -111,7 +111,7 @@ BEGIN
     (SELECT own.status = {status.dead} AND own.cancel_requested_at IS NULL
      FROM finished own
      WHERE own.id = latest
-       AND own.status + 0 > {status.completed}));
+       AND own.status {hint.no_index} > {status.completed}));
 END
 $venturi_chain_goes_on$;
 
@@ -171,8 +171,8 @@ BEGIN
     SELECT own.id, own.kind, own.dedup_key, own.lane, own.created_at
     FROM finished own
     WHERE own.id = given.id
-      AND own.status + 0 > {status.completed}
-    OFFSET 0) job
+      AND own.status {hint.no_index} > {status.completed}
+    {hint.keep_subquery}) job
   WHERE job.dedup_key IS NOT NULL
   -- All callers lock the markers in this order, so that none can deadlock.
   ORDER BY job.kind, job.dedup_key, task_at DESC, job.id DESC

@@ -32,9 +32,9 @@ BEGIN
     CROSS JOIN LATERAL (
       SELECT o.job_id FROM once o
       WHERE o.kind = kind.name COLLATE "C" AND o.key = once_key COLLATE "C"
-      OFFSET 0) o
+      {hint.keep_subquery}) o
     GROUP BY o.job_id
-    ORDER BY EXISTS (SELECT FROM live l WHERE l.id = o.job_id OFFSET 0) DESC, o.job_id DESC);
+    ORDER BY EXISTS (SELECT FROM live l WHERE l.id = o.job_id {hint.keep_subquery}) DESC, o.job_id DESC);
 END
 $venturi_key_holders$;
 
@@ -47,9 +47,9 @@ BEGIN
   FROM unnest(key_holders(names, once_key)) earlier (id)
   -- A completed job has left the IDs of its signals already.
   WHERE EXISTS (
-      SELECT FROM finished f WHERE f.id = earlier.id AND f.status + 0 > {status.completed} OFFSET 0)
+      SELECT FROM finished f WHERE f.id = earlier.id AND f.status {hint.no_index} > {status.completed} {hint.keep_subquery})
     OR EXISTS (
-      SELECT FROM live l WHERE l.id = earlier.id AND l.cancel_requested_at IS NOT NULL OFFSET 0);
+      SELECT FROM live l WHERE l.id = earlier.id AND l.cancel_requested_at IS NOT NULL {hint.keep_subquery});
   UPDATE once o SET job_id = job, lane = its_lane, is_over = true
   WHERE o.kind = ANY (names COLLATE "C") AND o.key = once_key COLLATE "C";
 END

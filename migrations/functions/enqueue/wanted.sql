@@ -42,7 +42,7 @@ DECLARE
 BEGIN
   PERFORM set_config('venturi.tried_jobs', (tried + 1)::text, true);
   PERFORM FROM live own
-  WHERE own.id = job AND own.state + 0 < {state.claimed}
+  WHERE own.id = job AND own.state {hint.no_index} < {state.claimed}
   FOR NO KEY UPDATE SKIP LOCKED;
   IF FOUND THEN
     RETURN true;
@@ -52,7 +52,7 @@ BEGIN
   SELECT own.id, txid_current(), own.run_count
   FROM live own
   WHERE own.id = job
-    AND own.state + 0 < {state.claimed}
+    AND own.state {hint.no_index} < {state.claimed}
     -- A key that is not busy is free at the next try.
     AND (own.visible_at < clock_timestamp() - interval '0.5 s') IS TRUE
     -- One job at a time, or a key would get more and more of them while workers prefer other work.
@@ -65,7 +65,7 @@ BEGIN
         AND other.priority <= own.priority
         AND other.visible_at < clock_timestamp()
         AND is_wanted(other.id, other.run_count)
-      OFFSET 0)
+      {hint.keep_subquery})
   ON CONFLICT DO NOTHING;
   RETURN false;
 END

@@ -109,12 +109,12 @@ BEGIN
       SELECT * FROM (
         SELECT t.ctid, t.xmax, t.lane, t.due, t.since, t.checked_at, t.job_ids[1] AS id FROM turn t
         WHERE t.kind = of_kind AND t.priority = of_priority AND t.due BETWEEN to_timestamp(backlog.first_turn - 0.000001) AND surveyed_at
-        ORDER BY t.due OFFSET 0) t
+        ORDER BY t.due {hint.keep_subquery}) t
       WHERE lock_lane(of_kind, NULL, t.lane) LIMIT jobs) t
     CROSS JOIN LATERAL (
       SELECT j.ctid FROM live j
       WHERE j.id = t.id AND ((j.state, j.kind, j.priority, j.lane, j.created_at) = ({state.ready_in_lane}, of_kind, of_priority, t.lane, t.since)) IS TRUE
-        AND j.id <> ALL (claim.skip) AND j.losses < 2
+        AND j.id <> ALL (claim.skip) AND j.losses < {losses.of_suspect}
       FOR NO KEY UPDATE SKIP LOCKED) j
     WHERE l.ordered IS NOT TRUE AND coalesce(l.in_all, l.lane_starts, l.kind_starts) IS NULL
       -- A lane that was checked after the survey may have turns for other priorities. So may one after the clock was set back.
@@ -123,7 +123,7 @@ BEGIN
       AND t.xmax = 0
       AND (NOT EXISTS (SELECT FROM limits o WHERE o.kind = of_kind AND o.lane > '') OR ruling_name(ARRAY[of_kind], t.lane) IS NULL)
       AND (NOT EXISTS (SELECT FROM cooling_lanes(ARRAY[of_kind], at)) OR cooldown_of(ARRAY[of_kind], t.lane, at) IS NULL)) r
-  WHERE NOT EXISTS (SELECT FROM kind_state s WHERE s.kind = of_kind AND (num_nonnulls(s.paused_at, s.names) > 0 OR s.cools_until > at OR s.needs > 1));
+  WHERE NOT EXISTS (SELECT FROM kind_state s WHERE s.kind = of_kind AND (num_nonnulls(s.paused_at, s.names) > 0 OR s.cools_until > at OR s.needs > {needs.limits}));
   IF cardinality(turns) IS DISTINCT FROM jobs THEN
     RETURN;
   END IF;
@@ -138,7 +138,7 @@ BEGIN
       FROM (
         SELECT j.*, CASE WHEN most IS NOT NULL THEN r.claims END AS claims
         FROM jobs_of_turn(of_kind, of_priority, t.lane, t.since, t.job_ids, t.job_ages) j, runs_in_own_lane(of_kind, t.lane, t.running_since) r
-        OFFSET 0) n)
+        {hint.keep_subquery}) n)
     WHERE t.ctid = ANY (turns)
     RETURNING t.lane, t.misses)
   SELECT ARRAY(SELECT m.lane FROM moved m WHERE m.misses = 0) INTO served;

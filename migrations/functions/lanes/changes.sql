@@ -85,7 +85,7 @@ BEGIN
     RETURN NULL;
   ELSIF TG_NAME ^@ 'names_changed' THEN
     -- Only a restore inserts a row with names that is marked already. Its limits may be still to come, so the mark has to stay.
-    IF OLD.names IS DISTINCT FROM NEW.names AND NOT (TG_OP = 'INSERT' AND NEW.needs > 0) THEN
+    IF OLD.names IS DISTINCT FROM NEW.names AND NOT (TG_OP = 'INSERT' AND NEW.needs > {needs.nothing}) THEN
       PERFORM mark_limited(names_of(coalesce(NEW.kind, OLD.kind))), note_rules(coalesce(NEW.kind, OLD.kind), '');
     END IF;
   ELSIF NOT NEW.declared AND (OLD.kind, OLD.lane) = (NEW.kind, NEW.lane)
@@ -167,7 +167,7 @@ BEGIN
   locked AS (
     SELECT l.tids FROM (
       SELECT c.lane, array_agg(c.tid) AS tids FROM (TABLE oldest UNION ALL TABLE newest) c
-      GROUP BY c.lane ORDER BY min(c.place), c.lane OFFSET 0) l
+      GROUP BY c.lane ORDER BY min(c.place), c.lane {hint.keep_subquery}) l
     WHERE lock_lane(queue.kind, queue.names, l.lane) LIMIT 2 * most),
   taken AS (DELETE FROM lane_change c WHERE c.ctid = ANY (ARRAY(SELECT unnest(l.tids) FROM locked l)) RETURNING c.*),
   -- A lane may have older jobs whose changes were not read, so its search begins where the reading has stopped.
@@ -205,6 +205,6 @@ AS $venturi_changes_behind$
     SELECT c.xid, c.lane, c.sweeps FROM lane_change c
     WHERE c.kind = of_kind AND c.priority = of_priority
       AND c.xid BETWEEN coalesce(o.xid, first, 0) AND coalesce(o.xid, 9223372036854775807)
-    ORDER BY c.xid OFFSET 0) c
+    ORDER BY c.xid {hint.keep_subquery}) c
   WHERE o.xid IS NULL OR o.xid < first
 $venturi_changes_behind$;

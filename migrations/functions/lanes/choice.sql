@@ -25,7 +25,7 @@ BEGIN
   FROM (
     -- A job counts as old as the oldest one behind it, so each queue keeps the order of its turns.
     SELECT v.priority, v.visit, j.id IS NOT NULL AS is_job, min(least(j.created_at, v.unseen)) OVER rest AS age, count(j.id) OVER rest AS behind,
-      (j.id, j.created_at, v.scope, v.visit, v.place, v.places, v.starts, j.ctid, j.losses > 1, (j.start_by < at) IS TRUE,
+      (j.id, j.created_at, v.scope, v.visit, v.place, v.places, v.starts, j.ctid, j.losses >= {losses.of_suspect}, (j.start_by < at) IS TRUE,
        j.round = v.depth, 1 IN (count(j.id) OVER rest, count(j.id) FILTER (WHERE v.due <= crowded[-v.place]) OVER rest))::claim_offer AS offer
     FROM (
       SELECT v.*, v.ordinality::int AS visit, coalesce(v.names[1], v.kind) AS name,
@@ -41,14 +41,14 @@ BEGIN
           SELECT j.ctid, j.id, j.created_at, j.losses, j.start_by FROM live j
           WHERE v.lane > '' AND j.state = {state.ready_in_lane} AND j.kind = v.kind AND j.priority = v.priority AND j.lane = v.lane
             AND j.created_at BETWEEN v.since AND coalesce(v.first_at, 'infinity') AND j.id = coalesce(v.first_id, j.id)
-            AND j.id <> ALL (claim.skip) AND (claim.suspect OR j.losses < 2)
+            AND j.id <> ALL (claim.skip) AND (claim.suspect OR j.losses < {losses.of_suspect})
             AND (j.xmax = 0 OR NOT may_be_held(j.id, j.dedup_key) OR lock_or_want(j.id))
           ORDER BY j.created_at, j.id LIMIT v.depth FOR NO KEY UPDATE SKIP LOCKED) in_lane
         UNION ALL
         SELECT * FROM (
           SELECT j.ctid, j.id, j.created_at, j.losses, j.start_by FROM live j
           WHERE v.lane = '' AND j.state = {state.ready} AND j.kind = v.kind AND j.priority = v.priority AND j.created_at >= v.since
-            AND coalesce(j.lane, '') = '' AND j.id <> ALL (claim.skip) AND (claim.suspect OR j.losses < 2)
+            AND coalesce(j.lane, '') = '' AND j.id <> ALL (claim.skip) AND (claim.suspect OR j.losses < {losses.of_suspect})
             AND (j.xmax = 0 OR NOT may_be_held(j.id, j.dedup_key) OR lock_or_want(j.id))
           ORDER BY j.created_at, j.id LIMIT v.depth FOR NO KEY UPDATE SKIP LOCKED) in_none
         LIMIT least(v.depth, v.places, v.starts::bigint + claim.spare)) j) j ON true

@@ -334,7 +334,7 @@ BEGIN
       ahead_run = CASE WHEN is_ahead THEN least(j.run_count, 2147483646) + 1 END
     WHERE j.ctid = ANY (tids)
     RETURNING j.id, j.run_count, j.kind, j.priority, j.created_at, j.visible_at, j.claimed_at, (j.start_by < j.claimed_at) IS TRUE, j.start_by,
-      j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses > 1,
+      j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses >= {losses.of_suspect},
       coalesce(j.payload, CASE
         WHEN is_ahead THEN payload_within_budget(j.id)
         ELSE (SELECT p.body FROM payload p WHERE p.job_id = j.id)

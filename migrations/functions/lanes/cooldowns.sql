@@ -9,7 +9,7 @@ AS $venturi_cooldown_of$
 BEGIN
   RETURN (
     SELECT max(s.cools_until) FROM unnest(CASE WHEN lane ^@ '/' THEN '{""}' ELSE names END) n (kind)
-    CROSS JOIN LATERAL (SELECT s.cools_until FROM lane s WHERE s.kind = n.kind AND s.lane = lane OFFSET 0) s
+    CROSS JOIN LATERAL (SELECT s.cools_until FROM lane s WHERE s.kind = n.kind AND s.lane = lane {hint.keep_subquery}) s
     WHERE s.cools_until > at);
 END
 $venturi_cooldown_of$;

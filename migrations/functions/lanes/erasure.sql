@@ -8,7 +8,7 @@ DECLARE
   mark CONSTANT text := 'by erase_lane';
 BEGIN
   RETURN its_note IS NOT DISTINCT FROM mark OR EXISTS (
-    SELECT FROM journal e WHERE e.job_id = job AND e.run_no + 0 = run AND e.event + 0 = {event.cancel_requested} AND e.note || '' = mark);
+    SELECT FROM journal e WHERE e.job_id = job AND e.run_no {hint.no_index} = run AND e.event {hint.no_index} = {event.cancel_requested} AND e.note || '' = mark);
 END
 $venturi_is_being_erased$;
 

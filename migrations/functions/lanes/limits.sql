@@ -19,7 +19,7 @@ AS $venturi_ruling_name$
 BEGIN
   RETURN (
     SELECT n.kind FROM unnest(names) WITH ORDINALITY n (kind, nth)
-    CROSS JOIN LATERAL (SELECT l.declared, l.changed_at FROM limits l WHERE l.kind = n.kind AND l.lane = lane OFFSET 0) l
+    CROSS JOIN LATERAL (SELECT l.declared, l.changed_at FROM limits l WHERE l.kind = n.kind AND l.lane = lane {hint.keep_subquery}) l
     ORDER BY l.declared, CASE WHEN NOT l.declared THEN l.changed_at END DESC, n.nth LIMIT 1);
 END
 $venturi_ruling_name$;
@@ -55,7 +55,7 @@ AS $venturi_rules_of_lane$
   FROM (SELECT) one
   LEFT JOIN limits_of(names, '') k ON true
   LEFT JOIN limits_of(names, of_lane) o ON true
-  OFFSET 0
+  {hint.keep_subquery}
 $venturi_rules_of_lane$;
 
 -- When the running jobs of a kind in a lane were claimed, the earliest first. None may have been claimed before `since`.
@@ -76,9 +76,9 @@ AS $venturi_runs_in_shared_lane$
 #variable_conflict use_variable
 BEGIN
   RETURN ARRAY(
-    SELECT j.claimed_at FROM live j, generate_series(1, (SELECT 1)) in_order
+    SELECT j.claimed_at FROM live j, {hint.in_index_order}
     WHERE j.lane = lane AND j.state = {state.claimed} AND j.lane >= '/' AND j.lane < '0' AND j.claimed_at >= since
-    ORDER BY j.claimed_at LIMIT (SELECT NULL::int));
+    ORDER BY j.claimed_at LIMIT {hint.all_rows});
 END
 $venturi_runs_in_shared_lane$;
 
@@ -140,7 +140,7 @@ AS $venturi_resumed_at$
 BEGIN
   RETURN (
     SELECT coalesce(max(s.released_at), '-infinity') FROM unnest(names) n (kind)
-    CROSS JOIN LATERAL (SELECT s.released_at FROM lane s WHERE s.kind = n.kind AND s.lane = lane OFFSET 0) s);
+    CROSS JOIN LATERAL (SELECT s.released_at FROM lane s WHERE s.kind = n.kind AND s.lane = lane {hint.keep_subquery}) s);
 END
 $venturi_resumed_at$;
 
@@ -153,7 +153,7 @@ BEGIN
   RETURN (
     SELECT max(f.finished_at) FROM unnest(names) n (kind)
     CROSS JOIN LATERAL (
-      SELECT f.finished_at FROM finished f, generate_series(1, (SELECT 1)) in_order
+      SELECT f.finished_at FROM finished f, {hint.in_index_order}
       WHERE f.kind = n.kind AND f.lane BETWEEN lane AND lane AND f.status = {status.dead} AND f.lane > ''
         AND f.cancel_requested_at IS NULL
       ORDER BY f.lane DESC, f.finished_at DESC LIMIT 1) f);
@@ -284,12 +284,12 @@ BEGIN
     IF EXISTS (SELECT FROM limits l WHERE l.kind = ANY (names))
         OR EXISTS (SELECT FROM kind_state s WHERE s.kind = name AND s.cools_until IS NOT NULL) THEN
       INSERT INTO kind_state AS s (kind, needs, unmarked) VALUES (name, 1, true)
-        ON CONFLICT ON CONSTRAINT kind_state_pkey DO UPDATE SET needs = 1, unmarked = true WHERE s.needs < 1;
+        ON CONFLICT ON CONSTRAINT kind_state_pkey DO UPDATE SET needs = {needs.limits}, unmarked = true WHERE s.needs < {needs.limits};
       IF FOUND THEN
         PERFORM mark_runs(ARRAY[name]);
       END IF;
     ELSE
-      UPDATE kind_state s SET needs = 0 WHERE s.kind = name AND s.needs = 1;
+      UPDATE kind_state s SET needs = {needs.nothing} WHERE s.kind = name AND s.needs = {needs.limits};
     END IF;
     PERFORM wake_workers(name);
   END LOOP;

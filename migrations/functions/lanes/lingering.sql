@@ -6,15 +6,15 @@ CREATE OR REPLACE FUNCTION {schema}.first_ready_jobs(of_kind text, of_priority i
 RETURNS TABLE (id bigint, state smallint, created_at timestamptz, visible_at timestamptz, start_by timestamptz, losses smallint)
 LANGUAGE sql STABLE
 AS $venturi_first_ready_jobs$
-  (SELECT j.id, j.state, j.created_at, j.visible_at, j.start_by, j.losses FROM live j, generate_series(1, (SELECT 1)) in_order
+  (SELECT j.id, j.state, j.created_at, j.visible_at, j.start_by, j.losses FROM live j, {hint.in_index_order}
    WHERE of_lane = '' AND j.state = {state.ready} AND j.kind = of_kind AND j.priority = of_priority
    ORDER BY j.created_at, j.id LIMIT size)
   UNION ALL
-  (SELECT j.id, j.state, j.created_at, j.visible_at, j.start_by, j.losses FROM live j, generate_series(1, (SELECT 1)) in_order
+  (SELECT j.id, j.state, j.created_at, j.visible_at, j.start_by, j.losses FROM live j, {hint.in_index_order}
    WHERE of_lane IS NULL AND j.state = {state.ready_in_lane} AND j.kind = of_kind AND j.priority = of_priority
    ORDER BY j.lane, j.created_at, j.id LIMIT size)
   UNION ALL
-  (SELECT j.id, j.state, j.created_at, j.visible_at, j.start_by, j.losses FROM live j, generate_series(1, (SELECT 1)) in_order
+  (SELECT j.id, j.state, j.created_at, j.visible_at, j.start_by, j.losses FROM live j, {hint.in_index_order}
    WHERE of_lane > '' AND j.state = {state.ready_in_lane} AND j.kind = of_kind AND j.priority = of_priority AND j.lane = of_lane
    ORDER BY j.created_at, j.id LIMIT size)
 $venturi_first_ready_jobs$;
@@ -23,7 +23,7 @@ $venturi_first_ready_jobs$;
 CREATE OR REPLACE FUNCTION {schema}.lingered_at(visible_at timestamptz, losses smallint, linger double precision) RETURNS timestamptz
 LANGUAGE sql STABLE
 AS $venturi_lingered_at$
-  SELECT visible_at + make_interval(secs => CASE WHEN losses < 2 THEN linger ELSE 0 END)
+  SELECT visible_at + make_interval(secs => CASE WHEN losses < {losses.of_suspect} THEN linger ELSE 0 END)
 $venturi_lingered_at$;
 
 -- When a job has used half of the time to its deadline.
@@ -175,14 +175,14 @@ BEGIN
     WHERE ids IS NULL
     UNION ALL
     SELECT j.id, j.state, j.created_at, j.visible_at, j.start_by, j.losses FROM live j
-    WHERE j.id = ANY (ids) AND j.state + 0 IN ({state.ready}, {state.ready_in_lane}) AND array_position(kinds, j.kind) > 0
-      AND j.priority + 0 BETWEEN 0 AND 2) j;
+    WHERE j.id = ANY (ids) AND j.state {hint.no_index} IN ({state.ready}, {state.ready_in_lane}) AND array_position(kinds, j.kind) > 0
+      AND j.priority {hint.no_index} BETWEEN 0 AND 2) j;
   IF ids IS NULL AND waiting >= enough OR waiting / 2 > size THEN
     ready := NULL;
   END IF;
   -- Lanes can only make the batch later, so they are read when it would be due without them.
   IF in_lanes AND (waiting >= enough OR least(due, urgent) <= at)
-      AND (EXISTS (SELECT FROM kind_state s WHERE s.kind = ANY (names) AND s.needs = 1)
+      AND (EXISTS (SELECT FROM kind_state s WHERE s.kind = ANY (names) AND s.needs = {needs.limits})
            OR EXISTS (SELECT FROM cooling_lanes(names || ''::text, at))) THEN
     SELECT * INTO waiting, due, urgent FROM lingering_in_all_lanes(kinds, names, enough, linger, pace.starts IS NOT NULL, at);
   END IF;
@@ -212,7 +212,7 @@ BEGIN
       CROSS JOIN generate_series(0, 2) level (priority)
       CROSS JOIN LATERAL (
         SELECT job.id
-        FROM live job, generate_series(1, (SELECT 1)) in_order
+        FROM live job, {hint.in_index_order}
         WHERE job.state = {state.ready_in_lane}
           AND job.kind = name.kind AND job.priority = level.priority
           AND job.lane >= '/' AND job.lane < '0'

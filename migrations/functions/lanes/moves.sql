@@ -97,7 +97,7 @@ BEGIN
     EXIT WHEN clock_timestamp() > deadline;
   END LOOP;
   RETURN FOUND AND EXISTS (
-    SELECT FROM (SELECT s.names FROM kind_state s WHERE s.kind = ANY (kinds) AND s.is_parting OFFSET 0) s
+    SELECT FROM (SELECT s.names FROM kind_state s WHERE s.kind = ANY (kinds) AND s.is_parting {hint.keep_subquery}) s
     WHERE NOT has_other_version(s.names, kept_names(s.names)));
 END
 $venturi_continue_moves$;

@@ -29,8 +29,8 @@ DECLARE
   former text;
 BEGIN
   SELECT min(s.kind) INTO former FROM declaration d
-  LEFT JOIN LATERAL (SELECT s.kind FROM kind_state s WHERE s.kind = ANY (d.names) AND s.is_parting OFFSET 0) s ON true
-  WHERE d.kind = kind AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker AND w.expires_at > now() OFFSET 0)
+  LEFT JOIN LATERAL (SELECT s.kind FROM kind_state s WHERE s.kind = ANY (d.names) AND s.is_parting {hint.keep_subquery}) s ON true
+  WHERE d.kind = kind AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker AND w.expires_at > now() {hint.keep_subquery})
   HAVING bool_and(coalesce(s.kind <> ALL (own), false));
   IF former IS NOT NULL THEN
     -- The client must not retry by itself, because its values may come from the wrong limits.

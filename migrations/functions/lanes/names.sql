@@ -10,7 +10,7 @@ BEGIN
     SELECT
     FROM declaration d
     WHERE d.kind = kind
-      AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker OFFSET 0));
+      AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker {hint.keep_subquery}));
 END
 $venturi_is_declared$;
 
@@ -37,8 +37,8 @@ BEGIN
       WHERE EXISTS (
         SELECT
         FROM unnest(d.workers) declarer (name)
-        WHERE EXISTS (SELECT FROM worker w WHERE w.name = declarer.name OFFSET 0)
-        OFFSET 0))
+        WHERE EXISTS (SELECT FROM worker w WHERE w.name = declarer.name {hint.keep_subquery})
+        {hint.keep_subquery}))
     SELECT array_agg(n.name ORDER BY n.nth, n.name)
     FROM (SELECT r.name, max(r.nth) AS nth FROM reached r WHERE r.nth > 0 GROUP BY r.name) n);
 END

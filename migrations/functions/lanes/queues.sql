@@ -30,13 +30,13 @@ BEGIN
       (q.place, q.kind, q.priority, q.names, q.limited, c.xid, t.due, j.created_at,
        CASE WHEN q.room > 0 THEN least(j.created_at, CASE WHEN t.due <= at THEN t.since END) END)::claim_queue AS queue
     FROM (
-      SELECT 3 * k.nth::int - 2 + p.priority AS place, k.kind, p.priority, s.names, coalesce(s.needs = 1, false) AS limited, s.cools_until,
-        CASE WHEN s.paused_at IS NOT NULL OR s.cools_until > at OR s.needs > 1 OR p.priority < claim.floor THEN 0
+      SELECT 3 * k.nth::int - 2 + p.priority AS place, k.kind, p.priority, s.names, coalesce(s.needs = {needs.limits}, false) AS limited, s.cools_until,
+        CASE WHEN s.paused_at IS NOT NULL OR s.cools_until > at OR s.needs > {needs.limits} OR p.priority < claim.floor THEN 0
              ELSE least(claim.room[place_of_room(claim.room, k.nth::int)], claim.want) END AS room
       FROM unnest(claim.kinds || ''::text) WITH ORDINALITY k (kind, nth)
-      LEFT JOIN LATERAL (SELECT * FROM kind_state s WHERE s.kind = k.kind OFFSET 0) s ON true
+      LEFT JOIN LATERAL (SELECT * FROM kind_state s WHERE s.kind = k.kind {hint.keep_subquery}) s ON true
       CROSS JOIN LATERAL (SELECT unnest(CASE k.kind WHEN '' THEN '{0}'::smallint[] ELSE '{0,1,2}' END)) p (priority)
-      OFFSET 0) q
+      {hint.keep_subquery}) q
     LEFT JOIN LATERAL (SELECT c.xid FROM changes_behind(q.kind, q.priority, start.changes[q.place], start.open) c LIMIT 1) c ON true
     LEFT JOIN LATERAL (
       SELECT t.due, t.since FROM turn t
@@ -46,9 +46,9 @@ BEGIN
       SELECT j.created_at FROM live j
       WHERE q.kind > '' AND j.state = {state.ready} AND j.kind = q.kind AND j.priority = q.priority
         AND j.created_at >= coalesce(to_timestamp(start.jobs[q.place]), '-infinity')
-        AND coalesce(j.lane, '') = '' AND j.id <> ALL (claim.skip) AND (claim.suspect OR j.losses < 2)
+        AND coalesce(j.lane, '') = '' AND j.id <> ALL (claim.skip) AND (claim.suspect OR j.losses < {losses.of_suspect})
       ORDER BY j.created_at, j.id LIMIT 1) j ON true
-    OFFSET 0) q;
+    {hint.keep_subquery}) q;
 END
 $venturi_survey_queues$;
 

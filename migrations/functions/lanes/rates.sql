@@ -40,7 +40,7 @@ BEGIN
     SELECT (
       SELECT max(greatest(l.kind_period, 0.000001) / l.kind_starts) FROM limits l
       WHERE l.kind = s.kind AND l.lane = '' AND l.kind_starts > 0 AND l.lane_starts IS NULL)
-    FROM kind_state s WHERE s.needs = 1 AND s.kind = ANY (kinds) ORDER BY s.kind);
+    FROM kind_state s WHERE s.needs = {needs.limits} AND s.kind = ANY (kinds) ORDER BY s.kind);
 END
 $venturi_gaps_between_starts$;
 

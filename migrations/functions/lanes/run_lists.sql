@@ -30,7 +30,7 @@ BEGIN
     -- The TID is only a hint. It comes first, because the primary key has an entry for each renewal of the job's lease.
     SELECT coalesce(array_agg(r.id), '{}'), array_agg(j.ctid) INTO ids, tids
     FROM unnest(ids, tids) r (id, tid) CROSS JOIN LATERAL (
-      SELECT j.ctid, j.state, j.kind, j.lane FROM live j WHERE j.ctid = r.tid AND j.id + 0 = r.id
+      SELECT j.ctid, j.state, j.kind, j.lane FROM live j WHERE j.ctid = r.tid AND j.id {hint.no_index} = r.id
       UNION ALL
       SELECT j.ctid, j.state, j.kind, j.lane FROM live j WHERE j.id = r.id
       LIMIT 1) j

@@ -45,7 +45,7 @@ BEGIN
       WHERE own.lane = lanes[nth] AND own.kind = queue.kind AND own.priority = queue.priority
       ORDER BY own.checked_at DESC
       LIMIT 1) own
-    OFFSET 0) own
+    {hint.keep_subquery}) own
   CROSS JOIN LATERAL (
     SELECT job.ctid, job.id, job.losses
     FROM live job

@@ -91,7 +91,7 @@ BEGIN
   RETURN ARRAY(
     SELECT (queue.kind, queue.names, t.lane, queue.priority, NULL, NULL)::held_lane
     FROM (SELECT t.lane FROM turn t WHERE t.kind = queue.kind AND t.priority = queue.priority AND t.due BETWEEN queue.first_turn AND at
-          ORDER BY t.due OFFSET 0) t
+          ORDER BY t.due {hint.keep_subquery}) t
     WHERE lock_lane(queue.kind, queue.names, t.lane) LIMIT most);
 END
 $venturi_take_turns$;
@@ -226,7 +226,7 @@ BEGIN
     CROSS JOIN LATERAL (SELECT hash_of_rules(t.names, r.ordered)) h (rules_hash)
     CROSS JOIN LATERAL (SELECT CASE WHEN t.rules_hash IS DISTINCT FROM h.rules_hash THEN '-infinity' ELSE t.running_since END) b (running_since)
     CROSS JOIN LATERAL (
-      SELECT CASE WHEN r.most IS NOT NULL THEN c.claims END AS claims FROM runs_in_lane(t.names, t.lane, b.running_since) c OFFSET 0) c
+      SELECT CASE WHEN r.most IS NOT NULL THEN c.claims END AS claims FROM runs_in_lane(t.names, t.lane, b.running_since) c {hint.keep_subquery}) c
     -- A change that is not taken yet may stand for an older job.
     CROSS JOIN LATERAL next_in_order(t.names, t.lane, r.stops, CASE WHEN r.ordered AND c.claims = '{}' AND t.since IS NOT NULL THEN
       CASE WHEN reached.changes IS NOT NULL AND t.names <@ kinds AND t.lane <> ALL ((SELECT changed_lanes(kinds, reached))::text[])

@@ -93,7 +93,7 @@ BEGIN
   kind := room_under_names(names, rule, at, at);
   IF state.paused_at IS NOT NULL THEN
     reason := 'paused kind';
-  ELSIF state.needs > 1 THEN
+  ELSIF state.needs > {needs.limits} THEN
     reason := 'newer worker';
   ELSIF state.cools_until > at THEN
     reason := 'cooldown of kind';

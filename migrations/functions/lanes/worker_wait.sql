@@ -15,7 +15,7 @@ BEGIN
   FROM (SELECT w.* FROM worker w ORDER BY w.name) w WHERE w.kinds && names AND w.expires_at > now();
   RETURN 0.9 * slots > (
     SELECT count(*) FROM (
-      SELECT FROM live j, generate_series(1, (SELECT 1)) in_order
+      SELECT FROM live j, {hint.in_index_order}
       WHERE j.state = {state.claimed} AND j.claimed_by = ANY (workers) ORDER BY j.claim_expires_at LIMIT slots) j);
 END
 $venturi_has_free_slots$;

@@ -19,7 +19,7 @@ BEGIN
   gone AS (
     DELETE FROM live j WHERE j.id = ANY (ARRAY(
       SELECT l.id FROM asked a
-      CROSS JOIN LATERAL (SELECT l.id FROM live l WHERE l.id = a.id AND pending AND l.state + 0 < {state.claimed} FOR UPDATE SKIP LOCKED) l))
+      CROSS JOIN LATERAL (SELECT l.id FROM live l WHERE l.id = a.id AND pending AND l.state {hint.no_index} < {state.claimed} FOR UPDATE SKIP LOCKED) l))
     RETURNING j.*),
   stored AS (
     INSERT INTO finished (id, created_at, visible_at, finished_at, run_count, failure_count, priority, status, outcome, claimed_by, carry,
@@ -32,7 +32,7 @@ BEGIN
     RETURNING id),
   running AS MATERIALIZED (
     SELECT l.id FROM asked a
-    CROSS JOIN LATERAL (SELECT l.id FROM live l WHERE l.id = a.id AND claimed AND l.state + 0 = {state.claimed} FOR NO KEY UPDATE SKIP LOCKED) l),
+    CROSS JOIN LATERAL (SELECT l.id FROM live l WHERE l.id = a.id AND claimed AND l.state {hint.no_index} = {state.claimed} FOR NO KEY UPDATE SKIP LOCKED) l),
   noted AS (
     UPDATE live j SET cancel_requested_at = CASE j.state WHEN {state.claimed} THEN clock_timestamp() END
     WHERE j.id = ANY (ARRAY(SELECT r.id FROM running r)) AND j.cancel_requested_at IS NULL
@@ -68,12 +68,12 @@ DECLARE
 BEGIN
   SELECT f.kind, f.run_count INTO dead
   FROM finished f
-  WHERE f.id = job AND f.status + 0 = {status.dead} AND f.cancel_requested_at IS NULL
+  WHERE f.id = job AND f.status {hint.no_index} = {status.dead} AND f.cancel_requested_at IS NULL
   FOR UPDATE SKIP LOCKED;
   IF NOT FOUND THEN
     PERFORM FROM live l WHERE l.id = job
     UNION ALL
-    SELECT FROM finished f WHERE f.id = job AND f.status + 0 = {status.dead} AND f.cancel_requested_at IS NULL;
+    SELECT FROM finished f WHERE f.id = job AND f.status {hint.no_index} = {status.dead} AND f.cancel_requested_at IS NULL;
     RETURN nullif(FOUND, true);
   END IF;
   UPDATE finished f SET cancel_requested_at = clock_timestamp() WHERE f.id = job;
@@ -157,13 +157,13 @@ BEGIN
     ids := ARRAY(
       SELECT c.id FROM unnest(parents) p (id)
       CROSS JOIN LATERAL (
-        (SELECT c.id FROM live c, generate_series(1, (SELECT 1)) in_order
-         WHERE c.parent BETWEEN p.id AND p.id ORDER BY c.parent, c.id LIMIT (SELECT NULL::int))
+        (SELECT c.id FROM live c, {hint.in_index_order}
+         WHERE c.parent BETWEEN p.id AND p.id ORDER BY c.parent, c.id LIMIT {hint.all_rows})
         UNION ALL
-        (SELECT c.id FROM finished c, generate_series(1, (SELECT 1)) in_order
-         WHERE c.parent + 0 BETWEEN p.id AND p.id AND c.parent + 0 IS NOT NULL
-           AND c.status + 0 = {status.dead} AND c.cancel_requested_at IS NULL
-         ORDER BY c.parent + 0, c.id LIMIT (SELECT NULL::int))) c
+        (SELECT c.id FROM finished c, {hint.in_index_order}
+         WHERE c.parent {hint.no_index} BETWEEN p.id AND p.id AND c.parent {hint.no_index} IS NOT NULL
+           AND c.status {hint.no_index} = {status.dead} AND c.cancel_requested_at IS NULL
+         ORDER BY c.parent {hint.no_index}, c.id LIMIT {hint.all_rows})) c
       WHERE c.id NOT IN (SELECT unnest(roots)) LIMIT room + 1);
     room := room - cardinality(ids);
     IF room >= 0 THEN
@@ -171,8 +171,8 @@ BEGIN
       parents := ARRAY(
         SELECT c.id FROM unnest(parents) p (id)
         CROSS JOIN LATERAL (
-          SELECT c.id FROM finished c, generate_series(1, (SELECT 1)) in_order
-          WHERE c.parent BETWEEN p.id AND p.id AND c.run_count > 0 ORDER BY c.parent, c.id LIMIT (SELECT NULL::int)) c
+          SELECT c.id FROM finished c, {hint.in_index_order}
+          WHERE c.parent BETWEEN p.id AND p.id AND c.run_count > 0 ORDER BY c.parent, c.id LIMIT {hint.all_rows}) c
         WHERE c.id NOT IN (SELECT unnest(roots || ids)));
     END IF;
     EXIT WHEN ids = '{}' AND parents = '{}';
@@ -181,7 +181,7 @@ BEGIN
   END LOOP;
   FOR job, answer, held_up, parent IN
     SELECT p.id, {cancel.has_descendants_left}, NULL, NULL FROM unnest(parents) p (id)
-    WHERE EXISTS (SELECT FROM journal e WHERE e.job_id = p.id AND e.event = {event.children} OFFSET 0)
+    WHERE EXISTS (SELECT FROM journal e WHERE e.job_id = p.id AND e.event = {event.children} {hint.keep_subquery})
   LOOP
     PERFORM note_wake(job, true, by_user), CASE WHEN NOT are_descendants THEN announce_wake('*', job) END;
     RETURN NEXT;
@@ -233,6 +233,6 @@ BEGIN
   WHERE l.id = ANY (cancelled) AND num_nonnulls(l.parent, l.cancel_requested_at) = 2;
   UPDATE finished f SET is_cancelled_alone = true
   WHERE f.id = ANY (cancelled) AND num_nonnulls(f.parent) = 1
-    AND (f.cancel_requested_at IS NOT NULL OR f.status + 0 = {status.cancelled});
+    AND (f.cancel_requested_at IS NOT NULL OR f.status {hint.no_index} = {status.cancelled});
 END
 $venturi_cancel_chains$;

@@ -7,7 +7,7 @@ LANGUAGE plpgsql STABLE STRICT
 AS $venturi_first_job$
 BEGIN
   RETURN coalesce(
-    (SELECT link.first_id FROM chain_link link, generate_series(1, (SELECT 1)) in_order
+    (SELECT link.first_id FROM chain_link link, {hint.in_index_order}
      WHERE link.job_id BETWEEN job AND job
      ORDER BY link.job_id LIMIT 1),
     job);
@@ -26,7 +26,7 @@ DECLARE
   first CONSTANT bigint := first_job(job);
 BEGIN
   RETURN coalesce(
-    (SELECT link.job_id FROM chain_link link, generate_series(1, (SELECT 1)) in_order
+    (SELECT link.job_id FROM chain_link link, {hint.in_index_order}
      WHERE (link.first_id, link.job_id) > (first, job) AND link.first_id <= first
      ORDER BY link.first_id, link.job_id LIMIT 1),
     noted_successor(job));
@@ -49,7 +49,7 @@ BEGIN
   LOOP
     first := first_job(later);
     job := coalesce(
-      (SELECT link.job_id FROM chain_link link, generate_series(1, (SELECT 1)) in_order
+      (SELECT link.job_id FROM chain_link link, {hint.in_index_order}
        WHERE link.first_id BETWEEN first AND first
        ORDER BY link.first_id DESC, link.job_id DESC LIMIT 1),
       later);
@@ -69,10 +69,10 @@ DECLARE
   first   CONSTANT bigint := first_job(job);
   at      CONSTANT timestamptz := clock_timestamp();
   is_open CONSTANT boolean := (
-    SELECT true FROM finished child, generate_series(1, (SELECT 1)) in_order
+    SELECT true FROM finished child, {hint.in_index_order}
     WHERE child.parent BETWEEN job AND job
-      AND (child.status + 0 > {status.completed} OR EXISTS (
-        SELECT FROM journal e WHERE e.job_id = child.id AND e.event = {event.children} OFFSET 0))
+      AND (child.status {hint.no_index} > {status.completed} OR EXISTS (
+        SELECT FROM journal e WHERE e.job_id = child.id AND e.event = {event.children} {hint.keep_subquery}))
     ORDER BY child.parent, child.id LIMIT 1) IS NOT NULL;
 BEGIN
   INSERT INTO chain_link (job_id, first_id, stored_at, check_at, has_open_family)
@@ -94,8 +94,8 @@ BEGIN
     CROSS JOIN LATERAL first_job(job.id) first (id)
     CROSS JOIN LATERAL (
       SELECT link.job_id FROM chain_link link
-      WHERE first.id <> job.id AND link.first_id + 0 = first.id AND link.has_open_family
-      OFFSET 0) earlier
+      WHERE first.id <> job.id AND link.first_id {hint.no_index} = first.id AND link.has_open_family
+      {hint.keep_subquery}) earlier
     WHERE earlier.job_id < job.id);
 END
 $venturi_open_families$;
@@ -114,11 +114,11 @@ DECLARE
 BEGIN
   WITH due AS MATERIALIZED (
     SELECT link.ctid AS tid,
-      EXISTS (SELECT FROM live l WHERE l.id = link.job_id OFFSET 0)
-      OR EXISTS (SELECT FROM finished f WHERE f.id = link.job_id OFFSET 0)
+      EXISTS (SELECT FROM live l WHERE l.id = link.job_id {hint.keep_subquery})
+      OR EXISTS (SELECT FROM finished f WHERE f.id = link.job_id {hint.keep_subquery})
       OR link.has_open_family AND (
-        EXISTS (SELECT FROM live child WHERE child.parent = link.job_id OFFSET 0)
-        OR EXISTS (SELECT FROM finished child WHERE child.parent = link.job_id OFFSET 0)) AS stays
+        EXISTS (SELECT FROM live child WHERE child.parent = link.job_id {hint.keep_subquery})
+        OR EXISTS (SELECT FROM finished child WHERE child.parent = link.job_id {hint.keep_subquery})) AS stays
     FROM chain_link link
     WHERE link.check_at < now()
     ORDER BY link.check_at LIMIT most

@@ -17,7 +17,7 @@ BEGIN
   SELECT own.trace, with_origin(own.origins, own.kind, own.lane) AS origins INTO held
   FROM live own
   WHERE own.id = job AND own.run_count = run
-    AND own.claimed_by = worker AND own.state + 0 = {state.claimed}
+    AND own.claimed_by = worker AND own.state {hint.no_index} = {state.claimed}
     -- The trigger entry_added checks this again, under a stronger lock.
     AND own.cancel_requested_at IS NULL
   FOR KEY SHARE;

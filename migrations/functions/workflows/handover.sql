@@ -39,7 +39,7 @@ BEGIN
     AND NOT EXISTS (
       SELECT FROM once taken
       WHERE taken.kind = next_kind COLLATE "C" AND taken.key = o.key AND holds_key(taken.job_id, o.key, true)
-      OFFSET 0)
+      {hint.keep_subquery})
   ON CONFLICT (kind, key) DO UPDATE SET job_id = job;
   PERFORM remember_signal_ids(job, NULL, true);
   UPDATE once o SET job_id = successor, lane = (SELECT l.lane FROM live l WHERE l.id = successor)
@@ -57,7 +57,7 @@ BEGIN
   FROM (
     SELECT s.tid, u.name, row_number() OVER (PARTITION BY u.name ORDER BY u.nth) AS nth
     FROM unread_signals(job) u
-    CROSS JOIN LATERAL (SELECT s.ctid AS tid FROM journal s WHERE s.job_id = job AND s.id = u.entry AND s.claimed_at IS NULL OFFSET 0) s) m
+    CROSS JOIN LATERAL (SELECT s.ctid AS tid FROM journal s WHERE s.job_id = job AND s.id = u.entry AND s.claimed_at IS NULL {hint.keep_subquery}) s) m
   -- Trap: only a plain equality joins by TID. With ANY, the server reads the journals of all jobs.
   WHERE e.ctid = m.tid;
 END
@@ -71,7 +71,7 @@ AS $venturi_refuse_if_replaced$
 BEGIN
   IF NOT EXISTS (SELECT FROM once o WHERE o.job_id = job AND is_once_key(o.key)) AND EXISTS (
     SELECT FROM journal e
-    WHERE e.job_id = job AND e.event + 0 = {event.signal} AND e.attachment IS NULL AND e.part_of IS NOT NULL)
+    WHERE e.job_id = job AND e.event {hint.no_index} = {event.signal} AND e.attachment IS NULL AND e.part_of IS NOT NULL)
   THEN
     RAISE EXCEPTION 'venturi: job % has closed a series, and a new job has taken its key; let it complete', job
       USING ERRCODE = '22023';

@@ -8,9 +8,9 @@ CREATE OR REPLACE FUNCTION {schema}.child_ranges(job bigint) RETURNS TABLE (firs
 LANGUAGE sql STABLE
 AS $venturi_child_ranges$
   SELECT (e.attachment ->> 0)::bigint, (e.attachment ->> 1)::bigint, (e.attachment ->> 2)::bigint
-  FROM journal e, generate_series(1, (SELECT 1)) in_order
-  WHERE e.job_id = job AND e.event > {event.before_steps} AND e.event + 0 = {event.children}
-  ORDER BY e.note LIMIT (SELECT NULL::int)
+  FROM journal e, {hint.in_index_order}
+  WHERE e.job_id = job AND e.event > {event.before_steps} AND e.event {hint.no_index} = {event.children}
+  ORDER BY e.note LIMIT {hint.all_rows}
 $venturi_child_ranges$;
 
 -- How many of a job's children are unfinished, dead or cancelled. A large number is an estimate, so the cost has a bound.
@@ -25,19 +25,19 @@ DECLARE
 BEGIN
   SELECT count(*) INTO jobs FROM (
     SELECT FROM child_ranges(job) r CROSS JOIN LATERAL (
-      (SELECT c.id FROM live c, generate_series(1, (SELECT 1)) in_order
+      (SELECT c.id FROM live c, {hint.in_index_order}
        WHERE c.parent BETWEEN job AND job AND c.id BETWEEN r.first AND r.last ORDER BY c.parent DESC, c.id DESC LIMIT most)
       UNION ALL
-      (SELECT c.id FROM finished c, generate_series(1, (SELECT 1)) in_order
-       WHERE c.status > {status.completed} AND c.id BETWEEN r.first AND r.last AND c.parent + 0 = job ORDER BY c.id LIMIT most)) c
+      (SELECT c.id FROM finished c, {hint.in_index_order}
+       WHERE c.status > {status.completed} AND c.id BETWEEN r.first AND r.last AND c.parent {hint.no_index} = job ORDER BY c.id LIMIT most)) c
     LIMIT most) c;
   IF jobs < most THEN
     RETURN least(jobs, children);
   END IF;
   SELECT count(*) INTO jobs
   FROM child_ranges(job) r, generate_series((r.first + stride - 1) / stride * stride, r.last, stride) s (id)
-  WHERE EXISTS (SELECT FROM live c WHERE c.id = s.id AND c.parent + 0 = job OFFSET 0)
-     OR EXISTS (SELECT FROM finished c WHERE c.id = s.id AND c.status > {status.completed} AND c.parent + 0 = job OFFSET 0);
+  WHERE EXISTS (SELECT FROM live c WHERE c.id = s.id AND c.parent {hint.no_index} = job {hint.keep_subquery})
+     OR EXISTS (SELECT FROM finished c WHERE c.id = s.id AND c.status > {status.completed} AND c.parent {hint.no_index} = job {hint.keep_subquery});
   RETURN least(greatest(jobs * stride, most), children);
 END
 $venturi_incomplete_children$;

@@ -34,7 +34,7 @@ BEGIN
   IF NOT FOUND THEN
     RETURN QUERY
     SELECT '', link.first_id::text
-    FROM chain_link link, generate_series(1, (SELECT 1)) in_order
+    FROM chain_link link, {hint.in_index_order}
     WHERE link.job_id BETWEEN job AND job
     ORDER BY link.job_id LIMIT 1;
   END IF;
@@ -57,16 +57,16 @@ BEGIN
   FROM keys_for_signal_ids(job) own
   CROSS JOIN LATERAL (
     SELECT entry.note
-    FROM journal entry, generate_series(1, (SELECT 1)) in_order
+    FROM journal entry, {hint.in_index_order}
     WHERE entry.job_id = job
       AND entry.event > {event.before_steps}
-      AND entry.event + 0 = {event.step}
+      AND entry.event {hint.no_index} = {event.step}
       AND entry.part_of = coalesce(series, entry.part_of)
       AND CASE
         WHEN entry.note ^@ (entry.part_of || ' (id "') THEN entry.attachment::text = '{"sent":true}'
       END
     ORDER BY entry.note
-    LIMIT (SELECT NULL::int)) sent
+    LIMIT {hint.all_rows}) sent
   ON CONFLICT (kind, digest) DO UPDATE
   SET expires_at = excluded.expires_at, binds_next_job = excluded.binds_next_job
   WHERE NOT kept.binds_next_job;
@@ -100,7 +100,7 @@ BEGIN
       UNION ALL
       SELECT older.binds_next_job
       FROM signal_id_in_once(address.kind, address.key, id_note) older
-      OFFSET 0) earlier
+      {hint.keep_subquery}) earlier
     WHERE earlier.binds_next_job OR NOT takes_signals);
 END
 $venturi_is_signal_id_remembered$;

@@ -27,7 +27,7 @@ LANGUAGE plpgsql STABLE
 AS $venturi_named_entry$
 BEGIN
   SELECT e.id, e.attachment, e.at, e.part_of IS NOT NULL INTO id, value, at, is_pushed
-    FROM journal e, generate_series(1, (SELECT 1)) in_order
+    FROM journal e, {hint.in_index_order}
     WHERE e.job_id = job AND e.note BETWEEN wanted AND wanted AND e.event > {event.before_steps} AND (e.event = {event.signal}) = is_signal
     ORDER BY e.note LIMIT 1;
 END
@@ -76,7 +76,7 @@ BEGIN
     SELECT p.at + make_interval(secs => (w.wait ->> 'seconds')::float8), w.wait ? 'in'
     FROM (
       SELECT r.at, r.waits
-      FROM (SELECT e.run_no, e.event, e.at, e.waits FROM journal e, generate_series(1, (SELECT 1)) in_order
+      FROM (SELECT e.run_no, e.event, e.at, e.waits FROM journal e, {hint.in_index_order}
             WHERE e.job_id = job AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT most_runs) r
       -- A completed job that was requeued has begun again.
       WHERE r.waits <> '[]' OR r.event = {event.completed} ORDER BY r.run_no DESC LIMIT 1) p

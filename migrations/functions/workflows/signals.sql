@@ -7,7 +7,7 @@ AS $venturi_hold_dead_job$
 BEGIN
   RETURN (
     SELECT f.run_count FROM finished f
-    WHERE f.id = job AND f.status + 0 = {status.dead} AND f.cancel_requested_at IS NULL
+    WHERE f.id = job AND f.status {hint.no_index} = {status.dead} AND f.cancel_requested_at IS NULL
     FOR KEY SHARE);
 END
 $venturi_hold_dead_job$;

@@ -22,10 +22,10 @@ BEGIN
         SELECT job.id, job.claim_expires_at,
           -- A row in wake stands for a cancel that has met a lock on the job.
           job.cancel_requested_at IS NOT NULL
-            OR EXISTS (SELECT FROM wake noted WHERE noted.job_id = job.id AND noted.cancels OFFSET 0) AS is_cancelled
+            OR EXISTS (SELECT FROM wake noted WHERE noted.job_id = job.id AND noted.cancels {hint.keep_subquery}) AS is_cancelled
         FROM live job
         WHERE job.id = ids[nth] AND job.run_count = runs[nth]
-          AND job.claimed_by = worker AND job.state + 0 = {state.claimed}
+          AND job.claimed_by = worker AND job.state {hint.no_index} = {state.claimed}
           AND (last_steps[nth] IS NULL OR entry_of_step(job.id, last_steps[nth], false) IS NOT NULL)
         FOR KEY SHARE) held ON true),
     stored AS (
@@ -41,7 +41,7 @@ BEGIN
     SELECT asked.*, EXISTS (
       SELECT FROM stored
       WHERE job_id = asked.id AND note = names[nth] AND is_signal = (results[nth] IS NULL)
-      OFFSET 0) AS is_stored
+      {hint.keep_subquery}) AS is_stored
     FROM asked
     ORDER BY nth
   LOOP
@@ -68,7 +68,7 @@ LANGUAGE plpgsql STABLE
 AS $venturi_entry_of_step$
 BEGIN
   SELECT entry.id INTO id
-  FROM journal entry, generate_series(1, (SELECT 1)) in_order
+  FROM journal entry, {hint.in_index_order}
   WHERE entry.job_id = job AND entry.note BETWEEN name AND name
     AND entry.event > {event.before_steps} AND (entry.event = {event.signal}) = is_signal
   ORDER BY entry.note LIMIT 1;

@@ -31,7 +31,7 @@ AS $venturi_store_step_inside$
 BEGIN
   PERFORM FROM live held
   WHERE held.id = job AND held.run_count = run
-    AND held.claimed_by = worker AND held.state + 0 = {state.claimed}
+    AND held.claimed_by = worker AND held.state {hint.no_index} = {state.claimed}
   FOR KEY SHARE;
   IF NOT FOUND THEN
     answer := {step.lost};

@@ -21,8 +21,8 @@ BEGIN
   RETURN QUERY
   -- Only the index journal_step has this order. It leaves out the runs, of which a job may have very many.
   WITH entries AS MATERIALIZED (
-    SELECT e.* FROM journal e, generate_series(1, (SELECT 1)) in_order
-    WHERE e.job_id = job AND e.event > {event.before_steps} ORDER BY e.note LIMIT (SELECT NULL::int)),
+    SELECT e.* FROM journal e, {hint.in_index_order}
+    WHERE e.job_id = job AND e.event > {event.before_steps} ORDER BY e.note LIMIT {hint.all_rows}),
   signals AS (
     SELECT e.id, e.part_of IS NOT NULL AS is_pushed, CASE WHEN e.note <> coalesce(e.part_of, '') THEN m.parts END AS parts, e.note
     FROM entries e, regexp_match(e.note COLLATE "C", numbered) m (parts)
@@ -56,8 +56,8 @@ LANGUAGE plpgsql STABLE
 AS $venturi_has_signals$
 BEGIN
   -- Only the index journal_step has this order. It leaves out the runs, of which there may be many.
-  PERFORM FROM journal e, generate_series(1, (SELECT 1)) in_order
-  WHERE e.job_id = job AND e.event > {event.before_steps} AND e.event + 0 = {event.signal}
+  PERFORM FROM journal e, {hint.in_index_order}
+  WHERE e.job_id = job AND e.event > {event.before_steps} AND e.event {hint.no_index} = {event.signal}
   ORDER BY e.note LIMIT 1;
   RETURN FOUND;
 END
@@ -89,7 +89,7 @@ BEGIN
     PERFORM remember_signal_ids(job, NULL, true);
     PERFORM report_unread(job, f.kind, f.run_count, NULL)
     FROM finished f
-    WHERE f.id = job AND f.status + 0 = {status.dead} AND f.cancel_requested_at IS NULL;
+    WHERE f.id = job AND f.status {hint.no_index} = {status.dead} AND f.cancel_requested_at IS NULL;
   END IF;
   RETURN job;
 END
@@ -109,8 +109,8 @@ BEGIN
   FOR job IN
     -- Only the index journal_step has this order. It leaves out the runs, of which a job without signals may have very many.
     SELECT j.id FROM unnest(jobs) j (id) WHERE (
-      SELECT true FROM journal e, generate_series(1, (SELECT 1)) in_order
-      WHERE e.job_id = j.id AND e.event > {event.before_steps} AND e.event + 0 = {event.signal} ORDER BY e.note LIMIT 1)
+      SELECT true FROM journal e, {hint.in_index_order}
+      WHERE e.job_id = j.id AND e.event > {event.before_steps} AND e.event {hint.no_index} = {event.signal} ORDER BY e.note LIMIT 1)
   LOOP
     -- A role that was made by the script for an older release must still complete its jobs.
     IF has_table_privilege('kept_signal_id', 'INSERT') THEN

@@ -110,7 +110,7 @@ BEGIN
   SELECT CASE e.event WHEN {event.children} THEN (e.attachment ->> 0)::bigint END AS first,
          CASE e.event WHEN {event.children} THEN (e.attachment ->> 1)::bigint END AS last
     INTO entry
-    FROM journal e, generate_series(1, (SELECT 1)) in_order
+    FROM journal e, {hint.in_index_order}
     WHERE e.job_id = job AND e.note BETWEEN name AND name AND e.event > {event.before_steps} AND (e.event = {event.signal}) = is_signal
     ORDER BY e.note LIMIT 1;
   IF is_signal THEN
@@ -119,14 +119,14 @@ BEGIN
     -- The server has lost the children in a failover, but not the pause after them. The next run enqueues them again.
     RETURN true;
   END IF;
-  PERFORM FROM live c, generate_series(1, (SELECT 1)) in_order
+  PERFORM FROM live c, {hint.in_index_order}
     WHERE c.parent BETWEEN job AND job AND c.id BETWEEN entry.first AND entry.last ORDER BY c.parent, c.id LIMIT 1;
   IF NOT FOUND OR NOT wait ? 'or_dead' THEN
     RETURN NOT FOUND;
   END IF;
-  PERFORM FROM finished d, generate_series(1, (SELECT 1)) in_order
-    WHERE d.parent + 0 BETWEEN job AND job AND d.id BETWEEN entry.first AND entry.last AND d.status + 0 = {status.dead} AND d.parent + 0 IS NOT NULL
-    ORDER BY d.parent + 0, d.id LIMIT 1;
+  PERFORM FROM finished d, {hint.in_index_order}
+    WHERE d.parent {hint.no_index} BETWEEN job AND job AND d.id BETWEEN entry.first AND entry.last AND d.status {hint.no_index} = {status.dead} AND d.parent {hint.no_index} IS NOT NULL
+    ORDER BY d.parent {hint.no_index}, d.id LIMIT 1;
   RETURN FOUND;
 END
 $venturi_wait_is_over$;
@@ -142,9 +142,9 @@ BEGIN
   WITH due AS MATERIALIZED (
     SELECT l.id, l.run_count
     FROM (SELECT DISTINCT i.id FROM unnest(ids) i (id)) a
-    CROSS JOIN LATERAL (SELECT l.* FROM live l WHERE l.id = a.id AND l.state + 0 = {state.scheduled} OFFSET 0) l
+    CROSS JOIN LATERAL (SELECT l.* FROM live l WHERE l.id = a.id AND l.state {hint.no_index} = {state.scheduled} {hint.keep_subquery}) l
     CROSS JOIN LATERAL (
-      SELECT p.waits FROM journal p, generate_series(1, (SELECT 1)) in_order
+      SELECT p.waits FROM journal p, {hint.in_index_order}
       WHERE p.job_id = l.id AND p.run_no BETWEEN l.run_count AND l.run_count AND p.claimed_by IS NOT NULL ORDER BY p.run_no LIMIT 1) p
     WHERE EXISTS (SELECT FROM jsonb_array_elements(p.waits) w (wait) WHERE wait_is_over(l.id, w.wait))
     ORDER BY l.id),
@@ -152,8 +152,8 @@ BEGIN
     UPDATE live j SET state = CASE WHEN j.lane > '' THEN {state.ready_in_lane} ELSE {state.ready} END, visible_at = now()
     WHERE j.id = ANY (ARRAY(
       SELECT CASE WHEN is_patient
-        THEN (SELECT l.id FROM live l WHERE l.id = d.id AND l.run_count = d.run_count AND l.state + 0 = {state.scheduled} FOR NO KEY UPDATE)
-        ELSE (SELECT l.id FROM live l WHERE l.id = d.id AND l.run_count = d.run_count AND l.state + 0 = {state.scheduled}
+        THEN (SELECT l.id FROM live l WHERE l.id = d.id AND l.run_count = d.run_count AND l.state {hint.no_index} = {state.scheduled} FOR NO KEY UPDATE)
+        ELSE (SELECT l.id FROM live l WHERE l.id = d.id AND l.run_count = d.run_count AND l.state {hint.no_index} = {state.scheduled}
               FOR NO KEY UPDATE SKIP LOCKED) END
       FROM due d))
     RETURNING j.id, j.kind)
@@ -184,7 +184,7 @@ DECLARE
   wanted record;
 BEGIN
   IF after IS NOT NULL THEN
-    swept := ARRAY(SELECT w.job_id FROM wake w, generate_series(1, (SELECT 1)) in_order WHERE w.job_id > after ORDER BY w.job_id LIMIT page);
+    swept := ARRAY(SELECT w.job_id FROM wake w, {hint.in_index_order} WHERE w.job_id > after ORDER BY w.job_id LIMIT page);
     RETURN QUERY SELECT swept[page], {wake.next_page}, NULL::text WHERE cardinality(swept) = page;
     ids := ARRAY(SELECT DISTINCT unnest(ids || swept));
   END IF;
@@ -196,7 +196,7 @@ BEGIN
     SELECT g.cancelled_by, array_agg(g.job_id) AS ids
     FROM gone g
     -- A requeue undoes the cancel.
-    WHERE g.cancels AND NOT EXISTS (SELECT FROM journal e WHERE e.job_id = g.job_id AND e.event = {event.requeued} AND e.at > g.at OFFSET 0)
+    WHERE g.cancels AND NOT EXISTS (SELECT FROM journal e WHERE e.job_id = g.job_id AND e.event = {event.requeued} AND e.at > g.at {hint.keep_subquery})
     GROUP BY g.cancelled_by
   LOOP
     RETURN QUERY

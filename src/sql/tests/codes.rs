@@ -27,14 +27,14 @@ fn each_name_is_known() {
     for line in lines() {
         let rendered = render(&line, &schema);
         let mut left = rendered.split('{').skip(1).filter_map(|rest| rest.split_once('}'));
-        assert!(!left.any(|(place, _)| is_name(place)), "src/sql/code.rs lacks a name in: {line}");
+        assert!(!left.any(|(place, _)| is_name(place)), "code.rs or hints.rs lacks a name in: {line}");
     }
 }
 
 #[test]
 fn no_state_status_or_event_is_compared_with_a_digit() {
     for line in lines() {
-        let plain = line.replace(" + 0", "").replace("(SELECT", "");
+        let plain = line.replace(" + 0", "").replace(" {hint.no_index}", "").replace("(SELECT", "");
         let words: Vec<&str> = plain.split([' ', '.', '(']).filter(|word| !word.is_empty()).collect();
         for window in words.windows(3) {
             let is_code = ["state", "status", "event", "outcome", "answer"].contains(&window[0]);

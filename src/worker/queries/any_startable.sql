@@ -29,5 +29,5 @@ SELECT EXISTS (
 OR EXISTS (
   -- A job whose wait may be over.
   SELECT FROM {schema}.wake w
-  CROSS JOIN LATERAL (SELECT j.kind FROM {schema}.live j WHERE j.id = w.job_id AND j.state + 0 = {state.scheduled} AND j.visible_at > now() OFFSET 0) j
+  CROSS JOIN LATERAL (SELECT j.kind FROM {schema}.live j WHERE j.id = w.job_id AND j.state {hint.no_index} = {state.scheduled} AND j.visible_at > now() {hint.keep_subquery}) j
   WHERE NOT w.cancels AND j.kind = ANY ($1::text[]) AND w.job_id <> ALL ($2::bigint[])) AS found

@@ -12,7 +12,7 @@ cooling AS MATERIALIZED (
   SELECT name.kind, cooldown.lane
   FROM {schema}.lane cooldown
   LEFT JOIN LATERAL (
-    SELECT own.names FROM {schema}.kind_state own WHERE own.kind = cooldown.kind OFFSET 0
+    SELECT own.names FROM {schema}.kind_state own WHERE own.kind = cooldown.kind {hint.keep_subquery}
   ) own ON true
   CROSS JOIN unnest(coalesce(own.names, ARRAY[cooldown.kind])) name (kind)
   WHERE cooldown.kind = ANY ($4::text[] || ''::text) AND cooldown.cools_until > now()),
@@ -24,15 +24,15 @@ waiting AS MATERIALIZED (
     SELECT job.kind, coalesce(job.lane, '') AS lane, job.claimed_at, job.cancel_requested_at
     FROM {schema}.live job
     WHERE job.id = run.id AND job.run_count = run.run_count
-      AND job.claimed_by = $1::text AND job.state + 0 = {state.claimed}
+      AND job.claimed_by = $1::text AND job.state {hint.no_index} = {state.claimed}
       AND job.claim_expires_at > now()
-    OFFSET 0) job ON true),
+    {hint.keep_subquery}) job ON true),
 -- Only a new claim can tell how many jobs the new limits allow.
 limited AS MATERIALIZED (
   SELECT own.kind, own.lane
   FROM (SELECT kind, lane, min(claimed_at) AS claimed_at FROM waiting GROUP BY kind, lane) own
   LEFT JOIN LATERAL (
-    SELECT state.names FROM {schema}.kind_state state WHERE state.kind = own.kind OFFSET 0
+    SELECT state.names FROM {schema}.kind_state state WHERE state.kind = own.kind {hint.keep_subquery}
   ) renamed ON true
   WHERE EXISTS (
     SELECT
@@ -42,10 +42,10 @@ limited AS MATERIALIZED (
       SELECT rule.changed_at
       FROM {schema}.limits rule
       WHERE rule.kind = name.kind AND rule.lane = scope.lane
-      OFFSET 0) rule
+      {hint.keep_subquery}) rule
     -- A change has the time at which its transaction began, and a claim sees it only later.
     WHERE rule.changed_at > own.claimed_at - interval '100 ms'
-    OFFSET 0))
+    {hint.keep_subquery}))
 SELECT job.id, job.run_count
 FROM waiting job
 WHERE job.kind IS NULL

@@ -37,8 +37,8 @@ pub(super) enum Method {
 const ROWS: &str = "$6::int + $7::int + $11::int";
 
 /// The candidates, with one suspect at most.
-const ALLOWED: &str =
-    "SELECT tid FROM candidates WHERE losses < 2 OR id = (SELECT min(id) FROM candidates WHERE losses > 1)";
+const ALLOWED: &str = "SELECT tid FROM candidates WHERE losses < {losses.of_suspect} \
+                       OR id = (SELECT min(id) FROM candidates WHERE losses >= {losses.of_suspect})";
 
 impl Method {
     /// How many parameters such a claim has.

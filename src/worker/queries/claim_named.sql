@@ -1,4 +1,4 @@
--- claim_named: take jobs by their IDs. migrations/functions/named/claim.sql does it.
+-- claim_named: take jobs by their IDs. migrations/functions/by_id/claim.sql does it.
 --   $1 worker text  $2 leases float8[]  $3 kinds text[]  $4 room int[]  $5 want int  $6 ids bigint[]  $7 skip bigint[]
 --   $8 look_back float8   as in parts/seen.sql   $9 is_beat bool  $10 unblocked text[]  $11 first_changes bigint[]
 -- Rows: those of the function, with `stale`.

@@ -7,7 +7,7 @@ FROM unnest($1::text[]) k (kind)
 CROSS JOIN LATERAL (
   SELECT r.id, r.priority, r.created_at FROM {schema}.live r
   WHERE r.state = {state.ready} AND r.kind = k.kind AND r.priority >= $2::int AND r.id <> ALL ($3::bigint[])
-    AND ($4::bool OR r.losses < 2)
+    AND ($4::bool OR r.losses < {losses.of_suspect})
   ORDER BY r.kind, r.priority, r.created_at, r.id
   LIMIT 1
   FOR NO KEY UPDATE OF r SKIP LOCKED) h

@@ -10,7 +10,7 @@ WITH held AS MATERIALIZED (
     SELECT job.id
     FROM {schema}.live job
     WHERE job.id = run.id AND job.run_count = run.run_count
-      AND job.claimed_by = $1::text AND job.state + 0 = {state.claimed}
+      AND job.claimed_by = $1::text AND job.state {hint.no_index} = {state.claimed}
       AND job.cancel_requested_at IS NULL
       AND (job.start_by < clock_timestamp()) IS NOT TRUE
     FOR NO KEY UPDATE SKIP LOCKED) job)

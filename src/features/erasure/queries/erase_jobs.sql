@@ -9,15 +9,15 @@ WITH asked AS MATERIALIZED (
     CASE WHEN l.state = {state.claimed} THEN {erase.running}
          WHEN l.state IS NOT NULL THEN {erase.locked}
          WHEN f.kind IS NULL THEN {erase.gone}
-         WHEN EXISTS (SELECT FROM {schema}.live p WHERE p.id = f.parent OFFSET 0) THEN {erase.needed_by_parent}
+         WHEN EXISTS (SELECT FROM {schema}.live p WHERE p.id = f.parent {hint.keep_subquery}) THEN {erase.needed_by_parent}
          WHEN coalesce(
-           (SELECT c.id FROM {schema}.live c, generate_series(1, (SELECT 1)) in_order
+           (SELECT c.id FROM {schema}.live c, {hint.in_index_order}
             WHERE c.parent BETWEEN i.id AND i.id ORDER BY c.parent, c.id LIMIT 1),
-           (SELECT c.id FROM {schema}.finished c, generate_series(1, (SELECT 1)) in_order
+           (SELECT c.id FROM {schema}.finished c, {hint.in_index_order}
             WHERE c.parent BETWEEN i.id AND i.id ORDER BY c.parent, c.id LIMIT 1)) IS NOT NULL THEN {erase.has_children} END AS answer
   FROM (SELECT DISTINCT unnest($1::bigint[])) i (id)
-  LEFT JOIN LATERAL (SELECT l.state FROM {schema}.live l WHERE l.id = i.id OFFSET 0) l ON true
-  LEFT JOIN LATERAL (SELECT f.kind, f.parent FROM {schema}.finished f WHERE f.id = i.id OFFSET 0) f ON true
+  LEFT JOIN LATERAL (SELECT l.state FROM {schema}.live l WHERE l.id = i.id {hint.keep_subquery}) l ON true
+  LEFT JOIN LATERAL (SELECT f.kind, f.parent FROM {schema}.finished f WHERE f.id = i.id {hint.keep_subquery}) f ON true
   ORDER BY i.id),
 old AS MATERIALIZED (
   SELECT f.id FROM asked a

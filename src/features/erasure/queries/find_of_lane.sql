@@ -31,13 +31,13 @@ follow_up_kinds AS MATERIALIZED (
     FROM look job
     WHERE job.parent IS NULL AND job.origins IS NULL AND coalesce(job.lane, '') = ''
     GROUP BY job.kind
-    OFFSET 0) oldest
+    {hint.keep_subquery}) oldest
   WHERE oldest.has_follow_ups
     OR oldest.kind = ANY (ARRAY(SELECT rule.follow_up FROM {schema}.policy rule ORDER BY rule.kind))
     OR {schema}.followed_job(oldest.id) IS NOT NULL),
 parents AS MATERIALIZED (
-  SELECT p.id, EXISTS (SELECT FROM {schema}.live l WHERE l.id = p.id OFFSET 0) AS is_unfinished
-  FROM asked a, (SELECT DISTINCT j.parent FROM look j WHERE j.parent IS NOT NULL OFFSET 0) p (id)
+  SELECT p.id, EXISTS (SELECT FROM {schema}.live l WHERE l.id = p.id {hint.keep_subquery}) AS is_unfinished
+  FROM asked a, (SELECT DISTINCT j.parent FROM look j WHERE j.parent IS NOT NULL {hint.keep_subquery}) p (id)
   WHERE ({schema}.family_in_lane(p.id, $1::text, a.kinds)).belongs),
 traces AS (
   SELECT o.job_id FROM {schema}.once o, asked a

@@ -6,7 +6,7 @@ WITH chains AS MATERIALIZED (
   SELECT link.first_id, min(link.job_id) AS oldest
   FROM unnest($1::bigint[]) job (id)
   CROSS JOIN LATERAL (
-    SELECT link.* FROM {schema}.chain_link link, generate_series(1, (SELECT 1)) in_order
+    SELECT link.* FROM {schema}.chain_link link, {hint.in_index_order}
     WHERE link.job_id BETWEEN job.id AND job.id
     ORDER BY link.job_id LIMIT 1) link
   GROUP BY link.first_id),
@@ -16,13 +16,13 @@ marked AS (
     SELECT earlier.job_id
     FROM chains
     CROSS JOIN LATERAL (
-      SELECT link.job_id FROM {schema}.chain_link link, generate_series(1, (SELECT 1)) in_order
+      SELECT link.job_id FROM {schema}.chain_link link, {hint.in_index_order}
       WHERE (link.first_id, link.job_id) < (chains.first_id, chains.oldest) AND link.first_id >= chains.first_id
       ORDER BY link.first_id DESC, link.job_id DESC LIMIT $3::int) earlier
     WHERE EXISTS (
       SELECT FROM {schema}.finished job
       WHERE job.id = earlier.job_id AND coalesce(job.lane, '') = '' AND ($2::text = ANY (job.origins)) IS NOT TRUE
-      OFFSET 0)
+      {hint.keep_subquery})
     ORDER BY earlier.job_id DESC LIMIT $3::int))
   RETURNING 1)
 SELECT count(*) AS marked FROM marked

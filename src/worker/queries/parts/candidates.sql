@@ -4,7 +4,7 @@ lanes AS MATERIALIZED (
   SELECT clock_timestamp() AS began, ARRAY(
     (SELECT w.kind FROM {schema}.live w WHERE $12::bool AND w.state = {state.ready_in_lane} AND w.kind = ANY ($3::text[]) AND w.lane > '' LIMIT 1)
     UNION ALL
-    SELECT p.kind FROM {schema}.kind_state p WHERE $12::bool AND p.kind = ANY ($3::text[]) AND p.needs = 1) AS kinds),
+    SELECT p.kind FROM {schema}.kind_state p WHERE $12::bool AND p.kind = ANY ($3::text[]) AND p.needs = {needs.limits}) AS kinds),
 -- The first ready rows of all kinds.
 --   $3 kinds text[]         registered kinds below their cap
 --   $4 room int[]           how many more of each kind the worker may take (no cap: any number >= want)

@@ -13,7 +13,7 @@ CROSS JOIN LATERAL (
       p.priority - num_nulls(($13::timestamptz[])[3 * k.nth - 2 + p.priority]),
       coalesce(($13::timestamptz[])[3 * k.nth - 2 + p.priority], 'infinity'),
       coalesce(($14::bigint[])[3 * k.nth - 2 + p.priority], 9223372036854775807))
-    AND r.id <> ALL ($9::bigint[]) AND ($10::bool OR r.losses < 2) AND
+    AND r.id <> ALL ($9::bigint[]) AND ($10::bool OR r.losses < {losses.of_suspect}) AND
     {is_free}
   ORDER BY r.kind, r.priority, r.created_at, r.id
   LIMIT least(k.room, {depth}){lock}) h

@@ -5,11 +5,11 @@
 --   waiting_kinds   those that `free_in` and `busy` are about, or that a limit in all may hold back (NULL: all)
 -- Trap: a subquery costs its setup in each claim, even if it does not run. So those that a backlog does not need are in functions.
 CASE WHEN c.id IS NULL THEN ARRAY(
-  SELECT p.kind FROM {schema}.kind_state p WHERE p.needs = 1 AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS limited_kinds,
+  SELECT p.kind FROM {schema}.kind_state p WHERE p.needs = {needs.limits} AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS limited_kinds,
 CASE WHEN c.id IS NULL THEN ARRAY(
   SELECT CASE WHEN p.names IS NOT NULL THEN 1 ELSE (
     SELECT min(l.in_all) FROM {schema}.limits l WHERE l.kind = p.kind AND l.lane = '') END
-  FROM {schema}.kind_state p WHERE p.needs = 1 AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS places,
+  FROM {schema}.kind_state p WHERE p.needs = {needs.limits} AND p.kind = ANY ($3::text[]) ORDER BY p.kind) END AS places,
 CASE WHEN c.free_in IS NOT NULL THEN {schema}.gaps_between_starts($3::text[]) END AS gaps,
 CASE WHEN c.id IS NOT NULL THEN NULL
      WHEN (c.busy OR c.free_in IS NOT NULL) AND cardinality($3::text[]) > 1

@@ -3,7 +3,7 @@ SELECT r.ctid
 FROM {schema}.live r
 WHERE r.ctid = ANY (ARRAY(
     {allowed}))
-  AND r.state + 0 = {state.ready} AND
+  AND r.state {hint.no_index} = {state.ready} AND
   {is_free}
 ORDER BY r.priority, r.created_at, r.id
 LIMIT $6::int

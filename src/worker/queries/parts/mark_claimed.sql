@@ -18,7 +18,7 @@ WHERE j.ctid = ANY (ARRAY(
     {locked}))
 RETURNING j.id, j.run_count, j.kind, j.priority, j.created_at, j.visible_at, j.claimed_at,
   j.start_by IS NOT NULL AND j.start_by < j.claimed_at AS too_late, CASE WHEN j.failure_count > 0 THEN j.batch_limit END AS batch_limit,
-  j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses > 1 AS suspect,
+  j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses >= {losses.of_suspect} AS suspect,
   j.start_by IS NOT NULL OR j.losses > 0 AS needs_record,
   coalesce(j.payload, CASE
     WHEN $16::bool THEN {schema}.payload_within_budget(j.id)

@@ -9,12 +9,12 @@ AS $venturi_named_jobs$
   SELECT job.id, job.kind, job.priority,
     CASE WHEN job.state = {state.ready_in_lane} THEN job.lane END,
     job.created_at, job.visible_at,
-    (own.needs = 1) IS TRUE,
+    (own.needs = {needs.limits}) IS TRUE,
     -- Only a search knows about suspects, former names and the cooldown of a kind, and that a late
     -- job needs no start.
-    (job.losses > 1
-      OR own.names IS NOT NULL AND (own.needs = 1 OR job.lane > '')
-      OR own.needs = 1 AND (
+    (job.losses >= {losses.of_suspect}
+      OR own.names IS NOT NULL AND (own.needs = {needs.limits} OR job.lane > '')
+      OR own.needs = {needs.limits} AND (
         own.cools_until > now()
         OR job.start_by < now()
         OR job.state = {state.ready} AND job.lane > '')) IS TRUE
@@ -23,10 +23,10 @@ AS $venturi_named_jobs$
     SELECT own.needs, own.paused_at, own.names, own.cools_until
     FROM kind_state own
     WHERE own.kind = job.kind
-    OFFSET 0) own ON true
+    {hint.keep_subquery}) own ON true
   WHERE job.id = ANY (ids)
-    AND job.state + 0 IN ({state.ready}, {state.ready_in_lane})
-    AND job.priority + 0 BETWEEN 0 AND 2
+    AND job.state {hint.no_index} IN ({state.ready}, {state.ready_in_lane})
+    AND job.priority {hint.no_index} BETWEEN 0 AND 2
     AND array_position(kinds, job.kind) > 0
     AND own.paused_at IS NULL
     AND coalesce(own.needs, 0) <= 1
@@ -41,7 +41,7 @@ BEGIN
   SELECT stored.ctid INTO tid
   FROM live stored
   WHERE stored.id = job.id
-    AND stored.losses < 2
+    AND stored.losses < {losses.of_suspect}
     AND CASE stored.state
       WHEN {state.ready} THEN job.lane IS NULL
       WHEN {state.ready_in_lane} THEN (stored.lane, stored.created_at) = (job.lane, job.created_at)

@@ -228,15 +228,15 @@ BEGIN
         AND change.xid >= txid_current() - age(run.xmin) - xids_back
         AND change.xid <= txid_current() - age(run.xmin)
         AND NOT change.sweeps
-      OFFSET 0) change
+      {hint.keep_subquery}) change
     WHERE run.ctid = ANY (tids)
-      AND run.state + 0 = {state.ready_in_lane}
+      AND run.state {hint.no_index} = {state.ready_in_lane}
       AND NOT EXISTS (
         SELECT FROM live other
         WHERE other.state = {state.ready_in_lane}
           AND other.kind = run.kind AND other.priority = run.priority AND other.lane = run.lane
           AND other.created_at >= change.since
           AND other.ctid <> ALL (tids)
-        OFFSET 0)));
+        {hint.keep_subquery})));
 END
 $venturi_start_in_lanes$;
