@@ -103,8 +103,9 @@ BEGIN
     DELETE FROM payload p WHERE p.job_id = old_id AND NOT earlier.is_large;
   END IF;
   UPDATE journal e SET job_id = new_id WHERE e.job_id = old_id AND e.at >= job.created_at AND e.at > earlier.finished_at;
-  UPDATE chain_link link SET job_id = new_id
-  WHERE link.job_id = old_id AND (named_entry(new_id, 'continue_as (predecessor)', false)).id IS NOT NULL;
+  UPDATE chain_link chained SET job_id = new_id
+  WHERE chained.job_id = old_id
+    AND (named_entry(new_id, 'continue_as (predecessor)', false)).id IS NOT NULL;
   UPDATE live l SET id = new_id WHERE l.id = old_id;
   RETURN new_id;
 END
@@ -153,9 +154,9 @@ AS $venturi_repair$
 DECLARE
   entry_ids     CONSTANT regclass := pg_get_serial_sequence('journal', 'id');
   highest_entry CONSTANT bigint := (SELECT max(e.id) FROM journal e);
-  -- A key, output or a link may outlast its job.
+  -- A key, output or a row of `chain_link` may outlast its job.
   highest       bigint := greatest((SELECT max(o.job_id) FROM once o), (SELECT max(o.job_id) FROM output o),
-                                   (SELECT max(link.job_id) FROM chain_link link));
+                                   (SELECT max(chained.job_id) FROM chain_link chained));
 BEGIN
   IF current_setting('session_replication_role') = 'replica' THEN
     RAISE EXCEPTION 'venturi: session_replication_role is replica; reset it first' USING ERRCODE = '55000';

@@ -20,7 +20,8 @@ AS $venturi_successor_key$
   SELECT chr(1) || 'after ' || job::text
 $venturi_successor_key$;
 
--- The successor that the job's own rows name. A chain of schema 42 may have no other link.
+-- The successor that the job's own rows name. For a chain of schema 42, these rows may be the
+-- only record of it.
 CREATE OR REPLACE FUNCTION {schema}.noted_successor(job bigint) RETURNS bigint
 LANGUAGE plpgsql STABLE STRICT
 AS $venturi_noted_successor$
@@ -29,7 +30,7 @@ DECLARE
 BEGIN
   RETURN coalesce(
     substring(entry.value::text FROM '^[{]"successor" : ([0-9]{1,18}),')::bigint,
-    (SELECT link.job_id FROM once link WHERE link.kind = '' AND link.key = successor_key(job)));
+    (SELECT noted.job_id FROM once noted WHERE noted.kind = '' AND noted.key = successor_key(job)));
 END
 $venturi_noted_successor$;
 

@@ -16,7 +16,7 @@ use super::auth_methods::ForbiddenMethod;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FaultKind {
     /// Connect again. The connection is lost, or unusable.
-    Link,
+    Connection,
     /// Send the same statement again later, on the same connection.
     Transient,
     /// Don't send this statement again. The server refuses its content.
@@ -130,9 +130,9 @@ impl Fault {
     }
 
     /// The connection failed, and the statement may have been sent.
-    pub(crate) fn link(message: impl Into<String>) -> Self {
+    pub(crate) fn connection(message: impl Into<String>) -> Self {
         Self {
-            kind: FaultKind::Link,
+            kind: FaultKind::Connection,
             outcome: OutcomeKnown::Unknown,
             message: message.into(),
             code: None,
@@ -143,34 +143,34 @@ impl Fault {
     /// The client panicked while it connected, because the system refused it something or because of the user's TLS
     /// settings. A later try may succeed.
     pub(crate) fn client_panicked(panic: &str) -> Self {
-        Self::link(format!("the client {panic}")).not_sent()
+        Self::connection(format!("the client {panic}")).not_sent()
     }
 
     /// The settings can't be used, so nothing was sent.
     pub(crate) fn of_settings(error: &Error) -> Self {
-        Self { kind: FaultKind::Fatal(error.kind()), ..Self::link(error.to_string()).not_sent() }
+        Self { kind: FaultKind::Fatal(error.kind()), ..Self::connection(error.to_string()).not_sent() }
     }
 
     /// The server did not reply in time. The connection is given up.
     pub(crate) fn deadline() -> Self {
-        Self::link("the server did not reply in time")
+        Self::connection("the server did not reply in time")
     }
 
     /// The reply makes no sense, so the connection is given up. A new connection prepares its statements again, and the
     /// worker asks for what it may have missed.
     pub(crate) fn malformed(message: impl Into<String>) -> Self {
-        Self::link(message)
+        Self::connection(message)
     }
 
     /// The server refuses writes. Another host may accept them, or the same one later.
     pub(crate) fn takes_no_writes() -> Self {
-        let fault = Self::link("the server rejects writes (it is a standby, or was set to read-only)").not_sent();
+        let fault = Self::connection("the server rejects writes (it is a standby, or was set to read-only)").not_sent();
         Self { code: Some(SqlState::READ_ONLY_SQL_TRANSACTION), ..fault }
     }
 
     /// Citus has the schema on another server. A new connection finds it.
     pub(crate) fn moved() -> Self {
-        Self::link("the schema is on another node now").not_sent()
+        Self::connection("the schema is on another node now").not_sent()
     }
 
     pub(crate) fn is_lock_timeout(&self) -> bool {
@@ -187,7 +187,7 @@ impl Fault {
         let weight = |fault: &Self| (matches!(fault.kind, FaultKind::Fatal(_)), fault.code.is_some());
         let message = faults.iter().map(|fault| fault.message.as_str()).collect::<Vec<_>>().join("; ");
         let fault = faults.into_iter().max_by_key(weight);
-        Self { message, ..fault.unwrap_or_else(|| Self::link("no address is known").not_sent()) }
+        Self { message, ..fault.unwrap_or_else(|| Self::connection("no address is known").not_sent()) }
     }
 
     /// Adapts a fault that happened while the applied migrations were read. If the table exists without its columns, it
@@ -234,8 +234,8 @@ impl Fault {
     fn error_kind(&self) -> ErrorKind {
         match self.kind {
             FaultKind::Fatal(kind) => kind,
-            FaultKind::Link if self.is_read_only() => ErrorKind::ReadOnly,
-            FaultKind::Link | FaultKind::Transient => ErrorKind::Unavailable,
+            FaultKind::Connection if self.is_read_only() => ErrorKind::ReadOnly,
+            FaultKind::Connection | FaultKind::Transient => ErrorKind::Unavailable,
             FaultKind::Statement => ErrorKind::Database,
         }
     }
@@ -288,9 +288,9 @@ fn refused(refusal: &DbError) -> (FaultKind, OutcomeKnown) {
     // This message ended the session. It may have come after the commit and before the reply.
     let ended = matches!(refusal.parsed_severity(), Some(Severity::Fatal | Severity::Panic));
     if ended || tells_nothing(refusal.code()) {
-        return (FaultKind::Link, if says_it_never_began(refusal.code()) { NotDone } else { Unknown });
+        return (FaultKind::Connection, if says_it_never_began(refusal.code()) { NotDone } else { Unknown });
     }
-    (if is_stale_plan(refusal) || is_standby(refusal) { FaultKind::Link } else { kind }, NotDone)
+    (if is_stale_plan(refusal) || is_standby(refusal) { FaultKind::Connection } else { kind }, NotDone)
 }
 
 pub(crate) fn kind_of(code: &SqlState) -> FaultKind {
@@ -299,9 +299,9 @@ pub(crate) fn kind_of(code: &SqlState) -> FaultKind {
         "3F000" | "42P01" => return FaultKind::Fatal(ErrorKind::SchemaMissing),
         "42501" => return FaultKind::Fatal(ErrorKind::Permission),
         // The statement was prepared on another connection, or a pooler has mixed up its clients.
-        "26000" | "42P05" => return FaultKind::Link,
+        "26000" | "42P05" => return FaultKind::Connection,
         // Citus has moved the schema to another node.
-        "VT002" => return FaultKind::Link,
+        "VT002" => return FaultKind::Connection,
         // A person or `statement_timeout` has cancelled it.
         "57014" | "55P03" | "55006" => return FaultKind::Transient,
         _ => {}
@@ -309,7 +309,7 @@ pub(crate) fn kind_of(code: &SqlState) -> FaultKind {
     match class(code) {
         "28" => FaultKind::Fatal(ErrorKind::Authentication),
         // The last two leave the session in a transaction that is not ours: a read-only one, a failed one, or none.
-        "08" | "57" | "25" | "2D" => FaultKind::Link,
+        "08" | "57" | "25" | "2D" => FaultKind::Connection,
         "40" | "53" | "58" => FaultKind::Transient,
         _ => FaultKind::Statement,
     }
@@ -407,9 +407,9 @@ fn broken(text: &str) -> (FaultKind, OutcomeKnown) {
     } else if is("invalid configuration") || is("invalid connection string") {
         (FaultKind::Fatal(ErrorKind::Config), NotDone)
     } else if is("error connecting") {
-        (FaultKind::Link, NotDone)
+        (FaultKind::Connection, NotDone)
     } else {
-        (FaultKind::Link, Unknown)
+        (FaultKind::Connection, Unknown)
     }
 }
 
@@ -423,7 +423,7 @@ fn handshake(error: &tokio_postgres::Error) -> FaultKind {
     use io::ErrorKind::{InvalidData, InvalidInput};
     match error.source().and_then(|cause| cause.downcast_ref::<io::Error>()).map(io::Error::kind) {
         None | Some(InvalidData | InvalidInput) => FaultKind::Fatal(ErrorKind::Tls),
-        Some(_) => FaultKind::Link,
+        Some(_) => FaultKind::Connection,
     }
 }
 

@@ -7,12 +7,12 @@ mod certificates;
 pub(crate) mod database;
 pub(crate) mod engine;
 pub(crate) mod fault;
-pub(crate) mod link;
 mod options;
 pub(crate) mod password;
 pub(crate) mod password_file;
 pub(crate) mod pooler;
 pub(crate) mod server;
+pub(crate) mod state;
 pub(crate) mod text_file;
 #[cfg(feature = "driver")]
 pub(crate) mod tls;

@@ -16,7 +16,7 @@ use crate::panic_boundary::{GuardedFuture, log_safely};
 
 use super::host::{Address, Stream, within};
 
-/// How long a request may take. It ends before the next statement on the same link can time out.
+/// How long a request may take. It ends before the next statement on the same connection can time out.
 const PATIENCE: Duration = Duration::from_secs(5);
 
 /// How many requests may run at once. Each takes a thread, for up to `PATIENCE` if the server hangs.

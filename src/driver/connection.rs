@@ -132,7 +132,7 @@ impl<'a> HostConnector<'a> {
                 Err(fault) if fault.source.is_none() || it.has_logged_in.load(Ordering::Relaxed) => return Err(fault),
                 Err(fault) => (fault, it.encryption.has_begun()),
             },
-            Err(fault) if fault.kind == FaultKind::Link => return Err(fault),
+            Err(fault) if fault.kind == FaultKind::Connection => return Err(fault),
             Err(fault) => (fault, true),
         };
         let Some(second) = second.filter(|_| was_in_mode && fault.may_depend_on_tls()) else { return Err(fault) };
@@ -271,7 +271,7 @@ fn check_writes(answer: &[SimpleQueryMessage], reading: bool) -> Result<(), Faul
 }
 
 fn unreachable(error: &io::Error) -> Fault {
-    Fault::link(error.to_string()).not_sent()
+    Fault::connection(error.to_string()).not_sent()
 }
 
 type Raw = tokio_postgres::Connection<Stream, <Connector as TlsConnect<Stream>>::Stream>;
@@ -298,7 +298,7 @@ impl Traffic {
                 Some(Ok(AsyncMessage::Notification(it))) => return Poll::Ready(Ok(it.payload().to_owned())),
                 Some(Ok(_)) => {}
                 Some(Err(error)) => break Fault::from_postgres(error),
-                None => break Fault::link("the connection was closed"),
+                None => break Fault::connection("the connection was closed"),
             }
         };
         // Statements that wait for answers fail when the raw connection is dropped.

@@ -37,7 +37,7 @@ pub(super) async fn password(database: &Database, host: &Host, patience: Duratio
     if let Some(callback) = &database.password_callback {
         let answer = within(patience, ask(callback, login(database, host))).await;
         let answer = answer.unwrap_or_else(|error| Err(format!("failed: {error}")));
-        let value = answer.map_err(|what| Fault::link(format!("the password callback {what}")).not_sent())?;
+        let value = answer.map_err(|what| Fault::connection(format!("the password callback {what}")).not_sent())?;
         let remark = "the password is from the callback".to_owned();
         return Ok(Password { value: Some(value.into_bytes()), remark: Some(remark) });
     }
@@ -98,7 +98,7 @@ pub(super) async fn encryption(database: &Database, host: &Host, patience: Durat
     let name = host.server_name.clone();
     // The crypto provider may be the application's code.
     let made = within(patience, unblock(move || Ok(guarded(|| Encryption::of(&database, &name, &Disk))))).await;
-    let made = made.map_err(|late| Fault::link(format!("reading the certificates: {late}")).not_sent())?;
+    let made = made.map_err(|late| Fault::connection(format!("reading the certificates: {late}")).not_sent())?;
     made.map_err(|panic| Fault::client_panicked(&panic))?.map_err(|error| Fault::of_settings(&error))
 }
 

@@ -258,5 +258,5 @@ impl StatementClient {
 
 /// `BEGIN` or `COMMIT` failed, so the transaction may be committed or not. The engine finds out over a new connection.
 fn unknown(error: Error) -> Fault {
-    Fault { kind: FaultKind::Link, outcome: OutcomeKnown::Unknown, ..Fault::from_postgres(error) }
+    Fault { kind: FaultKind::Connection, outcome: OutcomeKnown::Unknown, ..Fault::from_postgres(error) }
 }

@@ -51,7 +51,7 @@ mod tests {
     #[test]
     fn each_host_gets_one_warning_and_only_for_a_failure_of_tls() {
         let warned = WarnedHosts::new();
-        let failure = Fault::link("no shared cipher");
+        let failure = Fault::connection("no shared cipher");
         let rule = Fault { code: Some(SqlState::INVALID_AUTHORIZATION_SPECIFICATION), ..failure.clone() };
         assert_eq!(warned.warning("a:1", &rule), None);
         assert!(warned.warning("a:1", &failure).unwrap().ends_with("no shared cipher"));

@@ -80,7 +80,7 @@ async fn is_distributed(connection: &mut Connection, database: &Database) -> Res
     if texts.is_distributed().is_none() {
         match connection.traffic.drive(connection.client.query_typed(&texts.sql(IS_DISTRIBUTED), &[])).await {
             Ok(rows) => texts.learn_distribution(rows.first().and_then(|row| row.try_get(0).ok())),
-            Err(fault) if fault.kind == FaultKind::Link => return Err(fault.not_sent()),
+            Err(fault) if fault.kind == FaultKind::Connection => return Err(fault.not_sent()),
             // The first statement asks again, and reports it.
             Err(_) => {}
         }

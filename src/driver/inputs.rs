@@ -9,15 +9,15 @@ use async_channel::Receiver;
 use async_io::Timer;
 use futures_lite::Stream;
 
-use super::link::{LinkDriver, LinkNews};
+use super::connection_driver::{ConnectionDriver, ConnectionEvent};
 
 /// The most inputs of one step. Otherwise a flood of messages could keep statements from being sent.
 const MOST_AT_ONCE: usize = 10_000;
 
 #[derive(Debug)]
 pub(super) enum Incoming<M> {
-    /// From the link with this index.
-    Link(usize, LinkNews),
+    /// From the connection with this index.
+    Connection(usize, ConnectionEvent),
     Message(M),
     /// All senders of messages are gone. Reported once.
     Closed,
@@ -34,14 +34,18 @@ impl<M> Inputs<M> {
     }
 
     /// Waits for an input, at most until `deadline`, and returns all that have arrived.
-    pub(super) async fn wait(&mut self, links: &mut [LinkDriver], deadline: Option<Instant>) -> Vec<Incoming<M>> {
+    pub(super) async fn wait(
+        &mut self,
+        connections: &mut [ConnectionDriver],
+        deadline: Option<Instant>,
+    ) -> Vec<Incoming<M>> {
         match deadline {
             Some(deadline) => self.alarm.set_at(deadline),
             None => self.alarm.clear(),
         }
         poll_fn(|cx| {
             let mut news = Vec::new();
-            self.gather(links, cx, &mut news);
+            self.gather(connections, cx, &mut news);
             let rings = Pin::new(&mut self.alarm).poll(cx).is_ready();
             if news.is_empty() && !rings { Poll::Pending } else { Poll::Ready(news) }
         })
@@ -53,10 +57,10 @@ impl<M> Inputs<M> {
         self.inbox.as_ref().is_some_and(|inbox| !inbox.is_empty())
     }
 
-    fn gather(&mut self, links: &mut [LinkDriver], cx: &mut Context<'_>, news: &mut Vec<Incoming<M>>) {
-        for (nth, link) in links.iter_mut().enumerate() {
-            while let Poll::Ready(it) = link.poll(cx) {
-                news.push(Incoming::Link(nth, it));
+    fn gather(&mut self, connections: &mut [ConnectionDriver], cx: &mut Context<'_>, news: &mut Vec<Incoming<M>>) {
+        for (nth, connection) in connections.iter_mut().enumerate() {
+            while let Poll::Ready(it) = connection.poll(cx) {
+                news.push(Incoming::Connection(nth, it));
                 if news.len() >= MOST_AT_ONCE {
                     break;
                 }
@@ -102,8 +106,8 @@ mod tests {
     use crate::connection::database::Database;
     use crate::connection::fault::Fault;
 
-    fn all<M>(inputs: &mut Inputs<M>, links: &mut [LinkDriver]) -> Vec<Incoming<M>> {
-        block_on(inputs.wait(links, Some(now() + Duration::from_secs(5))))
+    fn all<M>(inputs: &mut Inputs<M>, connections: &mut [ConnectionDriver]) -> Vec<Incoming<M>> {
+        block_on(inputs.wait(connections, Some(now() + Duration::from_secs(5))))
     }
 
     #[test]
@@ -145,11 +149,11 @@ mod tests {
     #[test]
     fn a_connection_that_cannot_be_made_is_lost_with_its_epoch() {
         let (_sender, receiver) = async_channel::unbounded::<()>();
-        let mut links = [LinkDriver::new(Database::new("host=/nowhere user=nobody").unwrap())];
-        let [link] = &mut links;
-        link.connect(3);
-        let found = all(&mut Inputs::new(receiver), &mut links);
-        let [Incoming::Link(0, LinkNews::Lost(3, Fault { message, .. }))] = found.as_slice() else {
+        let mut connections = [ConnectionDriver::new(Database::new("host=/nowhere user=nobody").unwrap())];
+        let [connection] = &mut connections;
+        connection.connect(3);
+        let found = all(&mut Inputs::new(receiver), &mut connections);
+        let [Incoming::Connection(0, ConnectionEvent::Lost(3, Fault { message, .. }))] = found.as_slice() else {
             panic!("{found:?}")
         };
         assert!(message.starts_with("/nowhere:5432: "), "{message}");

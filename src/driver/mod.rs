@@ -5,6 +5,7 @@
 
 mod cancel;
 pub(crate) mod connection;
+mod connection_driver;
 mod credentials;
 mod execute;
 mod fallback;
@@ -12,7 +13,6 @@ pub(crate) mod health;
 pub(crate) mod home;
 mod host;
 mod inputs;
-mod link;
 pub(crate) mod migrate;
 mod pool_mode;
 mod process_id;

@@ -30,7 +30,7 @@ where
     };
     match within(PATIENCE, async { Ok(found.await) }).await {
         Ok(Ok(route)) => Ok(route),
-        Ok(Err(fault)) if matches!(fault.kind, FaultKind::Link) => Err(fault),
+        Ok(Err(fault)) if matches!(fault.kind, FaultKind::Connection) => Err(fault),
         _ => Ok(Route::Pooler),
     }
 }

@@ -35,8 +35,8 @@ use crate::threads::observers::EventSink;
 use crate::time::{later, sooner};
 use crate::worker::builder::random_seed;
 
+use super::connection_driver::{ConnectionDriver, ConnectionEvent};
 use super::inputs::{Incoming, Inputs};
-use super::link::{LinkDriver, LinkNews};
 use super::thread::{self, now};
 
 /// Sends calls to the thread. A clone is another handle to the same connection. When the last handle is dropped,
@@ -124,11 +124,11 @@ impl QueueHandle {
         let make = move || {
             let schema = database.schema_name().as_str().to_owned();
             let watcher = settings.watch.map(|every| Watcher::new(every, random_seed(), now()));
-            let links = 1 + usize::from(watcher.is_some());
+            let connections = 1 + usize::from(watcher.is_some());
             let driver = QueueDriver {
                 engine: QueueEngine::new(schema, settings, batch_size, random_seed(), now()),
                 watcher,
-                links: (0..links).map(|_| LinkDriver::new(database.clone())).collect(),
+                connections: (0..connections).map(|_| ConnectionDriver::new(database.clone())).collect(),
                 inputs: Inputs::new(inbox),
                 calls: 0,
                 answers: HashMap::new(),
@@ -349,15 +349,15 @@ fn has_ended() -> Error {
     Error::defect("calling the queue: its thread has ended")
 }
 
-/// The link of the engine, and the one of the watcher.
+/// The connection of the engine, and the one of the watcher.
 const CALLS: usize = 0;
 const WATCH: usize = 1;
 
 struct QueueDriver {
     engine: QueueEngine,
-    /// `None` means that the queue is not watched. Then it has only the first link.
+    /// `None` means that the queue is not watched. Then it has only the first connection.
     watcher: Option<Watcher>,
-    links: Vec<LinkDriver>,
+    connections: Vec<ConnectionDriver>,
     inputs: Inputs<Message>,
     calls: CallId,
     answers: HashMap<CallId, Sender<CallResult>>,
@@ -378,13 +378,13 @@ impl QueueDriver {
                 self.perform(WATCH, output);
             }
             let deadline = sooner(self.engine.deadline(), self.watcher.as_ref().map(Watcher::deadline));
-            let incoming = self.inputs.wait(&mut self.links, deadline).await;
+            let incoming = self.inputs.wait(&mut self.connections, deadline).await;
             let now = now();
             if incoming.is_empty() {
                 self.engine.input(now, QueueInput::Tick);
             }
             for it in incoming {
-                let is_watch = matches!(it, Incoming::Link(WATCH, _));
+                let is_watch = matches!(it, Incoming::Connection(WATCH, _));
                 let input = self.input(it);
                 match &mut self.watcher {
                     Some(watcher) if is_watch => watcher.input(now, input),
@@ -394,13 +394,13 @@ impl QueueDriver {
         }
     }
 
-    fn perform(&mut self, link: usize, output: QueueOutput) {
-        let Some(link) = self.links.get_mut(link) else { return };
+    fn perform(&mut self, connection: usize, output: QueueOutput) {
+        let Some(connection) = self.connections.get_mut(connection) else { return };
         match output {
-            QueueOutput::Connect(epoch) => link.connect(epoch),
-            QueueOutput::ConnectToStandby(epoch) => link.connect_to_standby(epoch),
-            QueueOutput::Disconnect => link.disconnect(),
-            QueueOutput::Execute(id, statement, lock_wait) => link.execute(id, statement, lock_wait),
+            QueueOutput::Connect(epoch) => connection.connect(epoch),
+            QueueOutput::ConnectToStandby(epoch) => connection.connect_to_standby(epoch),
+            QueueOutput::Disconnect => connection.disconnect(),
+            QueueOutput::Execute(id, statement, lock_wait) => connection.execute(id, statement, lock_wait),
             QueueOutput::Answer(id, answer) => {
                 if let Some(caller) = self.answers.remove(&id) {
                     // Fails when the caller has stopped waiting.
@@ -414,16 +414,16 @@ impl QueueDriver {
 
     fn input(&mut self, incoming: Incoming<Message>) -> QueueInput {
         match incoming {
-            Incoming::Link(link, LinkNews::Connected(epoch, route)) => {
-                if link == CALLS {
+            Incoming::Connection(connection, ConnectionEvent::Connected(epoch, route)) => {
+                if connection == CALLS {
                     self.engine.set_pooled(route.is_pooled());
                 }
                 QueueInput::Connected(epoch, route)
             }
-            Incoming::Link(_, LinkNews::Lost(epoch, fault)) => QueueInput::Lost(epoch, fault),
-            Incoming::Link(_, LinkNews::Reply(id, reply)) => QueueInput::Reply(id, reply),
+            Incoming::Connection(_, ConnectionEvent::Lost(epoch, fault)) => QueueInput::Lost(epoch, fault),
+            Incoming::Connection(_, ConnectionEvent::Reply(id, reply)) => QueueInput::Reply(id, reply),
             // Can't happen, because a queue doesn't listen.
-            Incoming::Link(_, LinkNews::Notified(_)) => QueueInput::Tick,
+            Incoming::Connection(_, ConnectionEvent::Notified(_)) => QueueInput::Tick,
             Incoming::Message((request, answer)) => {
                 self.calls += 1;
                 self.answers.insert(self.calls, answer);

@@ -43,7 +43,7 @@ pub(super) enum Sighting {
 pub(super) async fn ask(connection: &mut Connection, database: &Database, question: Text) -> Result<Sighting, Fault> {
     let sql = question.render(database.schema_name());
     let rows = match connection.traffic.drive(connection.client.query_typed(&sql, &[])).await {
-        Err(fault) if fault.kind == FaultKind::Link => return Err(fault.not_sent()),
+        Err(fault) if fault.kind == FaultKind::Connection => return Err(fault.not_sent()),
         // A function or a privilege may be missing for now. The statements that follow report it, if it matters.
         Err(_) => return Ok(Sighting::Unknown),
         Ok(rows) => rows,

@@ -26,12 +26,12 @@ use crate::worker::engine::Engine;
 use crate::worker::remaining::Remaining;
 use crate::worker::shutdown_report::ShutdownReport;
 use crate::worker::status::HealthStatus;
-use crate::worker::{Input, Link, Output, Rules, Start};
+use crate::worker::{ConnectionId, Input, Output, Rules, Start};
 
+use super::connection_driver::{ConnectionDriver, ConnectionEvent};
 use super::health::Health;
 use super::host::within;
 use super::inputs::{Incoming, Inputs};
-use super::link::{LinkDriver, LinkNews};
 use super::stopping::Releases;
 use super::thread::{self, now};
 
@@ -123,10 +123,10 @@ pub(crate) fn start<S: Send + Sync + 'static>(
             runs: RunHandles::new(own_inbox, shutdown.clone()),
             events: event_sink(&rules),
             engine: Engine::new(rules, registry::duties, now(), Box::new(move || woken.send(Input::SlotsLeft))),
-            links: [
-                LinkDriver::new(database.clone()),
-                LinkDriver::new(database.clone()),
-                LinkDriver::watching(&database),
+            connections: [
+                ConnectionDriver::new(database.clone()),
+                ConnectionDriver::new(database.clone()),
+                ConnectionDriver::watching(&database),
             ],
             wants_to_listen: database.listens(),
             inputs: Inputs::new(receiver),
@@ -177,8 +177,8 @@ fn warn_of_immediate_retries(policies: &Policies) {
 
 struct WorkerDriver<S> {
     engine: Engine,
-    /// In the order of [`Link::ALL`].
-    links: [LinkDriver; 3],
+    /// In the order of [`ConnectionId::ALL`].
+    connections: [ConnectionDriver; 3],
     wants_to_listen: bool,
     inputs: Inputs<Input>,
     /// Dropped before the pool, so that handlers are told to end.
@@ -221,7 +221,7 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
             }
             let deadline = self.engine.deadline();
             self.health.report(time, self.engine.status(), self.engine.is_stuck(), deadline);
-            let incoming = self.inputs.wait(&mut self.links, deadline).await;
+            let incoming = self.inputs.wait(&mut self.connections, deadline).await;
             let now = now();
             // Handlers may see the cancelled token before the engine does. Then a result could arrive before the
             // shutdown, and the engine would claim one more job. Telling it twice does no harm.
@@ -235,7 +235,7 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
                 match input {
                     Input::Finished(id, _) => self.runs.remove(id),
                     Input::Abandoned => self.is_abandoned = true,
-                    Input::Connected(Link::Watch, _, route) if self.wants_to_listen && !route.can_listen() => {
+                    Input::Connected(ConnectionId::Watch, _, route) if self.wants_to_listen && !route.can_listen() => {
                         log_safely(Level::Warn, format_args!("{CANNOT_LISTEN}. {LISTEN_ELSEWHERE}"));
                     }
                     _ => {}
@@ -262,7 +262,7 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
             drop(sender.send(Remaining::default()));
         }
         let deadline = later(now(), END_WITHIN);
-        let requests: Vec<_> = self.links.iter_mut().filter_map(LinkDriver::end).collect();
+        let requests: Vec<_> = self.connections.iter_mut().filter_map(ConnectionDriver::end).collect();
         self.pool.end_by(deadline);
         self.events.end_by(deadline);
         let asked = async {
@@ -278,9 +278,11 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
     /// Never waits.
     fn perform(&mut self, output: Output) {
         match output {
-            Output::Connect(link, epoch) => self.link(link).connect(epoch),
-            Output::Disconnect(link) => self.link(link).disconnect(),
-            Output::Execute(link, id, statement, lock_wait) => self.link(link).execute(id, statement, lock_wait),
+            Output::Connect(connection, epoch) => self.connection(connection).connect(epoch),
+            Output::Disconnect(connection) => self.connection(connection).disconnect(),
+            Output::Execute(connection, id, statement, lock_wait) => {
+                self.connection(connection).execute(id, statement, lock_wait)
+            }
             Output::Start(start) => self.start(*start),
             Output::StartBatch(starts) => self.start_batch(starts),
             Output::Cancel(id, reason) => self.runs.cancel(id, reason),
@@ -290,8 +292,8 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
         }
     }
 
-    fn link(&mut self, link: Link) -> &mut LinkDriver {
-        link.pick(self.links.each_mut())
+    fn connection(&mut self, connection: ConnectionId) -> &mut ConnectionDriver {
+        connection.pick(self.connections.each_mut())
     }
 
     fn start(&mut self, start: Start) {
@@ -323,12 +325,14 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
 }
 
 fn into_input(incoming: Incoming<Input>) -> Input {
-    let link = |nth| Link::ALL.get(nth).copied().unwrap_or(Link::Watch);
+    let connection = |nth| ConnectionId::ALL.get(nth).copied().unwrap_or(ConnectionId::Watch);
     match incoming {
-        Incoming::Link(nth, LinkNews::Connected(epoch, route)) => Input::Connected(link(nth), epoch, route),
-        Incoming::Link(nth, LinkNews::Lost(epoch, fault)) => Input::Lost(link(nth), epoch, fault),
-        Incoming::Link(_, LinkNews::Reply(id, reply)) => Input::Reply(id, reply),
-        Incoming::Link(_, LinkNews::Notified(payload)) => Input::Notified(payload),
+        Incoming::Connection(nth, ConnectionEvent::Connected(epoch, route)) => {
+            Input::Connected(connection(nth), epoch, route)
+        }
+        Incoming::Connection(nth, ConnectionEvent::Lost(epoch, fault)) => Input::Lost(connection(nth), epoch, fault),
+        Incoming::Connection(_, ConnectionEvent::Reply(id, reply)) => Input::Reply(id, reply),
+        Incoming::Connection(_, ConnectionEvent::Notified(payload)) => Input::Notified(payload),
         Incoming::Message(input) => input,
         // Can't happen, because the driver has a sender itself.
         Incoming::Closed => Input::Abandoned,

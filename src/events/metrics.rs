@@ -227,7 +227,7 @@ impl Observer for Metrics {
             Event::StatementFailed { statement, .. } => {
                 self.series.count(REFUSED, &[Label::new("statement", *statement)], 1)
             }
-            Event::LinkLost { link, .. } => self.series.count(LOST_LINKS, &[Label::new("link", *link)], 1),
+            Event::LinkLost { link, .. } => self.series.count(LOST_CONNECTIONS, &[Label::new("link", *link)], 1),
             Event::Missed { events } => self.series.count(MISSED, &[], *events),
             Event::ClaimLost { .. }
             | Event::LateResult { .. }

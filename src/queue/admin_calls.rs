@@ -30,7 +30,7 @@ impl QueueEngine {
             return self.blocked.push(now, call);
         }
         let doing = call.request.doing();
-        let unknown = fault.kind == FaultKind::Link && fault.outcome == OutcomeKnown::Unknown;
+        let unknown = fault.kind == FaultKind::Connection && fault.outcome == OutcomeKnown::Unknown;
         if unknown && call.request.writes() {
             let what = format!(
                 "{doing}: the connection ended before the reply arrived ({}), so it may or may not have been done; \
@@ -40,11 +40,11 @@ impl QueueEngine {
             return self.answer(call.id, Err(Error::new(ErrorKind::Unknown, what)));
         }
         if fault.kind == FaultKind::Transient {
-            self.link.pause(now);
+            self.connection.pause(now);
         }
         // The caller tries a batch that took too long again, with fewer jobs.
         let too_much = call.request.is_batch() && fault.code == Some(SqlState::QUERY_CANCELED);
-        let may_pass = matches!(fault.kind, FaultKind::Link | FaultKind::Transient) && !too_much;
+        let may_pass = matches!(fault.kind, FaultKind::Connection | FaultKind::Transient) && !too_much;
         if may_pass && call.deadline > now {
             self.waiting.push_first(call.map(Request::Inquire));
         } else {
@@ -58,7 +58,7 @@ impl QueueEngine {
             let why = "another session holds the job's row or another lock in a transaction, and nothing was changed; try again later";
             self.answer(call.id, Err(Error::locked(format!("{}: {why}", call.request.doing()))));
         }
-        if let Some(call) = self.link.is_idle().then(|| self.blocked.pop_due(now)).flatten() {
+        if let Some(call) = self.connection.is_idle().then(|| self.blocked.pop_due(now)).flatten() {
             self.waiting.push_by_age(call.map(Request::Inquire));
         }
     }

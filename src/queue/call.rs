@@ -237,7 +237,7 @@ pub(super) fn timed_out(request: &Request, trouble: Option<&Fault>) -> Error {
 pub(super) fn unreachable_server(kind: ErrorKind, what: &str, when: &str, trouble: Option<&Fault>) -> Error {
     let error = |why| Error::new(kind, format!("{what}the server {why}; try again later"));
     let Some(fault) = trouble else { return error(format!("could not be reached {when}")) };
-    let failed = if fault.kind == FaultKind::Link { "could not be reached" } else { "did not accept it" };
+    let failed = if fault.kind == FaultKind::Connection { "could not be reached" } else { "did not accept it" };
     fault.cause_of(error(format!("{failed} {when} ({})", fault.message)))
 }
 

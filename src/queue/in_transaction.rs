@@ -121,7 +121,7 @@ where
 
 pub(crate) fn failed(error: ClientError) -> Error {
     let fault = &error.fault;
-    if !matches!((fault.kind, fault.outcome), (FaultKind::Link, OutcomeKnown::Unknown)) || fault.code.is_some() {
+    if !matches!((fault.kind, fault.outcome), (FaultKind::Connection, OutcomeKnown::Unknown)) || fault.code.is_some() {
         return error.into_error(DOING);
     }
     let what = format!(

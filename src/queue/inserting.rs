@@ -101,10 +101,10 @@ impl QueueEngine {
     /// Decides about the calls of a failed statement.
     pub(super) fn after_fault(&mut self, now: Instant, calls: usize, fault: &Fault) -> AfterFault {
         match fault.kind {
-            FaultKind::Link if fault.outcome == OutcomeKnown::NotDone => AfterFault::Retry,
-            FaultKind::Link => AfterFault::GiveUp,
+            FaultKind::Connection if fault.outcome == OutcomeKnown::NotDone => AfterFault::Retry,
+            FaultKind::Connection => AfterFault::GiveUp,
             FaultKind::Transient => {
-                self.link.pause(now);
+                self.connection.pause(now);
                 AfterFault::Retry
             }
             _ if calls > 1 => AfterFault::RetryOneByOne,
@@ -128,7 +128,7 @@ pub(super) enum AfterFault {
 
 /// The error of a call whose statement failed for good.
 pub(super) fn not_stored(fault: &Fault) -> Error {
-    if matches!(fault.kind, FaultKind::Link) {
+    if matches!(fault.kind, FaultKind::Connection) {
         let what = format!(
             "the connection ended while the job was being stored ({}); it may or may not have been enqueued, enqueue \
              it again only if it has a once key, or if running it twice is harmless",

@@ -37,8 +37,8 @@ use std::time::Instant;
 
 use crate::connection::batch_size::BatchSize;
 use crate::connection::fault::{Fault, FaultKind};
-use crate::connection::link::{Epoch, LinkState, Purpose, StatementId};
 use crate::connection::pooler::Route;
+use crate::connection::state::{ConnectionState, Epoch, Purpose, StatementId};
 use crate::error::{Error, ErrorKind};
 use crate::events::observer::Event;
 use crate::handler::queries::wake::Wake;
@@ -151,7 +151,7 @@ pub(crate) struct QueueEngine {
     channel: String,
     settings: QueueSettings,
     state: QueueState,
-    link: LinkState<QueuePurpose>,
+    connection: ConnectionState<QueuePurpose>,
     statements: u64,
     /// The schema has a version that this code can use.
     checked: bool,
@@ -195,7 +195,7 @@ impl QueueEngine {
             channel,
             settings,
             state: QueueState::Open,
-            link: LinkState::new(seed, now),
+            connection: ConnectionState::new(seed, now),
             statements: 0,
             checked: false,
             setup_holds_until: None,
@@ -222,8 +222,8 @@ impl QueueEngine {
         match input {
             QueueInput::Tick => {}
             QueueInput::Call(id, request) => self.called(now, id, request),
-            QueueInput::Connected(epoch, route) if self.link.is_current(epoch) => {
-                self.link.up();
+            QueueInput::Connected(epoch, route) if self.connection.is_current(epoch) => {
+                self.connection.up();
                 self.setup_holds_until = None;
                 self.is_pooled = route.is_pooled();
                 if self.settings.observed {
@@ -232,8 +232,10 @@ impl QueueEngine {
             }
             QueueInput::Connected(..) => {}
             QueueInput::Lost(epoch, fault) => self.lost(now, epoch, &fault),
-            QueueInput::Reply(id, Err(fault)) if fault.kind == FaultKind::Link && self.link.is_in_flight(id) => {
-                self.drop_link(now, &fault);
+            QueueInput::Reply(id, Err(fault))
+                if fault.kind == FaultKind::Connection && self.connection.is_in_flight(id) =>
+            {
+                self.drop_connection(now, &fault);
             }
             QueueInput::Reply(id, reply) => self.replied(now, id, reply),
             QueueInput::Closed if self.state == QueueState::Open => self.state = QueueState::Closing,
@@ -272,36 +274,36 @@ impl QueueEngine {
         if self.state == QueueState::Stopped {
             return None;
         }
-        let blocked = sooner(self.blocked.deadline(), self.blocked.retry_at().filter(|_| self.link.is_idle()));
-        let link = if self.wants_link() { self.link.deadline() } else { None };
-        let look = if self.link.is_idle() { self.waiters.look_at() } else { None };
-        let times = [self.waiting.deadline(), blocked, self.keyed.deadline(), self.waiters.late_at(), look, link];
+        let blocked = sooner(self.blocked.deadline(), self.blocked.retry_at().filter(|_| self.connection.is_idle()));
+        let connection = if self.wants_connection() { self.connection.deadline() } else { None };
+        let look = if self.connection.is_idle() { self.waiters.look_at() } else { None };
+        let times = [self.waiting.deadline(), blocked, self.keyed.deadline(), self.waiters.late_at(), look, connection];
         times.into_iter().flatten().chain(self.cancels.deadline()).min()
     }
 
     fn advance(&mut self, now: Instant) {
-        self.link.pass_time(now);
-        if self.link.is_overdue(now) {
+        self.connection.pass_time(now);
+        if self.connection.is_overdue(now) {
             self.batch_size.unanswered();
-            self.drop_link(now, &Fault::deadline());
+            self.drop_connection(now, &Fault::deadline());
         }
         self.keyed.pass_time(now);
         self.outbox.extend(self.cancels.take_due(now));
         self.retry_blocked(now);
         self.give_up_late_calls(now);
-        if self.wants_link() {
-            if let Some(epoch) = self.link.connect(now) {
+        if self.wants_connection() {
+            if let Some(epoch) = self.connection.connect(now) {
                 self.outbox.push_back(QueueOutput::Connect(epoch));
             }
         }
-        if self.link.is_idle() {
+        if self.connection.is_idle() {
             if let Some((statement, purpose)) = self.next(now) {
                 let id = self.execute(statement, self.lock_wait(&purpose));
                 let purpose = self.send_news_behind(purpose);
-                self.link.sent(id, purpose, now);
+                self.connection.sent(id, purpose, now);
             }
         }
-        let is_done = !self.has_work() && self.link.sent_at().is_none() && self.cancels.is_empty();
+        let is_done = !self.has_work() && self.connection.sent_at().is_none() && self.cancels.is_empty();
         if self.state == QueueState::Closing && is_done {
             self.state = QueueState::Stopped;
             self.outbox.push_back(QueueOutput::Stopped);
@@ -326,8 +328,8 @@ impl QueueEngine {
     }
 
     /// An unused queue does not connect again by itself.
-    fn wants_link(&self) -> bool {
-        self.link.is_up() || self.has_work()
+    fn wants_connection(&self) -> bool {
+        self.connection.is_up() || self.has_work()
     }
 
     fn has_work(&self) -> bool {
@@ -399,13 +401,13 @@ impl QueueEngine {
     }
 
     fn replied(&mut self, now: Instant, id: StatementId, reply: Result<Reply, Fault>) {
-        let sent = self.link.sent_at().unwrap_or(now);
-        let Some(purpose) = self.link.take(id) else { return };
+        let sent = self.connection.sent_at().unwrap_or(now);
+        let Some(purpose) = self.connection.take(id) else { return };
         match reply {
             Ok(reply) => {
                 // These say nothing about the jobs, which the server may have rejected.
                 if !matches!(purpose, QueuePurpose::Notify(..) | QueuePurpose::CheckSetup) {
-                    self.link.healthy(&purpose);
+                    self.connection.healthy(&purpose);
                     self.batch_size.answered(purpose.bytes(), now.saturating_duration_since(sent));
                     self.trouble = None;
                     // A write has succeeded, so there is a primary. From now on, calls wait for one.
@@ -422,9 +424,9 @@ impl QueueEngine {
     }
 
     /// Gives the connection up, even while a statement is in flight.
-    fn drop_link(&mut self, now: Instant, fault: &Fault) {
+    fn drop_connection(&mut self, now: Instant, fault: &Fault) {
         self.outbox.push_back(QueueOutput::Disconnect);
-        self.lost(now, self.link.epoch, fault);
+        self.lost(now, self.connection.epoch, fault);
     }
 
     fn succeeded(&mut self, now: Instant, purpose: QueuePurpose, reply: Reply) -> Result<(), Fault> {
@@ -469,7 +471,7 @@ impl QueueEngine {
     }
 
     fn lost(&mut self, now: Instant, epoch: Epoch, fault: &Fault) {
-        if !self.link.is_current(epoch) {
+        if !self.connection.is_current(epoch) {
             return;
         }
         if fault.is_read_only() && self.may_turn_to_standby() {
@@ -477,7 +479,7 @@ impl QueueEngine {
             return self.outbox.push_back(QueueOutput::ConnectToStandby(epoch));
         }
         self.trouble = Some(fault.clone());
-        let (retry_in, purpose) = self.link.down(now);
+        let (retry_in, purpose) = self.connection.down(now);
         if self.settings.observed {
             self.observe(Event::LinkLost { link: "queue", error: fault.message.clone(), retry_in });
         }
@@ -499,13 +501,13 @@ impl QueueEngine {
 
     /// Only while the first connection is made. Later a missing primary is a fault that passes.
     fn may_turn_to_standby(&self) -> bool {
-        !self.settings.reading && !self.link.proven && !self.link.is_up()
+        !self.settings.reading && !self.connection.proven && !self.connection.is_up()
     }
 
     fn failed(&mut self, now: Instant, purpose: QueuePurpose, fault: &Fault) {
         match purpose {
             QueuePurpose::Check => {
-                self.link.pause(now);
+                self.connection.pause(now);
                 let fault = fault.of_record();
                 if matches!(fault.kind, FaultKind::Fatal(_)) {
                     self.refuse_all(&fault.to_error("checking for venturi's tables"));

@@ -8,7 +8,7 @@
 
 use std::time::Instant;
 
-use crate::connection::link::StatementId;
+use crate::connection::state::StatementId;
 use crate::handler::queries::wake::Wake;
 use crate::job::submit::NewJobs;
 use crate::sql::news::News;
@@ -61,7 +61,7 @@ impl QueueEngine {
     pub(super) fn expect_news(&mut self, now: Instant, news: Option<SentNews>) {
         if let Some((id, notify)) = news {
             let answers = std::mem::take(&mut self.done);
-            self.link.sent(id, QueuePurpose::Notify(answers, notify), now);
+            self.connection.sent(id, QueuePurpose::Notify(answers, notify), now);
         }
     }
 
@@ -88,7 +88,7 @@ impl QueueEngine {
     /// Sends the notification again, now without looking at the locks that show which workers listen. The role may lack
     /// the right to take locks, or the server the memory. If that fails too, workers find the jobs when they poll.
     pub(super) fn notification_failed(&mut self, answers: Vec<(CallId, Response)>, notify: Notify) {
-        if self.link.is_up() && !notify.keys.is_empty() {
+        if self.connection.is_up() && !notify.keys.is_empty() {
             let notify = Notify { keys: Vec::new(), naming: Naming::None, ..notify };
             self.refused_news = Some((notify.clone().into(), QueuePurpose::Notify(answers, notify)));
         } else {

@@ -33,8 +33,8 @@ impl QueueEngine {
 
     pub(super) fn setup_check_failed(&mut self, now: Instant, fault: &Fault) {
         match fault.kind {
-            FaultKind::Link => {}
-            FaultKind::Transient => _ = self.link.pause(now),
+            FaultKind::Connection => {}
+            FaultKind::Transient => _ = self.connection.pause(now),
             // The calls find out themselves if they can't be done either.
             FaultKind::Statement | FaultKind::Fatal(_) => self.accept_setup(now),
         }

@@ -157,7 +157,7 @@ impl TestQueue {
     }
 
     fn cut(&mut self) {
-        self.tell(QueueInput::Lost(self.epoch, Fault::link("cut")));
+        self.tell(QueueInput::Lost(self.epoch, Fault::connection("cut")));
         self.in_flight.clear();
     }
 
@@ -190,7 +190,7 @@ impl TestQueue {
     /// Refuses the first statement in flight. If that stores jobs, the notification behind them still gets its answer.
     fn refuse(&mut self, kind: FaultKind) {
         let (id, refused) = self.in_flight.pop_front().expect("a statement is in flight");
-        let fault = Fault { kind, outcome: OutcomeKnown::NotDone, ..Fault::link("refused") };
+        let fault = Fault { kind, outcome: OutcomeKnown::NotDone, ..Fault::connection("refused") };
         self.tell(QueueInput::Reply(id, Err(fault)));
         if refused.is::<Enqueue>() && !self.in_flight.is_empty() {
             self.reply(Reply::new::<Notify>(true));
@@ -323,7 +323,7 @@ fn observers_get_an_event_for_each_stored_job_and_for_the_connection() {
     assert_eq!(queue.events.len(), 1, "not before");
     queue.store();
     assert_eq!(queue.events.pop(), Some(Event::Enqueued { job: 1.into(), kind: "a".into() }));
-    queue.tell(QueueInput::Lost(queue.epoch, Fault::link("cut")));
+    queue.tell(QueueInput::Lost(queue.epoch, Fault::connection("cut")));
     assert!(matches!(queue.events.pop(), Some(Event::LinkLost { link: "queue", .. })));
 }
 
@@ -353,7 +353,7 @@ fn ready_and_scheduled_jobs_of_one_insert_are_announced_apart() {
 fn a_job_whose_reply_was_lost_is_reported_as_unknown_and_not_stored_again() {
     let mut queue = TestQueue::ready();
     queue.enqueue(1, 0.0);
-    queue.tell(QueueInput::Lost(queue.epoch, Fault::link("cut")));
+    queue.tell(QueueInput::Lost(queue.epoch, Fault::connection("cut")));
     assert_eq!(queue.failure(1), ErrorKind::Unknown);
     queue.in_flight.clear();
     queue.enqueue(2, 0.0);
@@ -367,7 +367,7 @@ fn a_job_that_was_never_sent_is_sent_over_the_next_connection() {
     let mut queue = TestQueue::ready();
     queue.enqueue(1, 0.0);
     let (id, _) = queue.in_flight.pop_front().unwrap();
-    queue.tell(QueueInput::Reply(id, Err(Fault::link("closed").not_sent())));
+    queue.tell(QueueInput::Reply(id, Err(Fault::connection("closed").not_sent())));
     assert!(queue.answers.is_empty());
     queue.pass(Duration::from_secs(1));
     queue.tell(QueueInput::Connected(queue.epoch, Route::Direct));
@@ -379,11 +379,11 @@ fn a_job_that_was_never_sent_is_sent_over_the_next_connection() {
 #[test]
 fn a_job_that_could_not_be_sent_in_time_is_reported_as_not_enqueued() {
     let mut queue = TestQueue::ready();
-    queue.tell(QueueInput::Lost(queue.epoch, Fault::link("cut")));
+    queue.tell(QueueInput::Lost(queue.epoch, Fault::connection("cut")));
     queue.enqueue(1, 0.0);
     for _ in 0..11 {
         queue.pass(Duration::from_secs(1));
-        queue.tell(QueueInput::Lost(queue.epoch, Fault::link("refused")));
+        queue.tell(QueueInput::Lost(queue.epoch, Fault::connection("refused")));
     }
     assert_eq!(queue.failure(1), ErrorKind::NotEnqueued);
     assert!(queue.told(1).contains("could not be reached in time (refused)"), "{}", queue.told(1));
@@ -485,7 +485,7 @@ fn a_wrong_password_is_reported_at_once() {
     let mut queue = TestQueue::new();
     queue.tell(QueueInput::Call(1, Request::Probe));
     queue.enqueue(2, 0.0);
-    let fault = Fault { kind: FaultKind::Fatal(ErrorKind::Authentication), ..Fault::link("no") };
+    let fault = Fault { kind: FaultKind::Fatal(ErrorKind::Authentication), ..Fault::connection("no") };
     queue.tell(QueueInput::Lost(queue.epoch, fault));
     assert_eq!((queue.failure(1), queue.failure(2)), (ErrorKind::Authentication, ErrorKind::Authentication));
 }
@@ -528,7 +528,7 @@ fn a_missing_schema_is_checked_again_only_for_the_next_call() {
 fn an_unused_queue_does_not_connect_again() {
     let mut queue = TestQueue::ready();
     let before = queue.connects;
-    queue.tell(QueueInput::Lost(queue.epoch, Fault::link("restarted")));
+    queue.tell(QueueInput::Lost(queue.epoch, Fault::connection("restarted")));
     queue.pass(Duration::from_secs(60));
     assert_eq!((queue.connects, queue.engine.deadline()), (before, None));
 }
@@ -850,7 +850,7 @@ fn after_a_lost_answer_a_read_is_repeated_and_a_write_is_not() {
     inquire(&mut queue, 2, cancel(true));
     let lose = |queue: &mut TestQueue| {
         queue.in_flight.clear();
-        queue.tell(QueueInput::Lost(queue.epoch, Fault::link("cut")));
+        queue.tell(QueueInput::Lost(queue.epoch, Fault::connection("cut")));
         queue.pass(Duration::from_secs(1));
         queue.tell(QueueInput::Connected(queue.epoch, Route::Direct));
     };

@@ -251,9 +251,9 @@ impl QueueEngine {
     /// The callers go on waiting, unless the server refuses to answer at all.
     pub(super) fn look_failed(&mut self, now: Instant, fault: &Fault) {
         match fault.kind {
-            FaultKind::Link => {}
+            FaultKind::Connection => {}
             _ if fault.is_lock_timeout() => self.waiters.others_until = later(now, LONGEST_REST),
-            FaultKind::Transient => _ = self.link.pause(now),
+            FaultKind::Transient => _ = self.connection.pause(now),
             FaultKind::Statement | FaultKind::Fatal(_) => {
                 let error = fault.to_error("checking whether it has ended");
                 for id in self.waiters.take_all() {

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use crate::connection::fault::{Fault, FaultKind};
-use crate::connection::link::{LinkState, StatementId};
+use crate::connection::state::{ConnectionState, StatementId};
 use crate::events::observer::Event;
 use crate::queue::queries::stats::WatchJobs;
 use crate::sql::session::LockWait;
@@ -22,7 +22,7 @@ const REST: u32 = 49;
 #[derive(Debug)]
 pub(crate) struct Watcher {
     every: Duration,
-    link: LinkState<()>,
+    connection: ConnectionState<()>,
     /// How many counts have begun.
     counts: u64,
     /// The next count does not begin before this. It has passed while a count is in flight.
@@ -32,17 +32,17 @@ pub(crate) struct Watcher {
 
 impl Watcher {
     pub(crate) fn new(every: Duration, seed: u64, now: Instant) -> Self {
-        Self { every, link: LinkState::new(seed, now), counts: 0, next: now, outbox: VecDeque::new() }
+        Self { every, connection: ConnectionState::new(seed, now), counts: 0, next: now, outbox: VecDeque::new() }
     }
 
     pub(crate) fn input(&mut self, now: Instant, input: QueueInput) {
         match input {
-            QueueInput::Connected(epoch, _) if self.link.is_current(epoch) => {
-                self.link.up();
+            QueueInput::Connected(epoch, _) if self.connection.is_current(epoch) => {
+                self.connection.up();
                 self.observe(Event::LinkUp { link: "stats" });
             }
-            QueueInput::Lost(epoch, fault) if self.link.is_current(epoch) => self.lost(now, &fault),
-            QueueInput::Reply(id, reply) if self.link.is_in_flight(id) => self.replied(now, id, reply),
+            QueueInput::Lost(epoch, fault) if self.connection.is_current(epoch) => self.lost(now, &fault),
+            QueueInput::Reply(id, reply) if self.connection.is_in_flight(id) => self.replied(now, id, reply),
             _ => {}
         }
     }
@@ -55,24 +55,24 @@ impl Watcher {
     }
 
     pub(crate) fn deadline(&self) -> Instant {
-        self.link.deadline().map_or(self.next, |link| link.max(self.next))
+        self.connection.deadline().map_or(self.next, |connection| connection.max(self.next))
     }
 
     fn advance(&mut self, now: Instant) {
-        self.link.pass_time(now);
-        if self.link.is_overdue(now) {
-            self.drop_link(now, &Fault::deadline());
+        self.connection.pass_time(now);
+        if self.connection.is_overdue(now) {
+            self.drop_connection(now, &Fault::deadline());
         }
         if self.next > now {
             return;
         }
-        if let Some(epoch) = self.link.connect(now) {
+        if let Some(epoch) = self.connection.connect(now) {
             self.outbox.push_back(QueueOutput::Connect(epoch));
         }
-        if self.link.is_idle() {
+        if self.connection.is_idle() {
             self.counts += 1;
             let id = StatementId(self.counts);
-            self.link.sent(id, (), now);
+            self.connection.sent(id, (), now);
             self.outbox.push_back(QueueOutput::Execute(id, WatchJobs.into(), LockWait::Long));
         }
     }
@@ -81,38 +81,38 @@ impl Watcher {
         let took = self.took(now);
         match reply {
             Ok(reply) => {
-                self.link.healthy(&());
+                self.connection.healthy(&());
                 self.next = later(now, rest_after(took).max(self.every.saturating_sub(took)));
                 if let Ok(stats) = reply.take::<WatchJobs>() {
                     self.observe(Event::Counted { stats });
                 }
             }
-            Err(fault) if fault.kind == FaultKind::Link => return self.drop_link(now, &fault),
+            Err(fault) if fault.kind == FaultKind::Connection => return self.drop_connection(now, &fault),
             Err(fault) => {
-                let retry_in = self.link.pause(now).max(rest_after(took));
+                let retry_in = self.connection.pause(now).max(rest_after(took));
                 self.next = later(now, retry_in);
                 self.observe(Event::StatementFailed { statement: "stats", error: fault.message, retry_in });
             }
         }
-        self.link.take(id);
+        self.connection.take(id);
     }
 
     /// Gives the connection up, even while a count is in flight.
-    fn drop_link(&mut self, now: Instant, fault: &Fault) {
+    fn drop_connection(&mut self, now: Instant, fault: &Fault) {
         self.outbox.push_back(QueueOutput::Disconnect);
         self.lost(now, fault);
     }
 
     fn lost(&mut self, now: Instant, fault: &Fault) {
         self.next = self.next.max(later(now, rest_after(self.took(now))));
-        let (retry_in, _) = self.link.down(now);
+        let (retry_in, _) = self.connection.down(now);
         let retry_in = retry_in.max(self.next.saturating_duration_since(now));
         self.observe(Event::LinkLost { link: "stats", error: fault.message.clone(), retry_in });
     }
 
     /// How long the count in flight has taken.
     fn took(&self, now: Instant) -> Duration {
-        self.link.sent_at().map_or(Duration::ZERO, |sent| now.saturating_duration_since(sent))
+        self.connection.sent_at().map_or(Duration::ZERO, |sent| now.saturating_duration_since(sent))
     }
 
     fn observe(&mut self, event: Event) {
@@ -130,7 +130,7 @@ mod tests {
     use std::time::SystemTime;
 
     use super::*;
-    use crate::connection::link::Epoch;
+    use crate::connection::state::Epoch;
     use crate::job::stats::Stats;
 
     const EVERY: Duration = Duration::from_secs(10);
@@ -219,7 +219,7 @@ mod tests {
     }
 
     fn refusal(kind: FaultKind) -> Result<Reply, Fault> {
-        Err(Fault { kind, ..Fault::link("no") })
+        Err(Fault { kind, ..Fault::connection("no") })
     }
 
     #[test]
@@ -235,7 +235,7 @@ mod tests {
 
     #[test]
     fn counting_never_takes_more_than_two_percent_of_the_time() {
-        for outcome in [stats, || refusal(FaultKind::Transient), || refusal(FaultKind::Link)] {
+        for outcome in [stats, || refusal(FaultKind::Transient), || refusal(FaultKind::Connection)] {
             let mut watched = Watched::connected();
             watched.reply(8_000 * MS, outcome());
             watched.now += 391_999 * MS;
@@ -259,7 +259,7 @@ mod tests {
     fn a_server_that_is_away_is_tried_again_and_again() {
         let mut watched = Watched::connected();
         watched.reply(MS, stats());
-        watched.tell(QueueInput::Lost(watched.epoch, Fault::link("restarted")));
+        watched.tell(QueueInput::Lost(watched.epoch, Fault::connection("restarted")));
         assert_eq!(watched.last_event(), "link_lost");
         let first = watched.epoch;
         watched.pass(EVERY - 2 * MS);
@@ -267,7 +267,7 @@ mod tests {
         watched.pass(2 * MS);
         for _ in 0..5 {
             let before = watched.epoch;
-            watched.tell(QueueInput::Lost(before, Fault::link("starting up")));
+            watched.tell(QueueInput::Lost(before, Fault::connection("starting up")));
             watched.pass(5_000 * MS);
             assert_eq!(watched.epoch, before + 1);
         }

@@ -133,10 +133,10 @@ impl ClientError {
         let said = chain(&*source);
         let fault = match sqlstate.map(SqlState::from_code) {
             Some(code) => {
-                let refused = Fault::link(format!("{said} (SQLSTATE {})", code.code()));
+                let refused = Fault::connection(format!("{said} (SQLSTATE {})", code.code()));
                 Fault { kind: kind_of(&code), code: Some(code), ..refused }
             }
-            None => Fault::link(said),
+            None => Fault::connection(said),
         };
         Self { fault: Box::new(fault), source: Some(source) }
     }
@@ -146,7 +146,7 @@ impl ClientError {
     #[must_use]
     pub fn into_enqueue_error(self, is_commit: bool) -> Error {
         // A connection that ends during the commit leaves its result open.
-        let (kind, result) = if is_commit && self.fault.kind == FaultKind::Link {
+        let (kind, result) = if is_commit && self.fault.kind == FaultKind::Connection {
             (ErrorKind::Unknown, "the job may or may not be enqueued")
         } else {
             (ErrorKind::NotEnqueued, "the job is not enqueued")

@@ -5,10 +5,10 @@ use std::time::{Duration, Instant};
 use super::notice::{Directive, Notice, Outage, Outbox};
 use super::server_clock::ServerClock;
 use super::timer::Timer;
-use super::{Link, Output, Rules};
+use super::{ConnectionId, Output, Rules};
 use crate::connection::fault::{Fault, FaultKind};
-use crate::connection::link::{Epoch, LinkState, Purpose, StatementId};
 use crate::connection::pooler::Route;
+use crate::connection::state::{ConnectionState, Epoch, Purpose, StatementId};
 use crate::error::ErrorKind;
 use crate::events::observer::Event;
 use crate::sql::session::LockWait;
@@ -33,13 +33,13 @@ impl Purpose for Sent {
 
 /// A statement that is no longer in flight.
 pub(crate) struct EndedStatement {
-    pub(super) link: Link,
+    pub(super) connection: ConnectionId,
     pub(super) duty: usize,
     pub(super) reply: Result<Reply, Fault>,
 }
 
 struct Connection {
-    state: LinkState<Sent>,
+    state: ConnectionState<Sent>,
     /// Each attempt to connect may take another way to the server.
     route: Route,
     used_at: Instant,
@@ -48,7 +48,7 @@ struct Connection {
 }
 
 pub(crate) struct Connections {
-    /// In the order of [`Link::ALL`].
+    /// In the order of [`ConnectionId::ALL`].
     all: [Connection; 3],
     /// Counts the statements that were sent, to number them.
     statements: u64,
@@ -62,7 +62,7 @@ pub(crate) struct Connections {
 
 impl Connections {
     pub(super) fn new(rules: &Rules, out: &Outbox, now: Instant) -> Self {
-        let states = [0, 16, 32].map(|bits| LinkState::new(rules.seed.rotate_left(bits), now));
+        let states = [0, 16, 32].map(|bits| ConnectionState::new(rules.seed.rotate_left(bits), now));
         Self {
             all: states.map(|state| Connection {
                 state,
@@ -79,8 +79,8 @@ impl Connections {
         }
     }
 
-    pub(crate) fn is_up(&self, link: Link) -> bool {
-        self.get(link).state.is_up()
+    pub(crate) fn is_up(&self, connection: ConnectionId) -> bool {
+        self.get(connection).state.is_up()
     }
 
     /// True while the work connection is down, or its statements fail.
@@ -88,35 +88,35 @@ impl Connections {
         self.is_outage
     }
 
-    pub(crate) fn is_pooled(&self, link: Link) -> bool {
-        self.get(link).route.is_pooled()
+    pub(crate) fn is_pooled(&self, connection: ConnectionId) -> bool {
+        self.get(connection).route.is_pooled()
     }
 
     pub(crate) fn clock(&self) -> &ServerClock {
         &self.clock
     }
 
-    pub(super) fn is_idle(&self, link: Link) -> bool {
-        self.get(link).state.is_idle()
+    pub(super) fn is_idle(&self, connection: ConnectionId) -> bool {
+        self.get(connection).state.is_idle()
     }
 
     /// When the statement in flight was sent.
-    pub(super) fn busy_since(&self, link: Link) -> Option<Instant> {
-        self.get(link).state.sent_at()
+    pub(super) fn busy_since(&self, connection: ConnectionId) -> Option<Instant> {
+        self.get(connection).state.sent_at()
     }
 
-    pub(super) fn round_trip(&self, link: Link) -> Duration {
-        self.get(link).round_trip
+    pub(super) fn round_trip(&self, connection: ConnectionId) -> Duration {
+        self.get(connection).round_trip
     }
 
     /// When it came up, or sent its last statement.
-    pub(crate) fn used_at(&self, link: Link) -> Instant {
-        self.get(link).used_at
+    pub(crate) fn used_at(&self, connection: ConnectionId) -> Instant {
+        self.get(connection).used_at
     }
 
     /// False if this worker hears no notifications, for example behind a pooler.
     pub(super) fn listens(&self) -> bool {
-        self.wants_to_listen && self.get(Link::Watch).route.can_listen()
+        self.wants_to_listen && self.get(ConnectionId::Watch).route.can_listen()
     }
 
     pub(super) fn timers(&self) -> impl Iterator<Item = Timer> {
@@ -124,40 +124,51 @@ impl Connections {
     }
 
     /// Starts to connect if it is down and its backoff is over.
-    pub(super) fn connect(&mut self, now: Instant, link: Link) {
-        if let Some(epoch) = self.get_mut(link).state.connect(now) {
-            self.out.output(Output::Connect(link, epoch));
+    pub(super) fn connect(&mut self, now: Instant, connection: ConnectionId) {
+        if let Some(epoch) = self.get_mut(connection).state.connect(now) {
+            self.out.output(Output::Connect(connection, epoch));
         }
     }
 
-    pub(super) fn connected(&mut self, now: Instant, link: Link, epoch: Epoch, route: Route) {
-        let it = self.get_mut(link);
+    pub(super) fn connected(&mut self, now: Instant, connection: ConnectionId, epoch: Epoch, route: Route) {
+        let it = self.get_mut(connection);
         if !it.state.is_current(epoch) {
             return;
         }
         it.state.up();
         (it.route, it.used_at, it.round_trip) = (route, now, Duration::MAX);
-        match (link, it.state.proven) {
-            (Link::Work, true) => self.out.notice(Notice::Rescan),
+        match (connection, it.state.proven) {
+            (ConnectionId::Work, true) => self.out.notice(Notice::Rescan),
             (_, true) => self.outage(Outage::Suspected(now)),
             (_, false) => {}
         }
-        if link == Link::Work {
+        if connection == ConnectionId::Work {
             self.outage(Outage::Ended);
         }
-        self.out.observe(Event::LinkUp { link: link.name() });
-        self.out.notice(Notice::Connected(link));
+        self.out.observe(Event::LinkUp { link: connection.name() });
+        self.out.notice(Notice::Connected(connection));
     }
 
-    pub(super) fn lost(&mut self, now: Instant, link: Link, epoch: Epoch, fault: Fault) -> Option<EndedStatement> {
-        let state = Some(&self.get(link).state).filter(|state| state.is_current(epoch))?;
-        let is_fatal = matches!(fault.kind, FaultKind::Fatal(kind) if link.pick([true, false, kind == ErrorKind::Tls]));
+    pub(super) fn lost(
+        &mut self,
+        now: Instant,
+        connection: ConnectionId,
+        epoch: Epoch,
+        fault: Fault,
+    ) -> Option<EndedStatement> {
+        let state = Some(&self.get(connection).state).filter(|state| state.is_current(epoch))?;
+        let is_fatal =
+            matches!(fault.kind, FaultKind::Fatal(kind) if connection.pick([true, false, kind == ErrorKind::Tls]));
         if is_fatal && !state.proven {
-            let doing = if link == Link::Work { "connecting the worker" } else { "connecting the worker to listen" };
+            let doing = if connection == ConnectionId::Work {
+                "connecting the worker"
+            } else {
+                "connecting the worker to listen"
+            };
             self.out.direct(Directive::Fail(fault.to_error(doing)));
             return None;
         }
-        if link == Link::Work {
+        if connection == ConnectionId::Work {
             // The outage may have begun long before the worker gave up on its statement.
             if let Some(sent_at) = state.sent_at() {
                 self.was_silent(sent_at, now);
@@ -166,19 +177,19 @@ impl Connections {
         } else if state.is_up() {
             self.outage(Outage::Suspected(now));
         }
-        let (retry_in, sent) = self.get_mut(link).state.down(now);
-        self.out.observe(Event::LinkLost { link: link.name(), error: fault.message.clone(), retry_in });
-        if sent.is_some() && link != Link::Watch {
+        let (retry_in, sent) = self.get_mut(connection).state.down(now);
+        self.out.observe(Event::LinkLost { link: connection.name(), error: fault.message.clone(), retry_in });
+        if sent.is_some() && connection != ConnectionId::Watch {
             self.out.notice(Notice::ReplyLost);
         }
-        Some(EndedStatement { link, duty: sent?.duty, reply: Err(fault) })
+        Some(EndedStatement { connection, duty: sent?.duty, reply: Err(fault) })
     }
 
-    pub(super) fn execute(&mut self, now: Instant, link: Link, statement: AnyStatement, sent: Sent) {
+    pub(super) fn execute(&mut self, now: Instant, connection: ConnectionId, statement: AnyStatement, sent: Sent) {
         self.statements += 1;
         let id = StatementId(self.statements);
-        self.out.output(Output::Execute(link, id, statement, sent.lock_wait));
-        let it = self.get_mut(link);
+        self.out.output(Output::Execute(connection, id, statement, sent.lock_wait));
+        let it = self.get_mut(connection);
         it.state.sent(id, sent, now);
         it.used_at = now;
     }
@@ -189,18 +200,19 @@ impl Connections {
         id: StatementId,
         reply: Result<Reply, Fault>,
     ) -> Option<EndedStatement> {
-        let link = Link::ALL.into_iter().find(|link| self.get(*link).state.is_in_flight(id))?;
-        if let Err(fault @ Fault { kind: FaultKind::Link, .. }) = reply {
-            return self.disconnect(now, link, fault);
+        let connection =
+            ConnectionId::ALL.into_iter().find(|connection| self.get(*connection).state.is_in_flight(id))?;
+        if let Err(fault @ Fault { kind: FaultKind::Connection, .. }) = reply {
+            return self.disconnect(now, connection, fault);
         }
-        let (sent_at, sent) = (self.busy_since(link)?, self.get_mut(link).state.take(id)?);
+        let (sent_at, sent) = (self.busy_since(connection)?, self.get_mut(connection).state.take(id)?);
         self.was_silent(sent_at, now);
         match &reply {
             Ok(reply) => {
-                let it = self.get_mut(link);
+                let it = self.get_mut(connection);
                 it.state.healthy(&sent);
                 it.round_trip = it.round_trip.min(now.saturating_duration_since(sent_at));
-                if link == Link::Work && self.is_outage {
+                if connection == ConnectionId::Work && self.is_outage {
                     self.outage(Outage::Ended);
                 }
                 if reply.server_time().is_some_and(|at| self.clock.hear(sent_at, now, at)) {
@@ -209,12 +221,14 @@ impl Connections {
                 }
             }
             // Other workers can't renew their leases either. The failure of a background duty does not show that.
-            Err(Fault { kind: FaultKind::Transient, .. }) if link == Link::Work && sent.lock_wait == LockWait::Long => {
+            Err(Fault { kind: FaultKind::Transient, .. })
+                if connection == ConnectionId::Work && sent.lock_wait == LockWait::Long =>
+            {
                 self.outage(Outage::Began);
             }
             Err(_) => {}
         }
-        Some(EndedStatement { link, duty: sent.duty, reply })
+        Some(EndedStatement { connection, duty: sent.duty, reply })
     }
 
     /// The worker has heard nothing in this time, although it has waited for something.
@@ -225,13 +239,17 @@ impl Connections {
     }
 
     /// Drops the connection if connecting or its statement takes too long.
-    pub(super) fn time_out(&mut self, now: Instant, link: Link) -> Option<EndedStatement> {
-        if self.get(link).state.is_overdue(now) { self.disconnect(now, link, Fault::deadline()) } else { None }
+    pub(super) fn time_out(&mut self, now: Instant, connection: ConnectionId) -> Option<EndedStatement> {
+        if self.get(connection).state.is_overdue(now) {
+            self.disconnect(now, connection, Fault::deadline())
+        } else {
+            None
+        }
     }
 
-    fn disconnect(&mut self, now: Instant, link: Link, fault: Fault) -> Option<EndedStatement> {
-        self.out.output(Output::Disconnect(link));
-        self.lost(now, link, self.get(link).state.epoch, fault)
+    fn disconnect(&mut self, now: Instant, connection: ConnectionId, fault: Fault) -> Option<EndedStatement> {
+        self.out.output(Output::Disconnect(connection));
+        self.lost(now, connection, self.get(connection).state.epoch, fault)
     }
 
     fn outage(&mut self, outage: Outage) {
@@ -241,11 +259,11 @@ impl Connections {
         self.out.notice(Notice::Outage(outage));
     }
 
-    fn get(&self, link: Link) -> &Connection {
-        link.pick(self.all.each_ref())
+    fn get(&self, connection: ConnectionId) -> &Connection {
+        connection.pick(self.all.each_ref())
     }
 
-    fn get_mut(&mut self, link: Link) -> &mut Connection {
-        link.pick(self.all.each_mut())
+    fn get_mut(&mut self, connection: ConnectionId) -> &mut Connection {
+        connection.pick(self.all.each_mut())
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use super::Link;
+use super::ConnectionId;
 use super::Rules;
 use super::connections::Connections;
 use super::notice::{Announcement, Notice, Outbox};
@@ -50,8 +50,8 @@ impl WorkerContext {
     }
 
     /// About how long the server has worked on a statement whose reply has just come.
-    pub(crate) fn on_server(&self, link: Link, sent_at: Instant) -> Duration {
-        self.since(sent_at).saturating_sub(self.connections.round_trip(link))
+    pub(crate) fn on_server(&self, connection: ConnectionId, sent_at: Instant) -> Duration {
+        self.since(sent_at).saturating_sub(self.connections.round_trip(connection))
     }
 
     /// The first of these timers that is still to expire. The others have had their effect, or wait for something to happen.
@@ -76,7 +76,7 @@ impl WorkerContext {
     }
 
     pub(crate) fn hears_notifications(&self) -> bool {
-        self.connections.listens() && self.connections.is_up(Link::Watch)
+        self.connections.listens() && self.connections.is_up(ConnectionId::Watch)
     }
 
     /// This worker has made these jobs ready. It claims a few by their IDs, or names them to the workers of their kind.

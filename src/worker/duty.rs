@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use super::Link;
+use super::ConnectionId;
 use super::connections::{EndedStatement, Sent};
 use super::context::WorkerContext;
 use super::notice::Notice;
@@ -26,12 +26,12 @@ use crate::time::sooner;
 const SILENT_LOCK_TIMEOUTS: u32 = 6;
 
 pub(crate) trait Duty: Sized + 'static {
-    const LINK: Link;
+    const CONNECTION: ConnectionId;
     /// Only a duty that the jobs can't do without should wait long, because it holds its connection meanwhile.
     const LOCK_WAIT: LockWait = LockWait::Short;
 
     /// The statement to send now over this connection, which is free.
-    fn next(&mut self, _: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, _: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         None
     }
 
@@ -50,8 +50,8 @@ pub(crate) trait Duty: Sized + 'static {
         Some(request)
     }
 
-    fn uses(&self, _: &WorkerContext, link: Link) -> bool {
-        link == Self::LINK
+    fn uses(&self, _: &WorkerContext, connection: ConnectionId) -> bool {
+        connection == Self::CONNECTION
     }
 
     /// True if a graceful shutdown has to wait for it.
@@ -127,7 +127,7 @@ impl<D> Call<D> {
 /// A duty with its statements in flight and its backoff.
 pub(crate) struct Scheduled<D> {
     pub(super) duty: D,
-    in_flight: BTreeMap<Link, Call<D>>,
+    in_flight: BTreeMap<ConnectionId, Call<D>>,
     retry: Option<Retry>,
     backoff: Timer,
     lock_timeouts: u32,
@@ -164,7 +164,7 @@ impl<D: Duty> Scheduled<D> {
 /// A [`Scheduled`] duty of any type.
 pub(crate) trait AnyDuty {
     /// `nth` is its place among the duties.
-    fn send(&mut self, cx: &WorkerContext, link: Link, nth: usize) -> Option<(AnyStatement, Sent)>;
+    fn send(&mut self, cx: &WorkerContext, connection: ConnectionId, nth: usize) -> Option<(AnyStatement, Sent)>;
     fn on_end(&mut self, cx: &WorkerContext, ended: EndedStatement);
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice);
     fn on_request(&mut self, cx: &WorkerContext, id: RunId, request: HandlerRequest) -> Option<HandlerRequest>;
@@ -175,18 +175,18 @@ pub(crate) trait AnyDuty {
 }
 
 impl<D: Duty> AnyDuty for Scheduled<D> {
-    fn send(&mut self, cx: &WorkerContext, link: Link, nth: usize) -> Option<(AnyStatement, Sent)> {
-        if self.backs_off(cx.now) || !self.duty.uses(cx, link) {
+    fn send(&mut self, cx: &WorkerContext, connection: ConnectionId, nth: usize) -> Option<(AnyStatement, Sent)> {
+        if self.backs_off(cx.now) || !self.duty.uses(cx, connection) {
             return None;
         }
-        let call = self.duty.next(cx, link)?;
+        let call = self.duty.next(cx, connection)?;
         let sent = (call.statement.clone(), Sent { duty: nth, name: call.name, lock_wait: D::LOCK_WAIT });
-        self.in_flight.insert(link, call);
+        self.in_flight.insert(connection, call);
         Some(sent)
     }
 
-    fn on_end(&mut self, cx: &WorkerContext, EndedStatement { link, reply, .. }: EndedStatement) {
-        let Some(Call { name, then, .. }) = self.in_flight.remove(&link) else { return };
+    fn on_end(&mut self, cx: &WorkerContext, EndedStatement { connection, reply, .. }: EndedStatement) {
+        let Some(Call { name, then, .. }) = self.in_flight.remove(&connection) else { return };
         match reply {
             Ok(reply) => {
                 (self.retry, self.lock_timeouts, self.losses) = (None, 0, 0);
@@ -194,14 +194,14 @@ impl<D: Duty> AnyDuty for Scheduled<D> {
             }
             Err(fault) => match then(&mut self.duty, cx, Err(&fault)) {
                 // A lost connection has its own event and its own backoff.
-                Err(resend) if cx.connections.is_up(link) => self.rejected(cx, name, &fault, resend),
+                Err(resend) if cx.connections.is_up(connection) => self.rejected(cx, name, &fault, resend),
                 _ => self.losses = self.losses.saturating_add(1),
             },
         }
     }
 
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
-        if matches!(notice, Notice::Connected(link) if *link == D::LINK) {
+        if matches!(notice, Notice::Connected(connection) if *connection == D::CONNECTION) {
             self.backoff.stop();
             // It may be the cause, so the others go first.
             if self.losses > 1 && D::LOCK_WAIT == LockWait::Short {

@@ -15,7 +15,7 @@ use super::notify::{outbox::OutboxBeats, peers::Peers};
 use super::remaining::Remaining;
 use super::runs::{cancellations::Cancelling, stall::StallDetector, window_checks::WindowChecks};
 use super::status::HealthStatus;
-use super::{Input, Link, Output, Rules};
+use super::{ConnectionId, Input, Output, Rules};
 
 /// A worker that wakes up this much too late was suspended. On a busy machine it is seldom that late.
 const SUSPENDED: Duration = Duration::from_secs(1);
@@ -103,8 +103,8 @@ impl Engine {
         match input {
             Input::Tick | Input::SlotsLeft => {}
             Input::Notified(payload) => cx.out.notice(Notice::Notified(payload)),
-            Input::Connected(link, epoch, route) => cx.connections.connected(now, link, epoch, route),
-            Input::Lost(link, epoch, fault) => ended = cx.connections.lost(now, link, epoch, fault),
+            Input::Connected(connection, epoch, route) => cx.connections.connected(now, connection, epoch, route),
+            Input::Lost(connection, epoch, fault) => ended = cx.connections.lost(now, connection, epoch, fault),
             Input::Reply(id, reply) => ended = cx.connections.replied(now, id, reply),
             Input::Started(id) => cx.runs.handler_started(now, id),
             Input::Finished(id, report) => cx.runs.handler_stopped(now, id, report),
@@ -187,7 +187,7 @@ impl Engine {
             self.route();
         }
         self.start_from_window();
-        Link::ALL.into_iter().for_each(|link| self.drive(link));
+        ConnectionId::ALL.into_iter().for_each(|connection| self.drive(connection));
         let cx = &mut self.cx;
         if !cx.is_running() && cx.runs.is_empty() && !self.duties.iter().any(|duty| duty.delays_stop(cx)) {
             cx.shutdown.stop(&cx.runs);
@@ -196,8 +196,8 @@ impl Engine {
 
     fn tick(&mut self) {
         let now = self.cx.now;
-        for link in Link::ALL {
-            let ended = self.cx.connections.time_out(now, link);
+        for connection in ConnectionId::ALL {
+            let ended = self.cx.connections.time_out(now, connection);
             self.deliver(ended);
         }
         self.cx.runs.tick(now);
@@ -214,13 +214,17 @@ impl Engine {
     }
 
     /// Connects, or sends the most urgent statement.
-    fn drive(&mut self, link: Link) {
+    fn drive(&mut self, connection: ConnectionId) {
         let cx = &mut self.cx;
-        if !link.pick([true, self.duties.exchanger.duty.uses(cx, link), self.admission != Admission::Closed]) {
+        if !connection.pick([
+            true,
+            self.duties.exchanger.duty.uses(cx, connection),
+            self.admission != Admission::Closed,
+        ]) {
             return;
         }
-        cx.connections.connect(cx.now, link);
-        if cx.connections.is_idle(link) {
+        cx.connections.connect(cx.now, connection);
+        if cx.connections.is_idle(connection) {
             let admitted = match self.admission {
                 Admission::Closed => 1,
                 // A worker that stops claims nothing, and has to store its results.
@@ -228,8 +232,8 @@ impl Engine {
                 Admission::Suspended | Admission::Open => usize::MAX,
             };
             let duties = self.duties.iter().take(admitted);
-            if let Some((statement, sent)) = duties.enumerate().find_map(|(nth, duty)| duty.send(cx, link, nth)) {
-                cx.connections.execute(cx.now, link, statement, sent);
+            if let Some((statement, sent)) = duties.enumerate().find_map(|(nth, duty)| duty.send(cx, connection, nth)) {
+                cx.connections.execute(cx.now, connection, statement, sent);
             }
             self.route();
         }

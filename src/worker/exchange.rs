@@ -41,19 +41,20 @@ pub(super) struct Exchanger {
 }
 
 impl Duty for Exchanger {
-    const LINK: Link = Link::Work;
+    const CONNECTION: ConnectionId = ConnectionId::Work;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn uses(&self, cx: &WorkerContext, link: Link) -> bool {
-        link == Link::Work || link == Link::Second && self.is_exchanging && self.second_helps(cx)
+    fn uses(&self, cx: &WorkerContext, connection: ConnectionId) -> bool {
+        connection == ConnectionId::Work
+            || connection == ConnectionId::Second && self.is_exchanging && self.second_helps(cx)
     }
 
-    fn next(&mut self, cx: &WorkerContext, link: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, connection: ConnectionId) -> Option<Call<Self>> {
         if self.settler.is_gathering(cx) {
             return None;
         }
-        if link == Link::Second {
-            return if self.settler.has_for_second(cx) { self.exchange(cx, link) } else { None };
+        if connection == ConnectionId::Second {
+            return if self.settler.has_for_second(cx) { self.exchange(cx, connection) } else { None };
         }
         if let Some(search) = self.claimer.find_rejected(cx) {
             return Some(Call::new(search, |it: &mut Self, cx, _, reply| it.claimer.found_rejected(cx, reply)));
@@ -63,7 +64,7 @@ impl Duty for Exchanger {
         }
         // A busy worker always has an exchange to send, so the poll can't wait for a pause.
         let waits = self.claimer.poll().is_due(cx) || self.claimer.lets_results_wait(cx);
-        let exchange = if waits { None } else { self.exchange(cx, link) };
+        let exchange = if waits { None } else { self.exchange(cx, connection) };
         exchange.or_else(|| self.poll(cx)).or_else(|| self.find_leftovers(cx)).or_else(|| self.ask_for_batch(cx))
     }
 
@@ -177,21 +178,21 @@ impl Exchanger {
     }
 
     /// Settles results, and claims jobs for the slots that become free.
-    fn exchange(&mut self, cx: &WorkerContext, link: Link) -> Option<Call<Self>> {
+    fn exchange(&mut self, cx: &WorkerContext, connection: ConnectionId) -> Option<Call<Self>> {
         let settle = match self.claimer.portion(cx) {
             Some(portion) if self.settler.waits_for_portion(cx, portion) => None,
-            Some(_) => self.settler.batch(cx, link, self.claimer.largest_portion(cx)),
-            None if cx.connections.is_up(Link::Second) && self.second_helps(cx) => {
-                self.settler.batch(cx, link, cx.rules.config.concurrency.div_ceil(2))
+            Some(_) => self.settler.batch(cx, connection, self.claimer.largest_portion(cx)),
+            None if cx.connections.is_up(ConnectionId::Second) && self.second_helps(cx) => {
+                self.settler.batch(cx, connection, cx.rules.config.concurrency.div_ceil(2))
             }
-            None => self.settler.batch(cx, link, usize::MAX),
+            None => self.settler.batch(cx, connection, usize::MAX),
         };
-        if let (Some(settle), Link::Work) = (&settle, link) {
+        if let (Some(settle), ConnectionId::Work) = (&settle, connection) {
             self.claimer.settling(cx, &self.settler.kinds_of(&settle.rows));
         }
         let mut claim = match &settle {
             Some(_) if self.settler.goes_alone() => None,
-            settle => self.claimer.claim(cx, link, settle.as_ref().map_or(&[], |settle| &settle.rows)),
+            settle => self.claimer.claim(cx, connection, settle.as_ref().map_or(&[], |settle| &settle.rows)),
         };
         if let Some(claim) = &mut claim {
             claim.skip.extend(self.in_doubt.skipped(cx, &self.settler));
@@ -199,43 +200,44 @@ impl Exchanger {
         if settle.is_none() && claim.is_none() {
             return None;
         }
-        self.is_exchanging |= link == Link::Work;
+        self.is_exchanging |= connection == ConnectionId::Work;
         let (exchange, sent_at) = (SettleAndClaim { settle, claim }, cx.now);
-        let call =
-            Call::new(exchange, move |it: &mut Self, cx, sent, reply| it.exchanged(cx, link, sent_at, sent, reply));
+        let call = Call::new(exchange, move |it: &mut Self, cx, sent, reply| {
+            it.exchanged(cx, connection, sent_at, sent, reply)
+        });
         Some(call.named("exchange").delaying_stop())
     }
 
     fn exchanged(
         &mut self,
         cx: &WorkerContext,
-        link: Link,
+        connection: ConnectionId,
         sent_at: Instant,
         sent: &SettleAndClaim,
         reply: Replied<'_, SettleAndClaim>,
     ) -> Handled {
-        self.is_exchanging &= link != Link::Work;
-        let reply = reply.map_err(|fault| self.failed(cx, link, sent, fault))?;
+        self.is_exchanging &= connection != ConnectionId::Work;
+        let reply = reply.map_err(|fault| self.failed(cx, connection, sent, fault))?;
         let rows = sent.settle.as_ref().map_or(&[][..], |settle| &settle.rows);
-        self.claimer.settled(cx, link, &self.settler.kinds_of(rows));
-        self.claimer.lanes_freed(cx, link, &reply.freed_kinds);
+        self.claimer.settled(cx, connection, &self.settler.kinds_of(rows));
+        self.claimer.lanes_freed(cx, connection, &reply.freed_kinds);
         self.settler.warn_of_unread(cx, rows, &reply.unread);
         self.settler.settled(cx, sent_at, rows, reply.settled, &reply.successors);
         if let Some((claim, claimed)) = sent.claim.as_ref().zip(reply.claim) {
             if claim.purpose == Purpose::FreeSlots {
                 self.settler.gather(cx, sent_at);
             }
-            self.claimer.claimed(cx, link, sent_at, claim, claimed);
+            self.claimer.claimed(cx, connection, sent_at, claim, claimed);
         }
         Ok(())
     }
 
     /// The next exchange is smaller. This one may have been too large for the network, or the server may reject one of its jobs.
-    fn failed(&mut self, cx: &WorkerContext, link: Link, sent: &SettleAndClaim, fault: &Fault) -> Resend {
+    fn failed(&mut self, cx: &WorkerContext, connection: ConnectionId, sent: &SettleAndClaim, fault: &Fault) -> Resend {
         let is_rejected = fault.kind == FaultKind::Statement;
         if let Some(claim) = &sent.claim {
-            self.claimer.failed(cx, link, claim, Some(fault).filter(|_| is_rejected && sent.settle.is_none()));
-            if !cx.connections.is_up(link) {
+            self.claimer.failed(cx, connection, claim, Some(fault).filter(|_| is_rejected && sent.settle.is_none()));
+            if !cx.connections.is_up(connection) {
                 cx.out.notice(Notice::ClaimInDoubt);
             }
         }

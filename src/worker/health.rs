@@ -35,10 +35,10 @@ enum Stage {
 }
 
 impl Duty for SchemaCheck {
-    const LINK: Link = Link::Work;
+    const CONNECTION: ConnectionId = ConnectionId::Work;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         match self.stage {
             Stage::Version => Some(Call::new(CheckVersion, Self::version_checked)),
             Stage::FirstSetup | Stage::Started if cx.is_running() && !self.rest.is_running(cx.now) => {
@@ -53,7 +53,7 @@ impl Duty for SchemaCheck {
     }
 
     fn on_notice(&mut self, _: &WorkerContext, notice: &Notice) {
-        if let Notice::Connected(Link::Work) = notice {
+        if let Notice::Connected(ConnectionId::Work) = notice {
             self.next_setup = CheckSetup::FIRST;
             self.rest.stop();
         }
@@ -81,11 +81,11 @@ impl SchemaCheck {
     }
 
     fn setup_checked(&mut self, cx: &WorkerContext, _: &CheckSetup, reply: Replied<'_, CheckSetup>) -> Handled {
-        let interval = recheck_after(cx.connections.is_pooled(Self::LINK));
+        let interval = recheck_after(cx.connections.is_pooled(Self::CONNECTION));
         match reply.as_deref() {
             Ok([problem, ..]) => self.refuse(cx, problem),
             Ok([]) => self.accept(cx, interval),
-            Err(fault) if matches!(fault.kind, FaultKind::Link | FaultKind::Transient) => {
+            Err(fault) if matches!(fault.kind, FaultKind::Connection | FaultKind::Transient) => {
                 return Err(Resend::WithBackoff);
             }
             // A check that can't be made is logged, and stops no job.
@@ -129,14 +129,14 @@ impl SchemaCheck {
 pub(super) struct Ping;
 
 impl Duty for Ping {
-    const LINK: Link = Link::Watch;
+    const CONNECTION: ConnectionId = ConnectionId::Watch;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         self.deadline(cx).is_none().then(|| Call::new(CheckVersion, |_, _, _, reply| Ok(reply.map(drop)?)))
     }
 
     fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        cx.soonest([Timer::at(later(cx.connections.used_at(Link::Watch), SILENCE))])
+        cx.soonest([Timer::at(later(cx.connections.used_at(ConnectionId::Watch), SILENCE))])
     }
 }

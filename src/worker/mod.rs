@@ -44,8 +44,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::connection::fault::Fault;
-use crate::connection::link::{Epoch, StatementId};
 use crate::connection::pooler::Route;
+use crate::connection::state::{Epoch, StatementId};
 use crate::error::Error;
 use crate::events::observer::Event;
 use crate::handler::cancellation::CancelReason;
@@ -67,7 +67,7 @@ const RENEWALS_PER_LEASE: u32 = 3;
 
 /// A connection of the worker. Their number doesn't depend on the number of slots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Link {
+pub(crate) enum ConnectionId {
     /// Claims and settles.
     Work,
     /// Settles and claims beside the work connection, if there is much to do.
@@ -76,7 +76,7 @@ pub(crate) enum Link {
     Watch,
 }
 
-impl Link {
+impl ConnectionId {
     pub(crate) const ALL: [Self; 3] = [Self::Work, Self::Second, Self::Watch];
 
     pub(crate) fn name(self) -> &'static str {
@@ -101,9 +101,9 @@ pub(crate) enum Input {
     /// A notification arrived on the watch connection.
     Notified(String),
     /// The connection that [`Output::Connect`] asked for is there, with its session settings.
-    Connected(Link, Epoch, Route),
+    Connected(ConnectionId, Epoch, Route),
     /// This connection could not be made, or is gone.
-    Lost(Link, Epoch, Fault),
+    Lost(ConnectionId, Epoch, Fault),
     /// The reply to [`Output::Execute`].
     Reply(StatementId, Result<Reply, Fault>),
     /// The handler has started. Only runs with [`Start::report_start`] report this.
@@ -125,12 +125,12 @@ pub(crate) enum Input {
 /// An instruction to the driver.
 #[derive(Debug)]
 pub(crate) enum Output {
-    /// Make this connection, and drop the link's previous one. Report `Connected` or `Lost`.
-    Connect(Link, Epoch),
-    /// Drop the link's connection at once, whatever it is doing. Report nothing.
-    Disconnect(Link),
-    /// Execute this statement on the link. Report `Reply`, or `Lost` if the connection ends.
-    Execute(Link, StatementId, AnyStatement, LockWait),
+    /// Make this connection anew, and drop its previous session. Report `Connected` or `Lost`.
+    Connect(ConnectionId, Epoch),
+    /// Drop the connection at once, whatever it is doing. Report nothing.
+    Disconnect(ConnectionId),
+    /// Execute this statement on the connection. Report `Reply`, or `Lost` if the connection ends.
+    Execute(ConnectionId, StatementId, AnyStatement, LockWait),
     /// Start this run. Report `Finished` in the end.
     Start(Box<Start>),
     /// Start one call for these runs. Report `Finished` for each, the last one when the call has ended. One `Started` counts for all.

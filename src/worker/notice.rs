@@ -12,7 +12,7 @@ use super::runs::result::RunResult;
 use super::runs::run::RowState;
 use super::shutdown_report::LeftReason;
 use super::turns::Ranks;
-use super::{Link, Output};
+use super::{ConnectionId, Output};
 use crate::error::Error;
 use crate::events::observer::Event;
 use crate::job::claimed::ClaimedJob;
@@ -22,7 +22,7 @@ use crate::sql::notification::{CancelledJobs, Claimant};
 /// A message for all duties.
 #[derive(Debug)]
 pub(crate) enum Notice {
-    Connected(Link),
+    Connected(ConnectionId),
     /// A statement for this worker's claims has lost its reply. It may take effect or not.
     ReplyLost,
     /// That statement was a claim.

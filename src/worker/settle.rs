@@ -94,8 +94,9 @@ impl Unsettled {
         (self.result.kept, self.result.settlement.successor.is_some())
     }
 
-    fn can_go(&self, now: Instant, link: Link) -> bool {
-        self.is_simple() || link == Link::Work && self.attempt != Attempt::InFlight && !self.not_before.is_running(now)
+    fn can_go(&self, now: Instant, connection: ConnectionId) -> bool {
+        self.is_simple()
+            || connection == ConnectionId::Work && self.attempt != Attempt::InFlight && !self.not_before.is_running(now)
     }
 }
 
@@ -212,9 +213,9 @@ impl Settler {
     }
 
     /// The results that the next statement of this connection carries, at most `most`.
-    pub(super) fn batch(&mut self, cx: &WorkerContext, link: Link, most: usize) -> Option<Settle> {
+    pub(super) fn batch(&mut self, cx: &WorkerContext, connection: ConnectionId, most: usize) -> Option<Settle> {
         let (mut rows, mut brief, mut group) = (Vec::new(), true, None);
-        let ready = self.pending.values_mut().filter(|it| it.can_go(cx.now, link));
+        let ready = self.pending.values_mut().filter(|it| it.can_go(cx.now, connection));
         let ready = ready.filter(|it| !self.with_output.contains(&it.result.settlement.id));
         let alike = ready.filter(|it| *group.get_or_insert(it.group()) == it.group());
         for it in alike.take(self.size.get().min(most)) {

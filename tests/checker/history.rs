@@ -84,7 +84,7 @@ pub(super) struct WorkerLog {
     pub(super) joined: BTreeSet<Kind>,
     pub(super) started: bool,
     pub(super) gone: bool,
-    pub(super) lost_links: BTreeSet<&'static str>,
+    pub(super) lost_connections: BTreeSet<&'static str>,
 }
 
 #[derive(Debug)]

@@ -78,7 +78,7 @@ impl<'a> Stage<'a> {
 
     pub(super) fn await_workers(&self) -> Outcomes {
         until("the workers are connected", || {
-            Ok(self.history().workers.iter().all(|it| it.gone || it.started && it.lost_links.is_empty()))
+            Ok(self.history().workers.iter().all(|it| it.gone || it.started && it.lost_connections.is_empty()))
         })
     }
 

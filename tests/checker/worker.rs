@@ -176,9 +176,9 @@ fn observe(history: &mut History, number: usize, event: &Event) {
     let worker = &mut history.workers[number];
     match event {
         Event::WorkerStarted { .. } => worker.started = true,
-        // The second link only comes back when it is needed.
-        Event::LinkLost { link, .. } if *link != "second" => _ = worker.lost_links.insert(link),
-        Event::LinkUp { link, .. } => _ = worker.lost_links.remove(link),
+        // The second connection only comes back when it is needed.
+        Event::LinkLost { link, .. } if *link != "second" => _ = worker.lost_connections.insert(link),
+        Event::LinkUp { link, .. } => _ = worker.lost_connections.remove(link),
         Event::StatementFailed { .. } | Event::Unclaimable { .. } | Event::Degraded { .. } if !worker.gone => {
             history.breaches.push(Check::NoError.broken(format!("worker {number}: {event:?}")));
         }

@@ -20,7 +20,7 @@ pub(super) const SOON: u64 = 1_000;
 pub(super) const NEVER: u64 = 3_600_000;
 
 /// With so many slots, a worker may have two claims on their way.
-pub(super) const SLOTS_FOR_TWO_LINKS: usize = 128;
+pub(super) const SLOTS_FOR_TWO_CONNECTIONS: usize = 128;
 
 pub(super) const fn ms(millis: u64) -> Duration {
     Duration::from_millis(millis)

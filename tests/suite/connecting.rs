@@ -32,7 +32,7 @@ fn database(place: &Place, dsn: &str) -> Database {
     Database::new(dsn).and_then(|it| it.schema(&place.schema)).expect("a database")
 }
 
-fn wait_for_a_lost_link(stage: &Stage<'_>, words: &str) {
+fn wait_for_a_lost_connection(stage: &Stage<'_>, words: &str) {
     let says = |(_, event): &(String, Event)| matches!(event, Event::LinkLost { error, .. } if error.contains(words));
     eventually(words, || stage.heard().iter().any(says).then_some(()));
 }
@@ -46,7 +46,7 @@ fn survives_a_change(stage: &Stage<'_>, role: &Role<'_>, database: &Database, so
     place.wait_status(queue.enqueue(job("before")).expect("enqueueing").id.get(), "completed");
     place.run(&format!("ALTER ROLE {} PASSWORD 'changed'", role.name));
     place.terminate(&place.backends("true"));
-    wait_for_a_lost_link(stage, source);
+    wait_for_a_lost_connection(stage, source);
     publish("changed");
     let id = eventually("the queue works again", || queue.enqueue(job("after")).ok()).id.get();
     place.wait_status(id, "completed");
@@ -109,8 +109,8 @@ pub(crate) fn a_callback_that_fails_panics_or_hangs_delays_no_renewal(front: &dy
     let listening =
         || Some(place.backends("pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND mode = 'ShareLock')"));
     place.terminate(&eventually("the worker listens", || listening().filter(|pids| pids.len() == 1)));
-    wait_for_a_lost_link(&stage, "the password callback failed: the vault is sealed");
-    wait_for_a_lost_link(&stage, "the password callback panicked: no token");
+    wait_for_a_lost_connection(&stage, "the password callback failed: the vault is sealed");
+    wait_for_a_lost_connection(&stage, "the password callback panicked: no token");
     eventually("the callback hangs", || (calls.load(Ordering::SeqCst) > 4).then_some(()));
     let lease = || {
         place.number(&format!("SELECT (extract(epoch FROM claim_expires_at) * 1000)::int8 FROM live WHERE id = {id}"))
@@ -165,7 +165,7 @@ pub(crate) fn a_database_or_server_that_is_set_to_read_only_gets_no_writes(front
         assert_eq!(queue.jobs(JobFilter::new()).expect("a page").jobs.len(), 0);
     }
     let worker = stage.work(&WorkerSpec::default());
-    wait_for_a_lost_link(&stage, "set to read-only");
+    wait_for_a_lost_connection(&stage, "set to read-only");
     alter("DATABASE venturi RESET default_transaction_read_only");
     stage.assert_works("unfenced");
     worker.stop();

@@ -74,7 +74,7 @@ fn fatal(code: &str) -> (FaultKind, OutcomeKnown) {
     (fault.kind, fault.outcome)
 }
 
-use FaultKind::{Fatal, Link, Statement, Transient};
+use FaultKind::{Connection, Fatal, Statement, Transient};
 use OutcomeKnown::{NotDone, Unknown};
 
 #[test]
@@ -106,33 +106,33 @@ fn what_no_waiting_mends_is_fatal() {
 #[test]
 fn a_session_that_the_server_ended_leaves_the_outcome_unknown() {
     for code in ["57P01", "57P02", "57P05", "25P03", "XX000", "58030"] {
-        assert_eq!(fatal(code), (Link, Unknown), "{code}");
+        assert_eq!(fatal(code), (Connection, Unknown), "{code}");
     }
     for code in ["08006", "08P01", "40003"] {
-        assert_eq!(error(code), (Link, Unknown), "{code}");
+        assert_eq!(error(code), (Connection, Unknown), "{code}");
     }
 }
 
 #[test]
 fn a_server_that_takes_no_sessions_has_done_nothing() {
-    assert_eq!(fatal("57P03"), (Link, NotDone));
-    assert_eq!(fatal("53300"), (Link, NotDone));
+    assert_eq!(fatal("57P03"), (Connection, NotDone));
+    assert_eq!(fatal("53300"), (Connection, NotDone));
 }
 
 #[test]
-fn what_only_a_new_connection_mends_is_the_links_fault() {
-    assert_eq!(error("26000"), (Link, NotDone));
-    assert_eq!(error("25P02"), (Link, NotDone));
+fn what_only_a_new_connection_mends_is_the_connections_fault() {
+    assert_eq!(error("26000"), (Connection, NotDone));
+    assert_eq!(error("25P02"), (Connection, NotDone));
     let plan =
         refusal_by("RevalidateCachedQuery", "ERROR", "0A000", "gecachter Plan darf den Ergebnistyp nicht ändern");
-    assert_eq!((plan.kind, plan.outcome), (Link, NotDone));
+    assert_eq!((plan.kind, plan.outcome), (Connection, NotDone));
 }
 
 #[test]
-fn what_a_pooler_mixes_up_is_the_links_fault_and_says_what_to_do() {
+fn what_a_pooler_mixes_up_is_the_connections_fault_and_says_what_to_do() {
     for code in ["26000", "42P05"] {
         let fault = refusal("ERROR", code, "prepared statement \"s0\"");
-        assert_eq!((fault.kind, fault.outcome), (Link, NotDone), "{code}");
+        assert_eq!((fault.kind, fault.outcome), (Connection, NotDone), "{code}");
         assert!(fault.message.contains("set `Database::pooled(true)`"), "{}", fault.message);
     }
 }
@@ -152,21 +152,21 @@ fn what_a_pooler_refuses_at_the_log_in_is_fatal_whatever_its_code() {
         assert_eq!(refusal("FATAL", "XX000", unknown).kind, Fatal(ErrorKind::Authentication));
     }
     assert_eq!(refusal("ERROR", "XX000", "a trigger says: authentication failed").kind, Statement);
-    assert_eq!(refusal("FATAL", "08P01", "query_wait_timeout").kind, Link);
+    assert_eq!(refusal("FATAL", "08P01", "query_wait_timeout").kind, Connection);
 }
 
 #[test]
 fn a_standby_is_known_by_its_refusal_of_a_transaction_that_writes() {
     let text = "kann den Read-Write-Modus der Transaktion nicht während der Wiederherstellung setzen";
     let fault = refusal_by("call_bool_check_hook", "ERROR", "0A000", text);
-    assert_eq!((fault.kind, fault.outcome), (Link, NotDone));
+    assert_eq!((fault.kind, fault.outcome), (Connection, NotDone));
     assert_eq!(fault.to_error("connecting").kind(), ErrorKind::ReadOnly);
 }
 
 #[test]
 fn a_server_that_became_a_standby_is_left_for_the_primary() {
     let fault = refusal("ERROR", "25006", "cannot execute UPDATE in a read-only transaction");
-    assert_eq!((fault.kind, fault.outcome), (Link, NotDone));
+    assert_eq!((fault.kind, fault.outcome), (Connection, NotDone));
     let error = fault.to_error("claiming jobs");
     assert_eq!(error.kind(), ErrorKind::ReadOnly);
     assert!(error.is_retryable());
@@ -175,18 +175,18 @@ fn a_server_that_became_a_standby_is_left_for_the_primary() {
 #[test]
 fn a_connection_that_breaks_or_closes_leaves_the_outcome_unknown() {
     let broken = hear(Vec::new(), true);
-    assert_eq!((broken.kind, broken.outcome), (Link, Unknown));
+    assert_eq!((broken.kind, broken.outcome), (Connection, Unknown));
     assert!(broken.message.contains("connection reset"), "{}", broken.message);
     let closed = hear(Vec::new(), false);
-    assert_eq!((closed.kind, closed.outcome), (Link, Unknown));
+    assert_eq!((closed.kind, closed.outcome), (Connection, Unknown));
 }
 
 #[test]
-fn an_answer_that_makes_no_sense_is_the_links_fault() {
+fn an_answer_that_makes_no_sense_is_the_connections_fault() {
     let fault = hear(message(b'Z', b"I"), false);
-    assert_eq!((fault.kind, fault.outcome), (Link, Unknown));
+    assert_eq!((fault.kind, fault.outcome), (Connection, Unknown));
     let fault = Fault::malformed("no such column");
-    assert_eq!((fault.kind, fault.outcome), (Link, Unknown));
+    assert_eq!((fault.kind, fault.outcome), (Connection, Unknown));
 }
 
 #[test]
@@ -200,15 +200,15 @@ fn a_client_that_cannot_log_in_is_told_at_once() {
 fn the_clients_own_errors_are_told_apart() {
     assert_eq!(broken("error serializing parameter 3"), (Statement, NotDone));
     assert_eq!(broken("expected 2 parameters but got 1"), (Statement, NotDone));
-    assert_eq!(broken("error deserializing column 1"), (Link, Unknown));
-    assert_eq!(broken("error connecting to server"), (Link, NotDone));
-    assert_eq!(broken("connection closed"), (Link, Unknown));
+    assert_eq!(broken("error deserializing column 1"), (Connection, Unknown));
+    assert_eq!(broken("error connecting to server"), (Connection, NotDone));
+    assert_eq!(broken("connection closed"), (Connection, Unknown));
 }
 
 #[test]
 fn a_fault_without_a_server_knows_whether_it_was_sent() {
-    assert_eq!(Fault::link("refused").outcome, Unknown);
-    assert_eq!(Fault::link("refused").not_sent().outcome, NotDone);
+    assert_eq!(Fault::connection("refused").outcome, Unknown);
+    assert_eq!(Fault::connection("refused").not_sent().outcome, NotDone);
     assert_eq!(Fault::deadline().to_error("claiming jobs").kind(), ErrorKind::Unavailable);
 }
 
@@ -241,13 +241,13 @@ fn a_transaction_that_meets_an_older_schema_is_told_to_migrate() {
 }
 
 fn of_kind(kind: FaultKind, message: &str) -> Fault {
-    Fault { kind, ..Fault::link(message) }
+    Fault { kind, ..Fault::connection(message) }
 }
 
 #[test]
 fn a_refusal_outweighs_a_server_that_is_away() {
     let refusal = of_kind(Fatal(ErrorKind::Authentication), "b: no");
-    let away = || of_kind(Link, "a: away");
+    let away = || of_kind(Connection, "a: away");
     let sum = Fault::weightiest(vec![away(), refusal, away()]);
     assert!(matches!(sum.kind, Fatal(ErrorKind::Authentication)));
     assert_eq!(sum.message, "a: away; b: no; a: away");
@@ -255,7 +255,7 @@ fn a_refusal_outweighs_a_server_that_is_away() {
 
 #[test]
 fn a_standby_outweighs_a_server_that_is_away() {
-    let sum = Fault::weightiest(vec![Fault::takes_no_writes(), of_kind(Link, "a: away")]);
+    let sum = Fault::weightiest(vec![Fault::takes_no_writes(), of_kind(Connection, "a: away")]);
     assert_eq!(sum.to_error("connecting").kind(), ErrorKind::ReadOnly);
     assert_eq!(Fault::weightiest(Vec::new()).to_error("connecting").kind(), ErrorKind::Unavailable);
 }
@@ -267,7 +267,7 @@ fn settings_that_were_cancelled_are_sent_again_until_it_has_been_tried_enough() 
     let again: Vec<bool> = (0..6).map(|_| attempts.may_go_on(&cancelled)).collect();
     assert_eq!(again, [true, true, true, true, false, false]);
     assert!(!SettingsAttempts::new().may_go_on(&refusal("ERROR", "42501", "permission denied")));
-    assert!(!SettingsAttempts::new().may_go_on(&Fault::link("cut")));
+    assert!(!SettingsAttempts::new().may_go_on(&Fault::connection("cut")));
 }
 
 #[test]

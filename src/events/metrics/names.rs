@@ -26,7 +26,7 @@ pub(super) const RUNNABLE: &str = "venturi_has_runnable_jobs";
 pub(super) const COUNTED_AT: &str = "venturi_counted_timestamp_seconds";
 pub(super) const INCIDENTS: &str = "venturi_incidents_total";
 pub(super) const REFUSED: &str = "venturi_statements_failed_total";
-pub(super) const LOST_LINKS: &str = "venturi_connections_lost_total";
+pub(super) const LOST_CONNECTIONS: &str = "venturi_connections_lost_total";
 pub(super) const MISSED: &str = "venturi_events_missed_total";
 
 /// The descriptions for the recorder. docs/operate/monitoring.md lists the metrics with their labels.
@@ -44,7 +44,7 @@ const COUNTERS: &[(&str, &str)] = &[
     (RELEASED, "Jobs that were given back without a failure."),
     (INCIDENTS, "Events that should not happen, by name."),
     (REFUSED, "Statements that the server refused."),
-    (LOST_LINKS, "Connections that were lost or could not be made."),
+    (LOST_CONNECTIONS, "Connections that were lost or could not be made."),
     (MISSED, "Events that were dropped because observers were too slow."),
 ];
 const HISTOGRAMS: &[(&str, &str)] = &[

@@ -28,7 +28,7 @@ const ALARMING_RELEASES: [&str; 2] = ["shutdown_timeout", "batch_panicked"];
 pub(super) fn start_queue(series: &Series) {
     series.count(MISSED, &[], 0);
     for link in ["queue", "stats"] {
-        series.count(LOST_LINKS, &[Label::new("link", link)], 0);
+        series.count(LOST_CONNECTIONS, &[Label::new("link", link)], 0);
     }
 }
 
@@ -38,7 +38,7 @@ pub(super) fn start_worker(series: &Series, kinds: &[&'static str]) {
         series.count(name, &[], 0);
     }
     for link in ["work", "second", "watch"] {
-        series.count(LOST_LINKS, &[Label::new("link", link)], 0);
+        series.count(LOST_CONNECTIONS, &[Label::new("link", link)], 0);
     }
     for event in INCIDENT_NAMES {
         series.count(INCIDENTS, &[Label::new("event", event)], 0);

@@ -29,7 +29,7 @@ pub(crate) struct Cooldowns {
 }
 
 impl Duty for Cooldowns {
-    const LINK: Link = Link::Work;
+    const CONNECTION: ConnectionId = ConnectionId::Work;
 
     fn on_request(&mut self, cx: &WorkerContext, _: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
         let HandlerRequest::CoolDown(NewCooldown { kind, lane, time }) = request else { return Some(request) };
@@ -39,7 +39,7 @@ impl Duty for Cooldowns {
         None
     }
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         let sent: BTreeMap<Scope, Instant> =
             self.unstored.iter().take(BATCH).map(|(scope, until)| (scope.clone(), *until)).collect();
         let row = |((kind, lane), until): (&Scope, &Instant)| NewCooldown {
@@ -64,7 +64,7 @@ impl Duty for Cooldowns {
     }
 
     fn delays_stop(&self, cx: &WorkerContext) -> bool {
-        !self.unstored.is_empty() && self.failures < FAILURES_AT_STOP && cx.connections.is_up(Self::LINK)
+        !self.unstored.is_empty() && self.failures < FAILURES_AT_STOP && cx.connections.is_up(Self::CONNECTION)
     }
 
     fn may_find_jobs(&self, _: &WorkerContext) -> bool {

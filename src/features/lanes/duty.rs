@@ -20,7 +20,7 @@ pub(crate) struct MissingLanes {
 }
 
 impl Duty for MissingLanes {
-    const LINK: Link = Link::Work;
+    const CONNECTION: ConnectionId = ConnectionId::Work;
 
     fn on_request(&mut self, cx: &WorkerContext, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
         let HandlerRequest::LacksLane { kind } = request else { return Some(request) };
@@ -37,7 +37,7 @@ impl Duty for MissingLanes {
         None
     }
 
-    fn next(&mut self, _: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, _: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         let (&kind, &job) = self.unstored.first_key_value()?;
         Some(Call::new(NoteMissingLane { kind, job }, |it: &mut Self, _, sent, reply| {
             reply?;

@@ -44,7 +44,7 @@ pub(crate) struct Outputs {
 }
 
 impl Duty for Outputs {
-    const LINK: Link = Link::Work;
+    const CONNECTION: ConnectionId = ConnectionId::Work;
 
     fn on_request(&mut self, cx: &WorkerContext, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
         match (request, self.sources.get_mut(&id)) {
@@ -53,7 +53,7 @@ impl Duty for Outputs {
                 cx.out.notice(Notice::OutputOpened(id));
             }
             (HandlerRequest::FlushOutput(sender), Some(source)) => {
-                let patience = if cx.connections.is_pooled(Self::LINK) { PATIENCE_WITH_POOLER } else { PATIENCE };
+                let patience = if cx.connections.is_pooled(Self::CONNECTION) { PATIENCE_WITH_POOLER } else { PATIENCE };
                 source.flush(sender, Timer::at(cx.after(patience)));
             }
             (HandlerRequest::Output(_) | HandlerRequest::FlushOutput(_), _) => {}
@@ -77,7 +77,7 @@ impl Duty for Outputs {
         });
     }
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         let is_regular = !self.rest.is_running(cx.now);
         let writes = self.due_writes(cx, is_regular);
         if writes.is_empty() {

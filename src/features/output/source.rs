@@ -85,7 +85,7 @@ impl Source {
         for (sender, patience) in std::mem::take(&mut self.waiting) {
             if patience.is_running(cx.now) && !cx.shutdown.is_forced() {
                 self.waiting.push((sender, patience));
-            } else if cx.connections.is_pooled(Link::Work) {
+            } else if cx.connections.is_pooled(ConnectionId::Work) {
                 sender.send(Ok(self.copy_of_urgent(cx)));
             }
         }

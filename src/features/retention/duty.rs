@@ -60,9 +60,9 @@ pub(crate) struct Retention {
 }
 
 impl Duty for Retention {
-    const LINK: Link = Link::Watch;
+    const CONNECTION: ConnectionId = ConnectionId::Watch;
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         if !cx.is_running() || !self.due.take(cx.now) {
             return None;
         }
@@ -107,7 +107,7 @@ impl Retention {
 
     fn replied(&mut self, cx: &WorkerContext, sent_at: Instant, reply: Replied<'_, CleanupBatch>) -> Handled {
         let wait = match reply {
-            Ok(deleted) => self.deleted(deleted, cx.on_server(Self::LINK, sent_at)),
+            Ok(deleted) => self.deleted(deleted, cx.on_server(Self::CONNECTION, sent_at)),
             Err(fault) => self.failed(fault),
         };
         self.due.set(cx.after(wait));
@@ -154,7 +154,7 @@ impl Retention {
     /// Returns the time until the next batch.
     fn failed(&mut self, fault: &Fault) -> Duration {
         self.most = (self.most / 2).max(1);
-        let may_pass = matches!(fault.kind, FaultKind::Link | FaultKind::Transient);
+        let may_pass = matches!(fault.kind, FaultKind::Connection | FaultKind::Transient);
         if !may_pass
             || matches!(
                 self.parts.get(self.current),

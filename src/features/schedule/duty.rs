@@ -68,9 +68,9 @@ pub(crate) struct Scheduler {
 }
 
 impl Duty for Scheduler {
-    const LINK: Link = Link::Watch;
+    const CONNECTION: ConnectionId = ConnectionId::Watch;
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         if !cx.is_running() {
             None
         } else if self.declare.take(cx.now) {
@@ -98,10 +98,10 @@ impl Duty for Scheduler {
     }
 
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
-        if matches!(notice, Notice::Connected(Link::Watch)) && self.in_doubt.is_set() {
+        if matches!(notice, Notice::Connected(ConnectionId::Watch)) && self.in_doubt.is_set() {
             self.unstored = own_schedules(cx);
         }
-        if let Notice::Connected(Link::Watch) | Notice::SchedulesChanged | Notice::Rescan = notice {
+        if let Notice::Connected(ConnectionId::Watch) | Notice::SchedulesChanged | Notice::Rescan = notice {
             self.check.set(cx.now);
             if let Notice::SchedulesChanged = notice {
                 self.skipped.clear();
@@ -254,7 +254,7 @@ impl Scheduler {
 
     /// A long wait after a fault that passes would miss a time, which `Missed::Skip` then drops.
     fn retry(&mut self, cx: &WorkerContext, timer: fn(&mut Self) -> &mut Timer, fault: &Fault) -> Resend {
-        let may_pass = matches!(fault.kind, FaultKind::Link | FaultKind::Transient);
+        let may_pass = matches!(fault.kind, FaultKind::Connection | FaultKind::Transient);
         let wait = if may_pass { SOON } else { REJECTED };
         timer(self).set_sooner(cx.after(wait));
         self.retry.set(may_pass.then(|| cx.after(wait)));

@@ -46,10 +46,10 @@ impl Reporter {
 }
 
 impl Duty for Reporter {
-    const LINK: Link = Link::Watch;
+    const CONNECTION: ConnectionId = ConnectionId::Watch;
 
     /// A worker that stops reports its last runs at once. A forced one doesn't wait for the others, which may never end.
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         if self.pause.is_running(cx.now) {
             return None;
         }
@@ -94,7 +94,7 @@ impl Duty for Reporter {
     }
 
     fn delays_stop(&self, cx: &WorkerContext) -> bool {
-        cx.connections.is_up(Self::LINK) && (!self.ended.is_empty() || self.again.is_some())
+        cx.connections.is_up(Self::CONNECTION) && (!self.ended.is_empty() || self.again.is_some())
     }
 }
 
@@ -105,7 +105,7 @@ fn report(runs: AddThroughput, retries: u32) -> Call<Reporter> {
             (it.again, it.pause) = (Some(report(sent.clone(), retries - 1)), Timer::at(cx.after(pause)));
             Err(Resend::In(pause))
         }
-        Err(_) if cx.connections.is_up(Reporter::LINK) => {
+        Err(_) if cx.connections.is_up(Reporter::CONNECTION) => {
             it.due.set(cx.after(REJECTED));
             Err(Resend::In(REJECTED))
         }

@@ -37,9 +37,9 @@ pub(crate) struct Wakes {
 }
 
 impl Duty for Wakes {
-    const LINK: Link = Link::Work;
+    const CONNECTION: ConnectionId = ConnectionId::Work;
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         let (jobs, after) = if !self.new.is_empty() {
             self.patience.set(cx.after(PATIENCE));
             (take(&mut self.new), None)
@@ -91,7 +91,7 @@ impl Duty for Wakes {
     }
 
     fn delays_stop(&self, cx: &WorkerContext) -> bool {
-        cx.connections.is_up(Self::LINK) && (self.may_find_jobs(cx) || !self.deleted.is_empty())
+        cx.connections.is_up(Self::CONNECTION) && (self.may_find_jobs(cx) || !self.deleted.is_empty())
     }
 
     fn may_find_jobs(&self, cx: &WorkerContext) -> bool {

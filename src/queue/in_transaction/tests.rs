@@ -141,7 +141,7 @@ fn a_merge_that_panics_ends_it_and_so_does_a_refusal() {
 
     let mut refused = enqueue(&["one", "k:two"]);
     refused.next();
-    refused.answered(Err(Fault::link("closed").into()));
+    refused.answered(Err(Fault::connection("closed").into()));
     assert!(refused.next().is_none() && refused.has_failed());
     let error = refused.finish().unwrap_err();
     assert_eq!((error.kind(), error.is_retryable()), (ErrorKind::Unknown, false));

@@ -113,7 +113,7 @@ fn calls_with_once_keys_share_a_statement_and_wait_for_no_turn() {
     queue.reply(Reply::new::<EnqueueKeyed>(vec![KeyedAnswer::Busy]));
     let sent = queue.sent().get::<EnqueueKeyed>().unwrap();
     assert_eq!(sent.rows.len(), 3);
-    queue.tell(QueueInput::Lost(queue.epoch, Fault::link("cut")));
+    queue.tell(QueueInput::Lost(queue.epoch, Fault::connection("cut")));
     queue.pass(Duration::from_secs(10));
     assert!(queue.told(1).contains("other calls had the once key \"k\" of a until"), "{}", queue.told(1));
 }
@@ -187,7 +187,7 @@ fn a_call_that_waits_for_its_turn_until_the_timeout_reports_the_key() {
     queue.reply(Reply::new::<EnqueueKeyed>(vec![changed()]));
     queue.enqueue_keyed(2, "k");
     assert!(queue.is_idle());
-    queue.tell(QueueInput::Lost(queue.epoch, Fault::link("cut")));
+    queue.tell(QueueInput::Lost(queue.epoch, Fault::connection("cut")));
     queue.pass(Duration::from_secs(10));
     assert_eq!(queue.failure(2), ErrorKind::Contended);
 }
@@ -227,7 +227,7 @@ fn a_later_round_has_no_more_time_than_the_first_has_left() {
     let Ok(Response::Keyed(KeyedResponse::Changed { until: Some(until), .. })) = queue.answers[&1] else { panic!() };
     queue.pass(Duration::from_secs(9));
     let Request::Keyed(call) = keyed("k", Some(Decision::Keep)) else { unreachable!() };
-    queue.tell(QueueInput::Lost(queue.epoch, Fault::link("cut")));
+    queue.tell(QueueInput::Lost(queue.epoch, Fault::connection("cut")));
     queue.tell(QueueInput::Call(2, Request::Keyed(KeyedRequest { until: Some(until), ..call })));
     queue.pass(Duration::from_millis(999));
     assert!(!queue.answers.contains_key(&2));
@@ -276,7 +276,7 @@ fn a_lost_connection_leaves_a_keyed_job_in_doubt_only_if_it_was_sent() {
     let mut queue = TestQueue::ready();
     queue.enqueue_keyed(1, "k");
     queue.enqueue_keyed(2, "k");
-    queue.tell(QueueInput::Lost(queue.epoch, Fault::link("cut")));
+    queue.tell(QueueInput::Lost(queue.epoch, Fault::connection("cut")));
     assert_eq!(queue.failure(1), ErrorKind::Unknown);
     queue.in_flight.clear();
     queue.pass(Duration::from_secs(1));

@@ -170,7 +170,7 @@ fn a_caller_is_late_on_time_while_the_server_is_away_and_others_go_on_when_it_is
     while queue.answers.is_empty() {
         queue.now = queue.engine.deadline().expect("it connects again");
         queue.tell(QueueInput::Tick);
-        queue.tell(QueueInput::Lost(queue.epoch, Fault::link("starting up")));
+        queue.tell(QueueInput::Lost(queue.epoch, Fault::connection("starting up")));
     }
     assert_eq!(queue.now - start, 4_998 * MS);
     queue.assert_late(1);

@@ -75,8 +75,8 @@ impl FetchingAhead {
     }
 
     /// The exchange in flight on this connection will add so many jobs to those that the worker holds.
-    pub(super) fn set_growth(&mut self, link: Link, jobs: usize) {
-        *if link == Link::Second { &mut self.growth_on_second } else { &mut self.growth_on_work } = jobs;
+    pub(super) fn set_growth(&mut self, connection: ConnectionId, jobs: usize) {
+        *if connection == ConnectionId::Second { &mut self.growth_on_second } else { &mut self.growth_on_work } = jobs;
     }
 
     pub(super) fn growth(&self) -> usize {

@@ -14,18 +14,18 @@ impl Claimer {
     pub(in crate::worker) fn claim(
         &mut self,
         cx: &WorkerContext,
-        link: Link,
+        connection: ConnectionId,
         settling: &[Settlement],
     ) -> Option<Claim> {
         let ending = cx.runs.slots_freed_by(settling.iter().map(|it| it.id));
         let settled = ending.len() + cx.runs.count_without_slot(settling.iter().map(|it| it.id));
-        let claim = match link {
-            Link::Second if self.portion(cx).is_some() => self.fetch_ahead_on_second(cx, settled),
-            Link::Second => self.second_search(cx, &self.capacity(cx, &ending, ending.len())),
-            Link::Work | Link::Watch => self.next_claim(cx, settling, &ending, settled),
+        let claim = match connection {
+            ConnectionId::Second if self.portion(cx).is_some() => self.fetch_ahead_on_second(cx, settled),
+            ConnectionId::Second => self.second_search(cx, &self.capacity(cx, &ending, ending.len())),
+            ConnectionId::Work | ConnectionId::Watch => self.next_claim(cx, settling, &ending, settled),
         };
         if let Some(claim) = claim.as_ref().filter(|_| cx.rules.config.fetch_ahead > 0) {
-            self.ahead.set_growth(link, claim.size().saturating_sub(settled));
+            self.ahead.set_growth(connection, claim.size().saturating_sub(settled));
         }
         claim
     }

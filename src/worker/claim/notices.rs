@@ -30,7 +30,7 @@ impl Claimer {
             self.expect_any_job(cx);
         }
         if !self.handover.is_empty() {
-            let can_claim = self.takes_jobs(cx) && cx.connections.is_up(Link::Work);
+            let can_claim = self.takes_jobs(cx) && cx.connections.is_up(ConnectionId::Work);
             let free = if can_claim { cx.usable_slots().max(self.claiming()) } else { 0 };
             self.handover.tick(
                 cx,
@@ -64,7 +64,7 @@ impl Claimer {
                 self.scans.end_pause();
                 self.expect_any_job(cx);
             }
-            Notice::Connected(Link::Work) => self.lanes.forget_cursor(),
+            Notice::Connected(ConnectionId::Work) => self.lanes.forget_cursor(),
             Notice::Beat => self.beat.set(cx.after(CLAIM_WITHIN)),
             Notice::Outbox(state) => self.is_outbox_open = state == OutboxState::Open,
             Notice::Declared(kind) => {
@@ -119,12 +119,12 @@ impl Claimer {
     }
 
     /// These results are stored. If the same exchange has a claim, its reply comes next.
-    pub(in crate::worker) fn settled(&mut self, cx: &WorkerContext, link: Link, kinds: &BTreeSet<usize>) {
-        if link == Link::Second {
+    pub(in crate::worker) fn settled(&mut self, cx: &WorkerContext, connection: ConnectionId, kinds: &BTreeSet<usize>) {
+        if connection == ConnectionId::Second {
             self.settling(cx, kinds);
         }
         for &kind in kinds {
-            let is_searched = link == Link::Work && self.is_searching(kind);
+            let is_searched = connection == ConnectionId::Work && self.is_searching(kind);
             let limit = self.limits.of(kind);
             // A worker that stops may be the last one with a former name. Nor does it search a shared lane that was locked.
             if (limit.counts() || limit.shares_lanes) && !is_searched && !cx.is_running() {
@@ -139,7 +139,7 @@ impl Claimer {
     }
 
     /// The server says that jobs with these names have waited in the lanes of the results that it has just stored.
-    pub(in crate::worker) fn lanes_freed(&mut self, cx: &WorkerContext, link: Link, names: &[String]) {
+    pub(in crate::worker) fn lanes_freed(&mut self, cx: &WorkerContext, connection: ConnectionId, names: &[String]) {
         for name in names {
             let Some(kind) = cx.rules.kind_index(name) else {
                 self.handover.announce(name);
@@ -150,7 +150,7 @@ impl Claimer {
             self.lanes.needs_survey = true;
             self.handover.keep_kind(cx, kind);
             // A search in the same exchange has seen the change, unless it has gone on with a backlog. Then another one follows anyway.
-            if link == Link::Second || !self.is_searching(kind) {
+            if connection == ConnectionId::Second || !self.is_searching(kind) {
                 self.readiness.search_at(kind, self.limits.of(kind).refill_at(cx, kind));
             }
         }

@@ -74,7 +74,7 @@ impl Poll {
         self.busy_interval.set(cx.after(BUSY_INTERVAL));
         cx.out.notice(Notice::Polled(reply.inspect_err(|_| self.want())?));
         if sent.look_back >= UNBOUNDED {
-            let took = cx.on_server(Link::Work, sent_at);
+            let took = cx.on_server(ConnectionId::Work, sent_at);
             self.slow = (took > SLOW).then(|| LookBack::after_unbounded(sent_at, took));
             // Claims wait longer, so that they leave the next such check to a poll.
             self.leases = LookBack::after_unbounded(sent_at, took.saturating_mul(2));

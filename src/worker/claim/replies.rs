@@ -22,14 +22,14 @@ impl Claimer {
     pub(in crate::worker) fn claimed(
         &mut self,
         cx: &WorkerContext,
-        link: Link,
+        connection: ConnectionId,
         sent_at: Instant,
         sent: &Claim,
         reply: ClaimReply,
     ) {
         let got = reply.size();
         let is_full = got >= sent.size();
-        self.ahead.set_growth(link, 0);
+        self.ahead.set_growth(connection, 0);
         self.size.answered(got, cx.since(sent_at));
         self.poll.claim_checked(cx, sent_at, sent.look_back, reply.stale);
         self.boosts.claimed(sent.round.as_ref().and_then(|round| round.favour), &reply);
@@ -40,7 +40,7 @@ impl Claimer {
             self.limits.claimed_in_lane(kind, job);
         }
 
-        let scope = self.in_flight.take_if(|_| link == Link::Work);
+        let scope = self.in_flight.take_if(|_| connection == ConnectionId::Work);
         let fills = scope.as_ref().is_some_and(|scope| scope.class.batch().is_some());
         let exhausted = match scope {
             Some(_) if sent.named.is_some() => self.claimed_by_id(cx, sent_at, &reply),
@@ -118,12 +118,12 @@ impl Claimer {
     pub(in crate::worker) fn failed(
         &mut self,
         cx: &WorkerContext,
-        link: Link,
+        connection: ConnectionId,
         sent: &Claim,
         rejection: Option<&Fault>,
     ) {
-        self.in_flight.take_if(|_| link == Link::Work);
-        self.ahead.set_growth(link, 0);
+        self.in_flight.take_if(|_| connection == ConnectionId::Work);
+        self.ahead.set_growth(connection, 0);
         self.ahead.end();
         self.size.failed(sent.size());
         self.expect_any_job(cx);

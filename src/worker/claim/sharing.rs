@@ -6,7 +6,7 @@ use crate::time::later;
 use crate::worker::context::WorkerContext;
 use crate::worker::shared_slots::{Membership, Usage};
 use crate::worker::timer::Timer;
-use crate::worker::{Link, Rules};
+use crate::worker::{ConnectionId, Rules};
 
 /// How long others leave slots to this worker while it waits for the server. A healthy server replies earlier.
 const TIMEOUT: Duration = Duration::from_millis(20);
@@ -30,7 +30,7 @@ impl Sharing {
 
     /// When it expires, other workers no longer leave slots to this one.
     pub(super) fn timeout(cx: &WorkerContext) -> Timer {
-        Timer::at(cx.connections.busy_since(Link::Work).map(|since| later(since, TIMEOUT)))
+        Timer::at(cx.connections.busy_since(ConnectionId::Work).map(|since| later(since, TIMEOUT)))
     }
 
     pub(super) fn handler_stopped(&mut self) {
@@ -56,7 +56,7 @@ impl Sharing {
     pub(super) fn report(&mut self, cx: &WorkerContext, claiming: usize, capacity: Option<usize>) {
         let taken = cx.runs.handlers() + claiming;
         let wanted = match capacity {
-            Some(slots) if cx.connections.is_idle(Link::Work) => slots,
+            Some(slots) if cx.connections.is_idle(ConnectionId::Work) => slots,
             // The slots of the results in flight will be free.
             Some(_) if Self::timeout(cx).is_running(cx.now) => self.most.saturating_sub(taken),
             _ => 0,

@@ -20,7 +20,7 @@ pub(crate) struct JobsInDoubt {
 impl JobsInDoubt {
     pub(in crate::worker) fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice, settler: &Settler) {
         match notice {
-            Notice::Connected(Link::Work | Link::Second) => self.since_reconnect = held(cx, settler),
+            Notice::Connected(ConnectionId::Work | ConnectionId::Second) => self.since_reconnect = held(cx, settler),
             // The server has rejected a result, perhaps because the job is ready again. Claims have passed over it.
             Notice::LateResult(id, _) if is_pooled(cx) || self.since_reconnect.contains(&id.job) => {
                 cx.out.notice(Notice::Claimable);
@@ -42,7 +42,7 @@ impl JobsInDoubt {
 }
 
 fn is_pooled(cx: &WorkerContext) -> bool {
-    cx.connections.is_pooled(Link::Work)
+    cx.connections.is_pooled(ConnectionId::Work)
 }
 
 /// Hung runs are left out, because their jobs have to use up their attempts. `Runs::admit` gives back a twin of such a run.

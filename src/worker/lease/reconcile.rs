@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use crate::connection::link::STATEMENT_DEADLINE;
+use crate::connection::state::STATEMENT_DEADLINE;
 use crate::job::id::RunId;
 use crate::worker::notice::Directive;
 use crate::worker::prelude::*;
@@ -39,14 +39,14 @@ pub(crate) struct Reconciler {
 }
 
 impl Duty for Reconciler {
-    const LINK: Link = Link::Work;
+    const CONNECTION: ConnectionId = ConnectionId::Work;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         if !self.due.has_expired(cx.now) {
             return None;
         }
-        let waits = cx.connections.busy_since(Link::Second).is_some();
+        let waits = cx.connections.busy_since(ConnectionId::Second).is_some();
         cx.out.notice(Notice::ReconcileWaits(waits));
         if waits {
             return None;
@@ -70,7 +70,7 @@ impl Duty for Reconciler {
                 self.has_claimed = true;
                 self.watch_pooler(cx);
             }
-            Notice::Connected(Link::Work) => self.reconnected(cx),
+            Notice::Connected(ConnectionId::Work) => self.reconnected(cx),
             _ => {}
         }
     }
@@ -96,7 +96,7 @@ impl Reconciler {
     }
 
     fn watch_pooler(&mut self, cx: &WorkerContext) {
-        if cx.connections.is_pooled(Link::Work) {
+        if cx.connections.is_pooled(ConnectionId::Work) {
             self.due.set_sooner(cx.after(INTERVAL_BEHIND_POOLER));
         }
     }

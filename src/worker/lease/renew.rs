@@ -36,15 +36,15 @@ pub(crate) struct Renewer {
 }
 
 impl Duty for Renewer {
-    const LINK: Link = Link::Watch;
+    const CONNECTION: ConnectionId = ConnectionId::Watch;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn uses(&self, cx: &WorkerContext, link: Link) -> bool {
-        let can_watch = cx.connections.is_up(Link::Watch) && !stuck(cx).has_expired(cx.now);
-        link == if can_watch { Link::Watch } else { Link::Work }
+    fn uses(&self, cx: &WorkerContext, connection: ConnectionId) -> bool {
+        let can_watch = cx.connections.is_up(ConnectionId::Watch) && !stuck(cx).has_expired(cx.now);
+        connection == if can_watch { ConnectionId::Watch } else { ConnectionId::Work }
     }
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         if !self.due.take(cx.now) {
             return None;
         }
@@ -87,7 +87,7 @@ impl Duty for Renewer {
 }
 
 fn stuck(cx: &WorkerContext) -> Timer {
-    Timer::at(cx.connections.busy_since(Link::Watch).map(|since| later(since, STUCK)))
+    Timer::at(cx.connections.busy_since(ConnectionId::Watch).map(|since| later(since, STUCK)))
 }
 
 impl Renewer {

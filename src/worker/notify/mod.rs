@@ -26,14 +26,14 @@ pub(super) struct Notifier {
 }
 
 impl Duty for Notifier {
-    const LINK: Link = Link::Watch;
+    const CONNECTION: ConnectionId = ConnectionId::Watch;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn uses(&self, cx: &WorkerContext, link: Link) -> bool {
-        link == Self::link(cx)
+    fn uses(&self, cx: &WorkerContext, connection: ConnectionId) -> bool {
+        connection == Self::connection(cx)
     }
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         let notify = self.unsent.next(cx.now, &cx.rules.channel)?;
         self.echoes.push_back(notify.payload.clone());
         if self.echoes.len() > MAX_ECHOES {
@@ -53,14 +53,14 @@ impl Duty for Notifier {
     }
 
     fn delays_stop(&self, cx: &WorkerContext) -> bool {
-        cx.connections.is_up(Self::link(cx)) && self.unsent != Unsent::default()
+        cx.connections.is_up(Self::connection(cx)) && self.unsent != Unsent::default()
     }
 }
 
 impl Notifier {
     /// A worker that stops doesn't wait for its watch connection. That may be lost, or not up yet.
-    fn link(cx: &WorkerContext) -> Link {
-        if cx.is_running() || cx.connections.is_up(Self::LINK) { Self::LINK } else { Link::Work }
+    fn connection(cx: &WorkerContext) -> ConnectionId {
+        if cx.is_running() || cx.connections.is_up(Self::CONNECTION) { Self::CONNECTION } else { ConnectionId::Work }
     }
 
     fn heard(&mut self, cx: &WorkerContext, payload: &str) {

@@ -32,11 +32,11 @@ pub(in crate::worker) struct OutboxBeats {
 }
 
 impl Duty for OutboxBeats {
-    const LINK: Link = Link::Watch;
+    const CONNECTION: ConnectionId = ConnectionId::Watch;
     /// `take_news` sets its own `lock_timeout`, which saves a transaction block in each round.
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         (takes_part(cx) && self.relay.take(cx.now))
             .then(|| Call::new(RelayNews { opens: self.is_busy(cx) }, Self::relayed))
     }
@@ -58,7 +58,7 @@ impl Duty for OutboxBeats {
             // A worker that is gone may have left the outbox open.
             Notice::Rescan | Notice::BeatFailed => self.relay.set(cx.now),
             Notice::BeatTaken => self.relay.stop(),
-            Notice::Connected(Link::Work) => self.are_claims_elsewhere = false,
+            Notice::Connected(ConnectionId::Work) => self.are_claims_elsewhere = false,
             Notice::Outbox(OutboxState::Elsewhere) => {
                 self.are_claims_elsewhere = true;
                 self.relay.set(cx.now);

@@ -27,9 +27,9 @@ pub(in crate::worker) struct Peers {
 }
 
 impl Duty for Peers {
-    const LINK: Link = Link::Watch;
+    const CONNECTION: ConnectionId = ConnectionId::Watch;
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         if !self.is_listed || !cx.hears_notifications() || cx.shutdown.stops_by_itself() {
             return None;
         }
@@ -49,7 +49,7 @@ impl Duty for Peers {
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match *notice {
             Notice::Declared(_) => self.is_listed = true,
-            Notice::Connected(Link::Watch) => self.has_lock = false,
+            Notice::Connected(ConnectionId::Watch) => self.has_lock = false,
             Notice::PeersChanged | Notice::Rescan => {
                 self.refresh.set_sooner(cx.ranks.in_fleet.next_beat(cx, BEAT, cx.now))
             }

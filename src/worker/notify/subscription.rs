@@ -28,10 +28,10 @@ pub(crate) struct Subscription {
 }
 
 impl Duty for Subscription {
-    const LINK: Link = Link::Watch;
+    const CONNECTION: ConnectionId = ConnectionId::Watch;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         if !cx.connections.listens() {
             None
         } else if self.announce.take(cx.now) {
@@ -46,7 +46,7 @@ impl Duty for Subscription {
     }
 
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
-        if let Notice::Connected(Link::Watch) = notice {
+        if let Notice::Connected(ConnectionId::Watch) = notice {
             let unannounced = interest::of_worker(&cx.rules.channel, &cx.rules.names());
             *self = Self { unannounced, announce: Timer::at(cx.now), retry_in: FIRST_RETRY, listens: false };
         }

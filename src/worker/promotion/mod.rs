@@ -38,9 +38,9 @@ pub(crate) struct Promotion {
 }
 
 impl Duty for Promotion {
-    const LINK: Link = Link::Work;
+    const CONNECTION: ConnectionId = ConnectionId::Work;
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         let is_busy = self.has_backlog || !cx.can_start_jobs();
         if self.is_caught_up || !cx.is_running() || is_busy && self.interval.is_running(cx.now) {
             return None;
@@ -106,7 +106,7 @@ impl Promotion {
     /// After a lost reply, jobs of any kind may be ready.
     fn failed(&mut self, cx: &WorkerContext) {
         self.rescan();
-        if !cx.connections.is_up(Self::LINK) {
+        if !cx.connections.is_up(Self::CONNECTION) {
             cx.rules.names().iter().for_each(|kind| cx.announce(kind, 0.0));
         }
     }
@@ -125,7 +125,7 @@ impl Promotion {
     ) -> Handled {
         let reply = reply.inspect_err(|_| self.failed(cx))?;
         if sent.look_back >= UNBOUNDED && reply.jobs.len() <= FEW {
-            self.look_back.unbounded_takes = cx.on_server(Self::LINK, sent_at);
+            self.look_back.unbounded_takes = cx.on_server(Self::CONNECTION, sent_at);
         }
         self.learn(cx, reply.next_due);
         if reply.more_due {

@@ -48,11 +48,11 @@ pub(crate) struct Recovery {
 }
 
 impl Duty for Recovery {
-    const LINK: Link = Link::Work;
+    const CONNECTION: ConnectionId = ConnectionId::Work;
     /// It skips locked rows. A lock on its tables stops the work of all workers, and counts as an outage.
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         if !cx.is_running() || self.grace.holds(cx) {
             // Their workers may renew them meanwhile.
             if !std::mem::take(&mut self.found).is_empty() {

@@ -36,10 +36,10 @@ pub(crate) struct ClaimChecks {
 }
 
 impl Duty for ClaimChecks {
-    const LINK: Link = Link::Work;
+    const CONNECTION: ConnectionId = ConnectionId::Work;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         (self.waiting, self.in_flight) =
             take(&mut self.waiting).into_iter().partition(|it| it.not_before.is_running(cx.now));
         (!self.in_flight.is_empty()).then(|| {
@@ -67,7 +67,7 @@ impl Duty for ClaimChecks {
 
     fn tick(&mut self, cx: &WorkerContext) {
         // As for other requests.
-        if cx.shutdown.is_forced() && !cx.connections.is_up(Self::LINK) {
+        if cx.shutdown.is_forced() && !cx.connections.is_up(Self::CONNECTION) {
             self.waiting.clear();
         }
     }
@@ -76,7 +76,8 @@ impl Duty for ClaimChecks {
 /// The beginning of a step that needs no statement.
 fn confirmed(cx: &WorkerContext, id: RunId, last_step: Option<&str>) -> Option<SystemTime> {
     let run = cx.runs.get(id)?;
-    let is_well = run.row == RowState::Claimed && !run.is_past_timeout(cx.now) && cx.connections.is_up(Link::Work);
+    let is_well =
+        run.row == RowState::Claimed && !run.is_past_timeout(cx.now) && cx.connections.is_up(ConnectionId::Work);
     run.confirmation.as_ref().filter(|_| is_well)?.admits(cx.now, last_step)
 }
 

@@ -68,9 +68,9 @@ enum Waiting {
 type Request = Box<dyn FnOnce(RunId) -> Call<Requests>>;
 
 impl Duty for Requests {
-    const LINK: Link = Link::Work;
+    const CONNECTION: ConnectionId = ConnectionId::Work;
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         let backs_off = |id| self.failing.get(&id).is_some_and(|(timer, ..)| timer.is_running(cx.now));
         // The requests of a run that has ended must come before its result.
         let can_go =
@@ -133,7 +133,7 @@ impl Duty for Requests {
 
     /// Dropping a request fails it. Otherwise a worker that stops without a server would wait for its handlers, and they for it.
     fn tick(&mut self, cx: &WorkerContext) {
-        if cx.shutdown.is_forced() && !cx.connections.is_up(Self::LINK) {
+        if cx.shutdown.is_forced() && !cx.connections.is_up(Self::CONNECTION) {
             self.waiting.clear();
         }
         let due = self.cancels.partition_point(|(timer, _)| !timer.is_running(cx.now));
@@ -319,7 +319,7 @@ impl Requests {
         let (earlier, fault) = (self.failing.remove(&id), fault.filter(|fault| fault.kind != FaultKind::Statement)?);
         let (mut retry, since) =
             earlier.map_or((Retry::new(cx.rules.seed), cx.now), |(_, retry, since)| (retry, since));
-        let is_late = cx.shutdown.is_forced() || has_ended(cx, id) && cx.connections.is_up(Self::LINK);
+        let is_late = cx.shutdown.is_forced() || has_ended(cx, id) && cx.connections.is_up(Self::CONNECTION);
         if is_late && (!fault.is_lock_timeout() || cx.since(since) >= LAST_CHANCE) {
             return None;
         }

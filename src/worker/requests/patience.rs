@@ -17,7 +17,7 @@ const PATIENCE: Duration = Duration::from_millis(100);
 pub(crate) struct Patience(VecDeque<(Instant, Fallback)>);
 
 impl Duty for Patience {
-    const LINK: Link = Link::Work;
+    const CONNECTION: ConnectionId = ConnectionId::Work;
 
     fn deadline(&self, _: &WorkerContext) -> Option<Instant> {
         self.0.front().map(|(at, _)| *at)
@@ -25,7 +25,7 @@ impl Duty for Patience {
 
     fn on_request(&mut self, cx: &WorkerContext, _: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
         let HandlerRequest::InTransaction(fallback) = request else { return Some(request) };
-        self.0.extend(cx.connections.is_pooled(Self::LINK).then(|| (cx.after(PATIENCE), fallback)));
+        self.0.extend(cx.connections.is_pooled(Self::CONNECTION).then(|| (cx.after(PATIENCE), fallback)));
         None
     }
 

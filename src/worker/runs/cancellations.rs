@@ -31,10 +31,10 @@ pub(crate) struct Cancelling {
 }
 
 impl Duty for Cancelling {
-    const LINK: Link = Link::Watch;
+    const CONNECTION: ConnectionId = ConnectionId::Watch;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         let named = std::mem::take(&mut self.named).into_iter().flat_map(|job| cx.runs.of_job(job));
         let runs: Vec<RunId> = named.filter(|(_, run)| run.row == RowState::Claimed).map(|(id, _)| id).collect();
         (!runs.is_empty()).then(|| Call::new(Cancellations { worker: cx.rules.worker.clone(), runs }, Self::checked))
@@ -55,7 +55,9 @@ impl Duty for Cancelling {
 
     fn tick(&mut self, cx: &WorkerContext) {
         // Only a claim that was sent before a job was named can bring it.
-        let mut sent = [Link::Work, Link::Second].into_iter().filter_map(|link| cx.connections.busy_since(link));
+        let mut sent = [ConnectionId::Work, ConnectionId::Second]
+            .into_iter()
+            .filter_map(|connection| cx.connections.busy_since(connection));
         if self.early_at.take_if(|named_at| sent.all(|at| at > *named_at)).is_some() {
             self.early.clear();
         }

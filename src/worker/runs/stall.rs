@@ -19,7 +19,7 @@ pub(crate) struct StallDetector {
 }
 
 impl Duty for StallDetector {
-    const LINK: Link = Link::Watch;
+    const CONNECTION: ConnectionId = ConnectionId::Watch;
 
     fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         cx.soonest([self.report])

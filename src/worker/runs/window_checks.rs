@@ -16,15 +16,16 @@ pub(crate) struct WindowChecks {
 }
 
 impl Duty for WindowChecks {
-    const LINK: Link = Link::Watch;
+    const CONNECTION: ConnectionId = ConnectionId::Watch;
     const LOCK_WAIT: LockWait = LockWait::Long;
 
     /// Slots are idle until the reply comes, so it takes the connection that is free.
-    fn uses(&self, cx: &WorkerContext, link: Link) -> bool {
-        link == Link::Watch || link == Link::Work && !cx.connections.is_idle(Link::Watch)
+    fn uses(&self, cx: &WorkerContext, connection: ConnectionId) -> bool {
+        connection == ConnectionId::Watch
+            || connection == ConnectionId::Work && !cx.connections.is_idle(ConnectionId::Watch)
     }
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         self.record_starts(cx).or_else(|| self.check(cx))
     }
 

@@ -15,7 +15,7 @@ use crate::limits::CONFIRMED_FOR;
 use crate::sql::samples;
 use crate::worker::kinds::KindRule;
 use crate::worker::settings::Config;
-use crate::worker::{Input, Link};
+use crate::worker::{ConnectionId, Input};
 
 fn short_lease() -> KindRule {
     KindRule { lease: S(3), blocking: true, ..kind("a") }
@@ -87,7 +87,7 @@ fn a_worker_that_is_cut_off_begins_no_step_until_it_knows_its_claim() {
             world.add(config(1), vec![short_lease()]);
         }
         world.unreachable.insert(0);
-        Link::ALL.into_iter().for_each(|link| world.mute(0, link));
+        ConnectionId::ALL.into_iter().for_each(|connection| world.mute(0, connection));
         let mut answer = ask(&mut world, 1);
         assert_eq!(after(60, &mut world, &mut answer), Poll::Pending);
         world.unreachable.clear();

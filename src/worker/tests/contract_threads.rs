@@ -12,7 +12,7 @@ use crate::worker::kinds::KindRule;
 use crate::worker::settings::Config;
 use crate::worker::shutdown_report::LeftReason;
 use crate::worker::tests::world::handlers::Behaviour;
-use crate::worker::{Input, Link};
+use crate::worker::{ConnectionId, Input};
 
 fn threads(name: &'static str) -> KindRule {
     KindRule { blocking: true, lease: S(3), ..kind(name) }
@@ -474,8 +474,8 @@ fn a_worker_without_a_server_waits_for_its_threads_and_then_no_longer_than_its_b
     let troubles: [fn(&mut World, usize); 3] = [
         |world, node| {
             world.server_up = false;
-            world.cut(node, Link::Work);
-            world.cut(node, Link::Watch);
+            world.cut(node, ConnectionId::Work);
+            world.cut(node, ConnectionId::Watch);
         },
         |world, _| world.hung = true,
         |world, _| world.locked = true,
@@ -507,8 +507,8 @@ fn a_server_that_comes_back_within_the_bound_takes_a_late_threads_result() {
     rules.abort_grace = S(10);
     let (mut world, node, _) = running(rules, threads("a"), |_, _| Behaviour::takes(S(11)));
     world.server_up = false;
-    world.cut(node, Link::Work);
-    world.cut(node, Link::Watch);
+    world.cut(node, ConnectionId::Work);
+    world.cut(node, ConnectionId::Watch);
     world.at(S(13), |world| world.server_up = true);
     let (_, report) = world.stop(node, S(60));
     assert_eq!((report.settled, report.left_claimed.len(), world.entries("completed")), (1, 0, 1));

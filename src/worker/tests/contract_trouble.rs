@@ -7,7 +7,7 @@ use crate::worker::kinds::KindRule;
 use crate::worker::settings::Config;
 use crate::worker::shutdown_report::LeftReason::NotStored;
 use crate::worker::tests::world::handlers::Behaviour;
-use crate::worker::{Input, Link};
+use crate::worker::{ConnectionId, Input};
 
 use super::contract::{S, SOON, endless, impatient, left, running};
 use super::server::State;
@@ -46,8 +46,8 @@ fn a_worker_whose_server_goes_away_stops_within_its_bound_and_says_what_it_left(
     for at in moments() {
         trouble(at, |world, node| {
             world.server_up = false;
-            world.cut(node, Link::Work);
-            world.cut(node, Link::Watch);
+            world.cut(node, ConnectionId::Work);
+            world.cut(node, ConnectionId::Watch);
         });
     }
 }
@@ -76,7 +76,7 @@ fn a_worker_that_is_cut_off_for_a_moment_while_it_stops_leaves_nothing_claimed()
         world.behave(|_, id| Behaviour::takes(ms(400 + 400 * id.job.unsigned_abs())));
         world.enqueue_many("a", 30);
         let node = world.add(impatient(4, S(2)), vec![kind("a")]);
-        world.at(at, move |world| world.cut(node, Link::Work));
+        world.at(at, move |world| world.cut(node, ConnectionId::Work));
         world.run_until(ms(1_100));
         let (_, report) = world.stop(node, S(60));
         assert_eq!((world.claimed_by(node), report.left_claimed.len()), (0, 0), "cut at {at:?}");
@@ -101,7 +101,7 @@ fn a_release_whose_reply_is_lost_is_sent_again_and_counts_once() {
     let (mut world, node, job) = running(impatient(1, S(1)), kind("a"), |_, _| endless());
     world.tell(node, Input::Shutdown);
     world.run_while(S(3), |world| world.entries("released") == 0);
-    world.cut(node, Link::Work);
+    world.cut(node, ConnectionId::Work);
     world.run_until(S(5));
     let (_, report) = world.stopped(node).unwrap();
     assert_eq!((report.released, report.left_claimed.len(), world.entries("released")), (1, 0, 1));
@@ -119,7 +119,7 @@ fn a_job_whose_claim_is_never_answered_during_the_drain_is_found_and_released() 
     world.enqueue_many("a", 2);
     world.run_while(S(2), |world| world.server.claims.is_empty());
     world.tell(node, Input::Shutdown);
-    world.cut(node, Link::Work);
+    world.cut(node, ConnectionId::Work);
     world.run_until(S(3));
     let (_, report) = world.stopped(node).unwrap();
     assert_eq!((report.released, world.entries("released"), world.claimed_by(node)), (2, 2, 0));
@@ -134,7 +134,7 @@ fn a_worker_that_cannot_ask_what_it_has_claimed_stops_within_its_bound() {
     world.enqueue_many("a", 2);
     world.run_while(S(2), |world| world.server.claims.is_empty());
     world.server_up = false;
-    world.cut(node, Link::Work);
+    world.cut(node, ConnectionId::Work);
     let (took, _) = world.stop(node, S(20));
     assert!(took >= S(7) && took <= S(7) + SOON, "{took:?}");
 }

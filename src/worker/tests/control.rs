@@ -11,7 +11,7 @@ use crate::job::info::JobStatus;
 use crate::job::journal::JournalEvent;
 use crate::job::task::Priority;
 use crate::sql::notification;
-use crate::worker::Link;
+use crate::worker::ConnectionId;
 use crate::worker::kinds::KindRule;
 use crate::worker::tests::world::handlers::Behaviour;
 use crate::worker::tests::world::mishaps::Mishap;
@@ -83,7 +83,7 @@ fn a_run_of_a_cancelled_job_is_reported_as_cancelled_whatever_its_result() {
         world.request_cancel(&ids);
         world.run_until(S(3));
         if lost {
-            world.mishaps.add(node, Link::Work, Mishap::LostAfter);
+            world.mishaps.add(node, ConnectionId::Work, Mishap::LostAfter);
         }
         world.end_handlers_with(node, end);
         world.run_until(S(60));
@@ -216,7 +216,7 @@ fn a_worker_that_hears_nothing_looks_for_cancellations_as_often_as_it_polls() {
 fn a_worker_that_listens_again_looks_for_jobs_that_it_missed() {
     let (mut world, node, ids) = busy(2);
     world.unreachable.insert(node);
-    world.cut(node, Link::Watch);
+    world.cut(node, ConnectionId::Watch);
     world.run_until(S(3));
     world.request_cancel(&ids[..1]);
     world.run_until(S(4));

@@ -8,7 +8,7 @@ use crate::handler::report::RunEnd;
 use crate::job::task::Priority;
 use crate::worker::settings::Config;
 use crate::worker::turns::SLOW_BEAT;
-use crate::worker::{Input, Link};
+use crate::worker::{ConnectionId, Input};
 
 const S: fn(u64) -> Duration = Duration::from_secs;
 
@@ -36,7 +36,7 @@ fn a_worker_without_a_watch_connection_announces_its_jobs_before_it_stops() {
     for (resume_in, stop_at) in [(0, 600), (300, 600), (300, 1_100)] {
         let mut world = before_a_pause(ms(resume_in));
         world.unreachable.insert(0);
-        world.cut(0, Link::Watch);
+        world.cut(0, ConnectionId::Watch);
         world.at(ms(stop_at), |world| world.tell(0, Input::Shutdown));
         world.run_until(ms(1_400) + SLOW_BEAT);
         assert!(world.all_finished() && world.stopped(0).is_some(), "due in {resume_in} ms, stop at {stop_at} ms");
@@ -47,7 +47,7 @@ fn a_worker_without_a_watch_connection_announces_its_jobs_before_it_stops() {
 fn a_failed_notification_of_a_due_time_is_made_up_for() {
     for mishap in [Mishap::LostBefore, Mishap::Refused] {
         let mut world = before_a_pause(ms(300));
-        world.mishaps.add(0, Link::Watch, mishap);
+        world.mishaps.add(0, ConnectionId::Watch, mishap);
         world.at(ms(1_100), |world| world.tell(0, Input::Shutdown));
         world.run_until(S(2));
         assert!(world.nodes[0].sent("notify") > 1 && world.all_finished(), "{mishap:?}");

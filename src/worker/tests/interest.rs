@@ -9,7 +9,7 @@ use crate::sql::notify::ShowInterest;
 use crate::worker::kinds::KindRule;
 use crate::worker::tests::world::handlers::Behaviour;
 use crate::worker::tests::world::mishaps::Mishap;
-use crate::worker::{Input, Link};
+use crate::worker::{ConnectionId, Input};
 
 use super::world::{World, config, kind, ms};
 
@@ -23,7 +23,7 @@ fn one(kinds: Vec<KindRule>) -> (World, usize) {
     (world, node)
 }
 
-/// The statements that begin each connection of the watch link.
+/// The statements that begin each session of the watch connection.
 fn introductions(world: &World, node: usize) -> Vec<&'static str> {
     let names = world.nodes[node].statements.iter().map(|(_, name)| *name);
     names.filter(|name| matches!(*name, "interest" | "listen")).collect()
@@ -34,7 +34,7 @@ fn each_connection_announces_its_interest_before_it_listens() {
     let (mut world, node) = one(vec![kind("a"), kind("b")]);
     world.run_until(S(1));
     assert_eq!((introductions(&world, node), world.interests(node)), (vec!["interest", "listen"], 2));
-    world.cut(node, Link::Watch);
+    world.cut(node, ConnectionId::Watch);
     assert_eq!(world.interests(node), 0, "the session has taken it along");
     world.run_until(S(3));
     assert_eq!(introductions(&world, node), ["interest", "listen", "interest", "listen"]);
@@ -68,7 +68,7 @@ fn a_job_that_is_enqueued_while_a_worker_begins_to_listen_starts_at_once() {
             let (mut world, node) = one(vec![kind("a")]);
             if lost {
                 world.run_until(begun);
-                world.cut(node, Link::Watch);
+                world.cut(node, ConnectionId::Watch);
             }
             world.run_until(at);
             world.enqueue("a", Priority::Normal, Duration::ZERO);
@@ -81,7 +81,7 @@ fn a_job_that_is_enqueued_while_a_worker_begins_to_listen_starts_at_once() {
 #[test]
 fn a_worker_whose_interest_is_refused_listens_anyway_and_announces_it_again() {
     let mut world = World::new(1);
-    world.mishaps.add(0, Link::Watch, Mishap::Refused);
+    world.mishaps.add(0, ConnectionId::Watch, Mishap::Refused);
     let node = world.add(config(4), vec![kind("a")]);
     world.run_until(ms(300));
     assert_eq!((introductions(&world, node), world.interests(node)), (vec!["interest", "listen"], 0));

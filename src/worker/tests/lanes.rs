@@ -11,7 +11,7 @@ use crate::job::submit::NewJob;
 use crate::worker::drain::Drain;
 use crate::worker::kinds::KindRule;
 use crate::worker::settings::Config;
-use crate::worker::{Input, Link};
+use crate::worker::{ConnectionId, Input};
 
 const S: fn(u64) -> Duration = Duration::from_secs;
 
@@ -382,7 +382,7 @@ fn a_survey_lasts_until_there_is_news_and_less_long_without_notifications() {
     assert_eq!(lasts_after(|world| world.enqueue_in("y", 1)), [0, 100, 100]);
     let lose_watch = |world: &mut World| {
         world.unreachable.insert(0);
-        world.cut(0, Link::Watch);
+        world.cut(0, ConnectionId::Watch);
     };
     assert_eq!(lasts_after(lose_watch), [20, 20, 20]);
     let pause = |world: &mut World| {

@@ -94,7 +94,7 @@ fn drive(concurrency: usize, jobs: usize) -> Run {
         while let Some(output) = engine.output(now) {
             steps += 1;
             match output {
-                Output::Connect(link, epoch) => inputs.push(Input::Connected(link, epoch, Route::Direct)),
+                Output::Connect(connection, epoch) => inputs.push(Input::Connected(connection, epoch, Route::Direct)),
                 Output::Execute(_, id, statement, _) => inputs.push(Input::Reply(id, Ok(server.answer(&statement)))),
                 Output::Start(start) => {
                     done += 1;

@@ -28,7 +28,7 @@ mod reporting;
 mod reserved;
 #[cfg(feature = "schedules")]
 mod schedules;
-mod second_link;
+mod second_connection;
 pub(crate) mod seeds;
 pub(crate) mod server;
 mod service;

@@ -9,7 +9,7 @@ use crate::job::id::RunId;
 use crate::job::task::Priority;
 use crate::sql::notify::{Listen, Notify, ShowInterest};
 use crate::sql::statement::AnyStatement;
-use crate::worker::Link;
+use crate::worker::ConnectionId;
 use crate::worker::kinds::KindRule;
 use crate::worker::queries::cancellations::Cancellations;
 use crate::worker::queries::exchange::SettleAndClaim;
@@ -144,7 +144,7 @@ fn a_settlement_whose_reply_was_lost_is_stored_once() {
         world.behave(|_, _| Behaviour::takes(ms(3)));
         world.enqueue_many("a", 20);
         let node = world.add(config(4), vec![kind("a")]);
-        world.at(ms(10 + at / 4), move |world| world.cut(node, Link::Work));
+        world.at(ms(10 + at / 4), move |world| world.cut(node, ConnectionId::Work));
         assert!(world.run_while(S(30), |world| !world.all_finished()), "seed {at}");
         assert_eq!((world.entries("completed"), world.entries("stale-recovered")), (20, 0));
         let late = world.nodes[node].events(|event| matches!(event, Event::LateResult { .. }));
@@ -284,16 +284,16 @@ fn a_live_worker_with_a_long_lease_keeps_its_job_after_an_outage_of_more_than_th
 }
 
 #[test]
-fn a_worker_whose_work_link_survives_an_outage_leaves_the_others_time_to_come_back() {
+fn a_worker_whose_work_connection_survives_an_outage_leaves_the_others_time_to_come_back() {
     let mut world = three_busy_workers();
     let lucky = world.add(config(4), vec![leased("a", 3)]);
     world.run_until(S(14));
     for node in 0..lucky {
-        world.cut(node, Link::Work);
-        world.cut(node, Link::Watch);
+        world.cut(node, ConnectionId::Work);
+        world.cut(node, ConnectionId::Watch);
         world.unreachable.insert(node);
     }
-    world.cut(lucky, Link::Watch);
+    world.cut(lucky, ConnectionId::Watch);
     world.run_until(S(18));
     world.unreachable.clear();
     world.run_until(S(60));
@@ -338,8 +338,8 @@ fn a_worker_that_comes_back_first_leaves_the_others_time_to_come_back() {
     world.run_until(S(2));
     world.server_up = false;
     for node in nodes {
-        world.cut(node, Link::Work);
-        world.cut(node, Link::Watch);
+        world.cut(node, ConnectionId::Work);
+        world.cut(node, ConnectionId::Watch);
     }
     world.unreachable.insert(nodes[1]);
     world.run_until(S(12));
@@ -351,7 +351,7 @@ fn a_worker_that_comes_back_first_leaves_the_others_time_to_come_back() {
 }
 
 #[test]
-fn a_link_that_is_lost_again_and_again_does_not_keep_a_worker_from_recovering() {
+fn a_connection_that_is_lost_again_and_again_does_not_keep_a_worker_from_recovering() {
     for (lease, every) in [(3, 4), (900, 60)] {
         let mut world = World::new(1);
         world.behave(|_, _| Behaviour::takes(S(100_000)));
@@ -362,7 +362,7 @@ fn a_link_that_is_lost_again_and_again_does_not_keep_a_worker_from_recovering() 
         world.kill(first);
         let expired = world.time + S(lease);
         for nth in 1..100 {
-            world.at(S(1 + nth * every), move |world| world.cut(second, Link::Work));
+            world.at(S(1 + nth * every), move |world| world.cut(second, ConnectionId::Work));
         }
         let hold = S(10.max(lease / 3));
         assert!(
@@ -390,7 +390,7 @@ fn a_job_that_was_enqueued_before_a_worker_listened_is_found_when_it_does() {
     let mut world = World::new(5);
     let node = world.add(config(2), vec![kind("a")]);
     world.run_until(S(10));
-    world.cut(node, Link::Watch);
+    world.cut(node, ConnectionId::Watch);
     world.enqueue("a", Priority::Normal, Duration::ZERO);
     assert!(world.run_while(S(11), |world| !world.all_finished()));
 }
@@ -404,8 +404,8 @@ fn everything_completes_within_seconds_after_the_server_came_back() {
     world.enqueue_many("a", 100);
     world.run_until(S(1) + ms(100));
     world.server_up = false;
-    world.cut(node, Link::Work);
-    world.cut(node, Link::Watch);
+    world.cut(node, ConnectionId::Work);
+    world.cut(node, ConnectionId::Watch);
     world.run_until(S(21));
     world.server_up = true;
     assert!(world.run_while(S(28), |world| !world.all_finished()));
@@ -413,11 +413,11 @@ fn everything_completes_within_seconds_after_the_server_came_back() {
 }
 
 #[test]
-fn a_watch_link_that_hangs_silently_is_replaced_within_a_minute() {
+fn a_watch_connection_that_hangs_silently_is_replaced_within_a_minute() {
     let mut world = World::new(5);
     let node = world.add(config(2), vec![kind("a")]);
     world.run_until(S(10));
-    world.mute(node, Link::Watch);
+    world.mute(node, ConnectionId::Watch);
     world.run_until(S(60));
     let lost = |event: &Event| matches!(event, Event::LinkLost { link: "watch", .. });
     assert_eq!(world.nodes[node].events(lost), 1);
@@ -426,7 +426,7 @@ fn a_watch_link_that_hangs_silently_is_replaced_within_a_minute() {
 }
 
 #[test]
-fn a_link_without_replies_is_connected_again_less_and_less_often() {
+fn a_connection_without_replies_is_connected_again_less_and_less_often() {
     let mut world = World::new(5);
     let node = world.add(config(2), vec![kind("a")]);
     world.run_until(S(1));
@@ -478,8 +478,8 @@ fn a_worker_whose_last_renewal_failed_still_recovers_lost_claims() {
     world.enqueue("b", Priority::Normal, Duration::ZERO);
     world.run_until(S(1));
     world.kill(other);
-    // Its only renewal fails. When the link is up again, the run has ended.
-    world.mute(worker, Link::Watch);
+    // Its only renewal fails. When the connection is up again, the run has ended.
+    world.mute(worker, ConnectionId::Watch);
     assert!(world.run_while(S(60), |world| world.entries("stale-recovered") == 0), "it goes on recovering");
 }
 
@@ -593,12 +593,12 @@ fn a_job_that_is_ready_again_during_its_earlier_run_is_not_claimed_over_and_over
 }
 
 #[test]
-fn a_claim_that_takes_effect_long_after_its_link_was_lost_is_given_back() {
+fn a_claim_that_takes_effect_long_after_its_connection_was_lost_is_given_back() {
     for after in [1, 4, 9] {
         let mut world = World::new(1);
         let node = world.add(config(4), vec![leased("a", 3)]);
         world.run_until(S(1));
-        world.mishaps.add(node, Link::Work, Mishap::LostMeanwhile(S(after)));
+        world.mishaps.add(node, ConnectionId::Work, Mishap::LostMeanwhile(S(after)));
         world.enqueue("a", Priority::Normal, Duration::ZERO);
         // That job is claimed again before the lost claim takes effect. This job comes just in time for it.
         world.run_until(S(1 + after) + Duration::from_micros(300));
@@ -616,7 +616,7 @@ fn a_claim_that_takes_effect_late_is_given_back_although_a_renewal_missed_a_row(
     let held = world.server.enqueue("b", Priority::Normal, Duration::ZERO);
     let node = world.add(config(4), vec![leased("a", 3), leased("b", 3)]);
     world.run_until(S(1));
-    world.mishaps.add(node, Link::Work, Mishap::LostMeanwhile(S(9)));
+    world.mishaps.add(node, ConnectionId::Work, Mishap::LostMeanwhile(S(9)));
     world.enqueue("a", Priority::Normal, Duration::ZERO);
     // After each renewal that misses a row, the worker compares its claims.
     world.hold_row(held);
@@ -646,7 +646,7 @@ fn statements_that_the_server_keeps_refusing_delay_no_renewal() {
         world.behave(|_, _| Behaviour::takes(S(7)));
         world.refuses = refuses;
         let node = world.add(config(1), vec![leased("a", 3)]);
-        // This worker is idle. No statement over that link has succeeded.
+        // This worker is idle. No statement over that connection has succeeded.
         world.run_until(S(60));
         world.server.enqueue("a", Priority::Normal, Duration::ZERO);
         assert!(world.run_while(S(100), |world| world.starts.is_empty()));
@@ -675,13 +675,13 @@ fn a_claim_that_cannot_be_recovered_does_not_delay_the_others() {
 }
 
 #[test]
-fn a_stuck_watch_link_delays_no_renewal() {
+fn a_stuck_watch_connection_delays_no_renewal() {
     for time in [S(3), S(9), S(1_000)] {
         let mut world = three_busy_workers();
         world.add(config(4), vec![leased("a", 3)]);
         world.run_until(S(14));
         // The next statement fails, whatever it is.
-        world.mishaps.add(0, Link::Watch, Mishap::Slow(time));
+        world.mishaps.add(0, ConnectionId::Watch, Mishap::Slow(time));
         world.run_until(S(60));
         assert_eq!((world.entries("stale-recovered"), world.entries("completed")), (0, 3), "stuck for {time:?}");
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::world::{Behaviour, World, config, kind, ms};
 use crate::events::observer::Event;
 use crate::job::task::Priority;
-use crate::worker::Link;
+use crate::worker::ConnectionId;
 use crate::worker::kinds::KindRule;
 use crate::worker::shared_slots::SharedSlots;
 
@@ -118,7 +118,7 @@ fn a_worker_that_is_gone_gives_its_slots_back() {
         ("abandoned", |world| world.tell(0, crate::worker::Input::Abandoned)),
         ("without a server", |world| {
             world.unreachable.insert(0);
-            Link::ALL.into_iter().for_each(|link| world.cut(0, link));
+            ConnectionId::ALL.into_iter().for_each(|connection| world.cut(0, connection));
         }),
     ];
     for (how, go) in gone {
@@ -156,7 +156,7 @@ fn a_worker_whose_server_does_not_answer_holds_up_no_other() {
     world.enqueue_many("a", 1_000);
     world.enqueue_many("b", 1_500);
     world.run_until(S(1));
-    world.mute(0, Link::Work);
+    world.mute(0, ConnectionId::Work);
     world.run_until(S(2));
     let (parts, _) = average(&mut world, S(5));
     assert!(parts[1] > 7.0, "{parts:?}");

@@ -15,8 +15,8 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
-use crate::connection::link::StatementId;
 use crate::connection::pooler::Route;
+use crate::connection::state::StatementId;
 use crate::error::Error;
 use crate::events::observer::Event;
 use crate::features::fleet::queries::{Declare, Heartbeat, Leave};
@@ -55,7 +55,7 @@ use crate::worker::recovery::queries::Stale;
 use crate::worker::settings::Config;
 use crate::worker::shared_slots::SharedSlots;
 use crate::worker::shutdown_report::{LeftClaimed, LeftReason, ShutdownReport};
-use crate::worker::{Input, Link, Output, Rules};
+use crate::worker::{ConnectionId, Input, Output, Rules};
 
 use tokio_postgres::error::SqlState;
 
@@ -154,7 +154,7 @@ enum Happening {
 #[derive(Debug)]
 struct Arrival {
     node: usize,
-    link: Link,
+    connection: ConnectionId,
     epoch: u64,
     id: StatementId,
     statement: AnyStatement,
@@ -167,7 +167,7 @@ struct Arrival {
 pub(super) struct Node {
     pub(super) name: String,
     pub(super) engine: Option<Engine>,
-    connected: BTreeMap<Link, u64>,
+    connected: BTreeMap<ConnectionId, u64>,
     session: Session,
     handlers: BTreeMap<RunId, Handler>,
     blocking: BTreeSet<usize>,
@@ -513,16 +513,16 @@ impl World {
     }
 
     /// Ends a connection. The statement in flight gets no reply.
-    pub(super) fn cut(&mut self, node: usize, link: Link) {
-        if let Some(epoch) = self.nodes[node].connected.remove(&link) {
-            self.tell(node, Input::Lost(link, epoch, Fault::link("connection cut")));
+    pub(super) fn cut(&mut self, node: usize, connection: ConnectionId) {
+        if let Some(epoch) = self.nodes[node].connected.remove(&connection) {
+            self.tell(node, Input::Lost(connection, epoch, Fault::connection("connection cut")));
         }
     }
 
     /// All connections of all workers end.
     pub(super) fn cut_all(&mut self) {
         for node in 0..self.nodes.len() {
-            Link::ALL.into_iter().for_each(|link| self.cut(node, link));
+            ConnectionId::ALL.into_iter().for_each(|connection| self.cut(node, connection));
         }
     }
 
@@ -545,8 +545,8 @@ impl World {
     }
 
     /// The connection hangs. It loses everything, and the worker hears nothing.
-    pub(super) fn mute(&mut self, node: usize, link: Link) {
-        self.nodes[node].connected.remove(&link);
+    pub(super) fn mute(&mut self, node: usize, connection: ConnectionId) {
+        self.nodes[node].connected.remove(&connection);
     }
 
     fn drive(&mut self, node: usize) {
@@ -574,11 +574,13 @@ impl World {
 
     fn obey(&mut self, node: usize, output: Output) {
         match output {
-            Output::Connect(link, epoch) => self.connect(node, link, epoch),
-            Output::Disconnect(link) => {
-                self.nodes[node].connected.remove(&link);
+            Output::Connect(connection, epoch) => self.connect(node, connection, epoch),
+            Output::Disconnect(connection) => {
+                self.nodes[node].connected.remove(&connection);
             }
-            Output::Execute(link, id, statement, lock_wait) => self.send(node, link, id, statement, lock_wait),
+            Output::Execute(connection, id, statement, lock_wait) => {
+                self.send(node, connection, id, statement, lock_wait)
+            }
             Output::Start(start) => self.start(node, *start, None),
             Output::StartBatch(starts) => self.start_batch(node, starts),
             Output::Cancel(id, reason) => {
@@ -604,16 +606,22 @@ impl World {
         self.nodes[node].events.push(event);
     }
 
-    fn connect(&mut self, node: usize, link: Link, epoch: u64) {
-        self.nodes[node].connected.remove(&link);
+    fn connect(&mut self, node: usize, connection: ConnectionId, epoch: u64) {
+        self.nodes[node].connected.remove(&connection);
         if self.hung || self.silence() > CONNECT_TIMEOUT {
-            let late = Input::Lost(link, epoch, Fault::link("no answer"));
+            let late = Input::Lost(connection, epoch, Fault::connection("no answer"));
             self.schedule(CONNECT_TIMEOUT, Happening::Tell(node, late));
         } else if self.server_up && !self.cut_off && !self.unreachable.contains(&node) {
-            self.nodes[node].connected.insert(link, epoch);
-            self.schedule(ms(2) + self.silence(), Happening::Tell(node, Input::Connected(link, epoch, self.route)));
+            self.nodes[node].connected.insert(connection, epoch);
+            self.schedule(
+                ms(2) + self.silence(),
+                Happening::Tell(node, Input::Connected(connection, epoch, self.route)),
+            );
         } else {
-            self.schedule(ms(1), Happening::Tell(node, Input::Lost(link, epoch, Fault::link("connection refused"))));
+            self.schedule(
+                ms(1),
+                Happening::Tell(node, Input::Lost(connection, epoch, Fault::connection("connection refused"))),
+            );
         }
     }
 
@@ -627,7 +635,14 @@ impl World {
         sent_again
     }
 
-    fn send(&mut self, node: usize, link: Link, id: StatementId, statement: AnyStatement, lock_wait: LockWait) {
+    fn send(
+        &mut self,
+        node: usize,
+        connection: ConnectionId,
+        id: StatementId,
+        statement: AnyStatement,
+        lock_wait: LockWait,
+    ) {
         self.nodes[node].statements.push((self.time, statement.name()));
         match claim_of(&statement) {
             Some(Claim { named: Some(named), .. }) => self.count(if named.is_beat { "beats" } else { "claims by ID" }),
@@ -639,13 +654,13 @@ impl World {
         }
         self.audit_fetch_ahead(node, &statement);
         self.audit_rate(node);
-        let epoch = self.nodes[node].connected.get(&link).copied();
+        let epoch = self.nodes[node].connected.get(&connection).copied();
         let Some(epoch) = epoch.filter(|_| !self.hung) else { return };
         let transfer = self.transfer(node, &statement);
         if transfer >= STATEMENT_TIMEOUT {
             return self.schedule(STATEMENT_TIMEOUT, Happening::Tell(node, Input::Reply(id, Err(refused()))));
         }
-        let mishap = self.mishaps.of_statement(node, link);
+        let mishap = self.mishaps.of_statement(node, connection);
         let late = matches!(mishap, Some(Mishap::Slow(_) | Mishap::LostMeanwhile(_)));
         self.nodes[node].unsure |= late || !transfer.is_zero() || !self.silence().is_zero();
         let slow = match mishap {
@@ -662,17 +677,20 @@ impl World {
             return;
         }
         if matches!(mishap, Some(Mishap::LostBefore)) || self.chance(self.faults.lost_before) {
-            self.nodes[node].connected.remove(&link);
-            self.schedule(TRIP, Happening::Tell(node, Input::Lost(link, epoch, Fault::link("cut before"))));
+            self.nodes[node].connected.remove(&connection);
+            self.schedule(TRIP, Happening::Tell(node, Input::Lost(connection, epoch, Fault::connection("cut before"))));
             return;
         }
         let reply_lost = matches!(mishap, Some(Mishap::LostAfter)) || self.chance(self.faults.lost_after);
         let patience = if lock_wait == LockWait::Long { LOCK_TIMEOUT } else { ms(25) };
-        let arrival = Arrival { node, link, epoch, id, statement, reply_lost, patience };
+        let arrival = Arrival { node, connection, epoch, id, statement, reply_lost, patience };
         self.schedule(TRIP / 2 + slow, Happening::Arrive(arrival));
         if matches!(mishap, Some(Mishap::LostMeanwhile(_))) {
-            self.nodes[node].connected.remove(&link);
-            self.schedule(TRIP, Happening::Tell(node, Input::Lost(link, epoch, Fault::link("cut meanwhile"))));
+            self.nodes[node].connected.remove(&connection);
+            self.schedule(
+                TRIP,
+                Happening::Tell(node, Input::Lost(connection, epoch, Fault::connection("cut meanwhile"))),
+            );
         }
     }
 
@@ -702,26 +720,26 @@ impl World {
         if self.locked && writes(&arrival.statement) || obstacle == Some(Obstacle::Lock) {
             return self.wait_for_lock(arrival);
         }
-        let Arrival { node, link, epoch, id, statement, reply_lost, .. } = arrival;
+        let Arrival { node, connection, epoch, id, statement, reply_lost, .. } = arrival;
         if !self.server_up || self.hung {
             return;
         }
         self.assert_released_jobs_rest(node, &statement);
         self.assert_writes_reach_their_claims(node, &statement);
         if (obstacle.is_some() || self.server.refuses(&statement))
-            && self.nodes[node].connected.get(&link) == Some(&epoch)
+            && self.nodes[node].connected.get(&connection) == Some(&epoch)
         {
             let fault = Fault { kind: FaultKind::Statement, message: "invalid page".to_owned(), ..refused() };
             return self.schedule(TRIP / 2, Happening::Tell(node, Input::Reply(id, Err(fault))));
         }
         // The server executes a statement that it has received, even if the connection is gone.
         let reply = self.execute_in_session(node, epoch, &statement).unwrap_or_else(|| self.server.execute(&statement));
-        if self.nodes[node].connected.get(&link) != Some(&epoch) || (self.ignores)(&statement) {
+        if self.nodes[node].connected.get(&connection) != Some(&epoch) || (self.ignores)(&statement) {
             return;
         }
         if reply_lost {
-            self.nodes[node].connected.remove(&link);
-            self.schedule(TRIP, Happening::Tell(node, Input::Lost(link, epoch, Fault::link("cut after"))));
+            self.nodes[node].connected.remove(&connection);
+            self.schedule(TRIP, Happening::Tell(node, Input::Lost(connection, epoch, Fault::connection("cut after"))));
             return;
         }
         self.schedule(TRIP / 2, Happening::Tell(node, Input::Reply(id, Ok(reply))));

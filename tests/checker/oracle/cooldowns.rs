@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::history::{Cooldown, History, Run, Time};
 use super::obstacles::Holds;
 use super::views::JobRow;
-use super::workload::{NEVER, SLOTS_FOR_TWO_LINKS, is_shared, ms};
+use super::workload::{NEVER, SLOTS_FOR_TWO_CONNECTIONS, is_shared, ms};
 use super::{Breach, Check};
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
@@ -34,7 +34,7 @@ fn had_to_know(history: &History, cooldown: &Cooldown, run: &Run) -> bool {
     if run.worker == cooldown.worker && slots == 1 && !history.has_outages() {
         return run.claim.at > cooldown.asked;
     }
-    let Some(stored) = cooldown.stored.filter(|it| slots < SLOTS_FOR_TWO_LINKS && run.claim.at > *it) else {
+    let Some(stored) = cooldown.stored.filter(|it| slots < SLOTS_FOR_TWO_CONNECTIONS && run.claim.at > *it) else {
         return false;
     };
     let is_earlier = |it: &Run| it.worker == run.worker && it.claim.at > stored && it.began < run.claim.at;

@@ -29,7 +29,7 @@ pub(in super::super) struct ErasureSeen {
 }
 
 /// A job, whether it counts by itself, and the jobs through which it counts otherwise.
-type Link = (i64, bool, [Option<i64>; 2]);
+type Lineage = (i64, bool, [Option<i64>; 2]);
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     for log in &history.erasures {
@@ -67,11 +67,11 @@ pub(super) fn is_cancelled_by_erasure(job: &JobRow) -> bool {
 impl ErasureSeen {
     pub(in super::super) fn log(&self, history: &History) -> ErasureLog {
         let rows = || [&self.before, &self.after].into_iter().chain(&self.between).flat_map(|it| &it.jobs);
-        let of_rows = || rows().map(|job| self.link(job.id, job.kind, &job.lane, [job.parent, job.origin.parent()]));
-        let of_run = |run: &Run| self.link(run.job, run.kind, &run.claim.lane, [run.origin.parent(), None]);
+        let of_rows = || rows().map(|job| self.lineage(job.id, job.kind, &job.lane, [job.parent, job.origin.parent()]));
+        let of_run = |run: &Run| self.lineage(run.job, run.kind, &run.claim.lane, [run.origin.parent(), None]);
         let of_tasks = |since: Time| {
             let tasks = history.tasks.iter().filter(move |task| task.began >= since && task.repeats.is_none());
-            tasks.filter_map(|it| Some(self.link(it.job?, it.batch.kind, &it.batch.lane(it.nth), [None, None])))
+            tasks.filter_map(|it| Some(self.lineage(it.job?, it.batch.kind, &it.batch.lane(it.nth), [None, None])))
         };
         // The children of a job still belong to its lane when its row was deleted.
         let has_no_row = |run: &&Run| run.began >= self.before.at || self.before.job(run.job).is_none();
@@ -116,7 +116,7 @@ impl ErasureSeen {
     /// The jobs that belonged to the lane before the call. If retention may delete a parent first, nothing shows whose its children are.
     fn owed(&self, history: &History) -> BTreeSet<i64> {
         let members = |snapshot: &Snapshot| {
-            closure(snapshot.jobs.iter().map(|job| self.link(job.id, job.kind, &job.lane, [job.parent, None])))
+            closure(snapshot.jobs.iter().map(|job| self.lineage(job.id, job.kind, &job.lane, [job.parent, None])))
         };
         let mut owed = members(&self.before);
         if history.has_retention() {
@@ -168,7 +168,7 @@ impl ErasureSeen {
         (!is_named).then(|| Check::Erased.of(job.id, "its shared lane is not named as left"))
     }
 
-    fn link(&self, job: i64, kind: Kind, lane: &Option<String>, parents: [Option<i64>; 2]) -> Link {
+    fn lineage(&self, job: i64, kind: Kind, lane: &Option<String>, parents: [Option<i64>; 2]) -> Lineage {
         (job, self.erase.covers(kind, lane), parents)
     }
 }
@@ -184,11 +184,11 @@ fn job_of(leftover: &Leftover) -> Option<i64> {
 }
 
 /// The jobs that count by themselves, and all that lead to them.
-fn closure(links: impl Iterator<Item = Link>) -> BTreeSet<i64> {
-    let (links, mut jobs) = (Vec::from_iter(links), BTreeSet::new());
+fn closure(lineages: impl Iterator<Item = Lineage>) -> BTreeSet<i64> {
+    let (lineages, mut jobs) = (Vec::from_iter(lineages), BTreeSet::new());
     loop {
         let known = jobs.len();
-        for (job, counts, others) in &links {
+        for (job, counts, others) in &lineages {
             if *counts || others.iter().flatten().any(|other| jobs.contains(other)) {
                 jobs.insert(*job);
             }

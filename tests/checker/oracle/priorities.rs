@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::history::{Enqueue, History, Run, Time, group};
 use super::task::Origin;
-use super::workload::{Action, Caps, Kind, SLOTS_FOR_TWO_LINKS, WorkerSpec, ms};
+use super::workload::{Action, Caps, Kind, SLOTS_FOR_TWO_CONNECTIONS, WorkerSpec, ms};
 use super::{Breach, Check};
 
 /// Beside a backlog in lanes, a worker may see a new job 0.2 seconds late.
@@ -46,7 +46,7 @@ pub(super) fn first_call(history: &History, kind: Kind) -> Option<Time> {
 /// A claim passes over rows that others have locked. It may also miss a job that was committed after a younger one.
 pub(super) fn undisturbed_worker<'a>(history: &'a History, kind: Kind, runs: &[&Run]) -> Option<&'a WorkerSpec> {
     let worker = history.lone_worker(kind)?;
-    let is_undisturbed = worker.slots < SLOTS_FOR_TWO_LINKS
+    let is_undisturbed = worker.slots < SLOTS_FOR_TWO_CONNECTIONS
         && !history.has_outages()
         && !history.has(|it| matches!(it, Action::LockRows(..)))
         && runs.iter().all(|run| matches!(run.origin, Origin::Producer(_)));

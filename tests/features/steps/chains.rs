@@ -235,7 +235,7 @@ fn the_warning_says_why_a_completed_job_has_no_successor() {
 }
 
 #[test]
-fn only_the_links_of_deleted_jobs_are_forgotten() {
+fn only_the_chain_rows_of_deleted_jobs_are_forgotten() {
     test_support::not_on_citus!("it calls a function on the coordinator that is meant for the node");
     let place = Place::new(Front::Threads);
     let first = place.start(&in_month_3(&[Op::Nap(90 * DAY)]));

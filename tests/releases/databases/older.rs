@@ -5,11 +5,11 @@ use super::*;
 #[test]
 fn the_first_id_of_an_old_chain_outlasts_retention() {
     let (first, current) = (24.into(), 27.into());
-    for is_linked in [true, false] {
+    for has_chain_rows in [true, false] {
         let mut frozen = Frozen::of(42);
         frozen.migrate();
         let producer = Queue::lazy(&frozen.database("producer"));
-        let id = if is_linked {
+        let id = if has_chain_rows {
             producer.cleanup(Cleanup::new().completed(Duration::ZERO)).expect("an answer");
             first
         } else {

@@ -17,7 +17,7 @@ use crate::job::info::{JobInfo, JobStatus};
 use crate::queue::runner::{BATCH, Runner, or_shrink, partly_done};
 use crate::sql::Operation;
 
-/// A handover is committed this long after it has stored its link, at most. Its statement times out much sooner.
+/// A handover is committed this long after it has stored its row of `chain_link`, at most. Its statement times out much sooner.
 const LONGEST_HANDOVER: Duration = Duration::from_secs(60);
 
 /// So many later jobs may join a batch, to keep the order of their lanes. Each of their keys takes one of the server's few locks.
@@ -210,16 +210,16 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
 
     /// The current jobs of the next chains that have begun before the call, and may have handed over since.
     async fn successors(&self, position: BulkPosition, most: i32) -> Result<Batch, Error> {
-        let is_recent = |link: &ChainLink| {
-            link.job >= position.end
-                || began(position).duration_since(link.stored_at).unwrap_or_default() < LONGEST_HANDOVER
+        let is_recent = |connection: &ChainLink| {
+            connection.job >= position.end
+                || began(position).duration_since(connection.stored_at).unwrap_or_default() < LONGEST_HANDOVER
         };
         let links = self.queue.run(NewestLinks { below: position.next, most }).await?;
         let recent: Vec<ChainLink> = links.into_iter().take_while(is_recent).collect();
         let last = recent.last().filter(|_| rows(recent.len()) >= most);
-        let behind = last.map(|link| BulkPosition { next: link.job, ..position });
+        let behind = last.map(|connection| BulkPosition { next: connection.job, ..position });
         let chains: BTreeSet<i64> =
-            recent.iter().map(|link| link.first).filter(|first| *first < position.end).collect();
+            recent.iter().map(|connection| connection.first).filter(|first| *first < position.end).collect();
         if chains.is_empty() {
             return Ok((FoundJobs::default(), behind));
         }

@@ -17,9 +17,9 @@ pub(crate) struct Departure {
 }
 
 impl Duty for Departure {
-    const LINK: Link = Link::Work;
+    const CONNECTION: ConnectionId = ConnectionId::Work;
 
-    fn next(&mut self, cx: &WorkerContext, _: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         if !is_finished(cx) {
             return None;
         }
@@ -47,6 +47,6 @@ impl Duty for Departure {
     }
 
     fn delays_stop(&self, cx: &WorkerContext) -> bool {
-        self.has_row && cx.connections.is_up(Self::LINK) && self.patience.is_running(cx.now)
+        self.has_row && cx.connections.is_up(Self::CONNECTION) && self.patience.is_running(cx.now)
     }
 }

@@ -36,24 +36,25 @@ pub(crate) struct Presence {
 }
 
 impl Duty for Presence {
-    const LINK: Link = Link::Work;
+    const CONNECTION: ConnectionId = ConnectionId::Work;
 
-    fn uses(&self, _: &WorkerContext, link: Link) -> bool {
-        matches!(link, Link::Work | Link::Watch)
+    fn uses(&self, _: &WorkerContext, connection: ConnectionId) -> bool {
+        matches!(connection, ConnectionId::Work | ConnectionId::Watch)
     }
 
-    fn next(&mut self, cx: &WorkerContext, link: Link) -> Option<Call<Self>> {
+    fn next(&mut self, cx: &WorkerContext, connection: ConnectionId) -> Option<Call<Self>> {
         if is_finished(cx) {
             return None;
         }
         if self.expiry.take(cx.now) {
             self.declare_again();
         }
-        let is_silent = cx.since(cx.connections.used_at(Link::Watch)) >= SILENCE && link == Link::Watch;
+        let is_silent =
+            cx.since(cx.connections.used_at(ConnectionId::Watch)) >= SILENCE && connection == ConnectionId::Watch;
         let horizon = if is_silent { cx.after(SILENCE) } else { cx.now };
         let is_due = !self.is_beating && self.due.is_some_and(|due| due <= horizon);
-        let beats = is_due && (link == Link::Watch || !cx.connections.is_up(Link::Watch));
-        let batch = if link == Link::Work { self.batches.pop_front() } else { None };
+        let beats = is_due && (connection == ConnectionId::Watch || !cx.connections.is_up(ConnectionId::Watch));
+        let batch = if connection == ConnectionId::Work { self.batches.pop_front() } else { None };
         batch.map(|batch| self.declare(cx, batch)).or_else(|| beats.then(|| self.beat(cx)))
     }
 
@@ -63,7 +64,7 @@ impl Duty for Presence {
 
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         // After a reconnect, the server may have lost the declarations. The reply to a heartbeat tells.
-        if matches!(notice, Notice::Outage(Outage::ClockJumped) | Notice::Connected(Link::Work)) {
+        if matches!(notice, Notice::Outage(Outage::ClockJumped) | Notice::Connected(ConnectionId::Work)) {
             self.due = self.due.min(Some(cx.now));
         }
     }

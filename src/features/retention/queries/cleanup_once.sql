@@ -1,6 +1,7 @@
 -- cleanup_once: delete once keys whose time is over, the oldest first. Also delete what no lane needs any more, and the throughput
 --   of more than a day ago. Forget the cooldowns of kinds that are over, so that their claims are cheap again. Check the lanes of kinds without workers.
---   Delete the links of chains whose jobs are gone, and the notes about wanted jobs that have started.
+--   Delete the rows of chain_link whose jobs are gone, and the notes about wanted jobs that have
+--   started.
 --   Delete the IDs of signals, the markers of requeues and the tokens of forms that have expired.
 --   $1 from float8   as cleanup  $2 most int  rows of each table
 -- Rows: one: deleted bigint (the most in any table), reached float8, as cleanup; has_reports bool (take_unread_reports may find some).

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, VecDeque};
 
 use crate::connection::batch_size::BatchSize;
 use crate::connection::fault::Fault;
-use crate::connection::link::{Epoch, StatementId};
 use crate::connection::pooler::Route;
+use crate::connection::state::{Epoch, StatementId};
 use crate::job::backoff::mix;
 use crate::queue::queries::keyed::{EnqueueKeyed, KeyedAnswer};
 use crate::queue::settings::QueueSettings;
@@ -212,7 +212,7 @@ impl Story {
                 at: SystemTime::UNIX_EPOCH,
             }))
         } else if statement.is::<EnqueueKeyed>() && self.pick(10) == 0 {
-            Err(Fault::link("cut").not_sent())
+            Err(Fault::connection("cut").not_sent())
         } else if let Some(it) = statement.get::<EnqueueKeyed>() {
             let mut answers = Vec::new();
             for row in &it.rows {

@@ -103,7 +103,7 @@ const EXPECTED: [&str; 36] = [
     "late results",
     "claims never heard of",
     "results overruled",
-    "links lost",
+    "connections lost",
     "jobs left claimed",
     "draining",
     "forced",

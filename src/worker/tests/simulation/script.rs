@@ -10,7 +10,7 @@ use super::backlogs::add_backlogs;
 use super::lanes::{Rules, add_lanes};
 use super::leases::trials;
 use crate::job::task::Priority;
-use crate::worker::Link;
+use crate::worker::ConnectionId;
 
 /// The time of the last step. After that, nothing goes wrong.
 pub(super) const CALM: u64 = 30_000;
@@ -46,24 +46,24 @@ pub(super) enum Action {
     },
     LoseBefore {
         worker: u8,
-        link: Line,
+        connection: Line,
     },
     LoseAfter {
         worker: u8,
-        link: Line,
+        connection: Line,
     },
     LoseMeanwhile {
         worker: u8,
-        link: Line,
+        connection: Line,
         executed_after: u64,
     },
     Refuse {
         worker: u8,
-        link: Line,
+        connection: Line,
     },
     Slow {
         worker: u8,
-        link: Line,
+        connection: Line,
         time: u64,
     },
     LoseNotification {
@@ -75,11 +75,11 @@ pub(super) enum Action {
     },
     Cut {
         worker: u8,
-        link: Line,
+        connection: Line,
     },
     Mute {
         worker: u8,
-        link: Line,
+        connection: Line,
     },
     Kill {
         worker: u8,
@@ -244,7 +244,7 @@ pub(super) enum Line {
     Second,
 }
 
-impl From<Line> for Link {
+impl From<Line> for ConnectionId {
     fn from(line: Line) -> Self {
         match line {
             Line::Work => Self::Work,
@@ -400,18 +400,18 @@ fn set_deadlines(dice: &mut Dice, steps: &mut [Step]) {
 }
 
 fn trouble(dice: &mut Dice) -> Action {
-    let (worker, link) = (dice.small(WORKERS), dice.pick(&[Line::Work, Line::Work, Line::Watch, Line::Second]));
+    let (worker, connection) = (dice.small(WORKERS), dice.pick(&[Line::Work, Line::Work, Line::Watch, Line::Second]));
     let job = dice.small(JOBS);
     match dice.roll(44) {
-        0..=3 => Action::LoseBefore { worker, link },
-        4..=8 => Action::LoseAfter { worker, link },
-        9..=10 => Action::LoseMeanwhile { worker, link, executed_after: dice.roll(9_900) },
-        11..=13 => Action::Refuse { worker, link },
-        14..=16 => Action::Slow { worker, link, time: dice.roll(9_900) },
+        0..=3 => Action::LoseBefore { worker, connection },
+        4..=8 => Action::LoseAfter { worker, connection },
+        9..=10 => Action::LoseMeanwhile { worker, connection, executed_after: dice.roll(9_900) },
+        11..=13 => Action::Refuse { worker, connection },
+        14..=16 => Action::Slow { worker, connection, time: dice.roll(9_900) },
         17..=18 => Action::LoseNotification { worker },
         19 => Action::DelayNotification { worker, time: dice.roll(5_000) },
-        20..=21 => Action::Cut { worker, link },
-        22 => Action::Mute { worker, link },
+        20..=21 => Action::Cut { worker, connection },
+        22 => Action::Mute { worker, connection },
         23 => Action::Kill { worker },
         24..=25 => Action::Freeze { worker, time: dice.roll(9_000) },
         26 => Action::Stop { worker },

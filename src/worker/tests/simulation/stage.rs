@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use crate::connection::link::STATEMENT_DEADLINE;
+use crate::connection::state::STATEMENT_DEADLINE;
 use crate::features::admin::outcomes::CancelOutcome;
 use crate::features::admin::queries::cancel::Cancel;
 use crate::features::admin::queries::touch::{Touch, Touched};
@@ -28,7 +28,7 @@ use crate::worker::tests::world::clock::Clock;
 use crate::worker::tests::world::handlers::Behaviour;
 use crate::worker::tests::world::mishaps::{Mishap, Mishaps};
 use crate::worker::tests::world::{World, config, kind, ms};
-use crate::worker::{Input, Link};
+use crate::worker::{ConnectionId, Input};
 
 use super::script::{Action, CALM, Choice, End, Job, Line, Step, Worker, kind as kind_of};
 
@@ -38,7 +38,7 @@ const PATIENCE: Duration = Duration::from_secs(180);
 /// How long the workers are idle after that, and how many statements each may send in this time.
 const IDLE: (Duration, usize) = (Duration::from_secs(60), 40);
 
-const LINKS: [Link; 3] = [Link::Work, Link::Watch, Link::Second];
+const CONNECTIONS: [ConnectionId; 3] = [ConnectionId::Work, ConnectionId::Watch, ConnectionId::Second];
 
 /// The workers and jobs of a script, with their numbers in the world.
 #[derive(Default)]
@@ -102,9 +102,9 @@ fn behaviour(job: Option<&Job>, id: RunId) -> Behaviour {
 fn perform_step(world: &mut World, cast: &Rc<RefCell<Cast>>, action: Action) {
     let node = |worker| cast.borrow().workers.get(&worker).copied();
     let job = |job| cast.borrow().jobs.get(&job).copied();
-    let mishap_for = |world: &mut World, worker, link: Line, mishap| {
+    let mishap_for = |world: &mut World, worker, connection: Line, mishap| {
         if let Some(node) = node(worker) {
-            world.mishaps.add(node, link.into(), mishap);
+            world.mishaps.add(node, connection.into(), mishap);
         }
     };
     match action {
@@ -121,13 +121,13 @@ fn perform_step(world: &mut World, cast: &Rc<RefCell<Cast>>, action: Action) {
             enqueued(world, cast, job, id, true);
         }
         Action::Merge { job, key, decision, after } => merge(world, cast, Keyed { job, key, decision, after }, None),
-        Action::LoseBefore { worker, link } => mishap_for(world, worker, link, Mishap::LostBefore),
-        Action::LoseAfter { worker, link } => mishap_for(world, worker, link, Mishap::LostAfter),
-        Action::LoseMeanwhile { worker, link, executed_after } => {
-            mishap_for(world, worker, link, Mishap::LostMeanwhile(ms(executed_after)));
+        Action::LoseBefore { worker, connection } => mishap_for(world, worker, connection, Mishap::LostBefore),
+        Action::LoseAfter { worker, connection } => mishap_for(world, worker, connection, Mishap::LostAfter),
+        Action::LoseMeanwhile { worker, connection, executed_after } => {
+            mishap_for(world, worker, connection, Mishap::LostMeanwhile(ms(executed_after)));
         }
-        Action::Refuse { worker, link } => mishap_for(world, worker, link, Mishap::Refused),
-        Action::Slow { worker, link, time } => mishap_for(world, worker, link, Mishap::Slow(ms(time))),
+        Action::Refuse { worker, connection } => mishap_for(world, worker, connection, Mishap::Refused),
+        Action::Slow { worker, connection, time } => mishap_for(world, worker, connection, Mishap::Slow(ms(time))),
         Action::RowLocked { job: name, time } => {
             if let Some(id) = job(name) {
                 world.hold_row(id);
@@ -228,8 +228,8 @@ fn to_worker(world: &mut World, node: usize, action: &Action) {
     match *action {
         Action::LoseNotification { .. } => world.mishaps.add_for_notification(node, None),
         Action::DelayNotification { time, .. } => world.mishaps.add_for_notification(node, Some(ms(time))),
-        Action::Cut { link, .. } => world.cut(node, link.into()),
-        Action::Mute { link, .. } => world.mute(node, link.into()),
+        Action::Cut { connection, .. } => world.cut(node, connection.into()),
+        Action::Mute { connection, .. } => world.mute(node, connection.into()),
         Action::Kill { .. } => world.kill(node),
         Action::Freeze { time, .. } => {
             world.freeze(node);
@@ -297,7 +297,7 @@ fn server_down(world: &mut World, time: u64) {
     world.server.locked.clear();
     for_a_while(world, time, |world, on| world.server_up = !on);
     for node in 0..world.nodes.len() {
-        LINKS.into_iter().for_each(|link| world.cut(node, link));
+        CONNECTIONS.into_iter().for_each(|connection| world.cut(node, connection));
     }
 }
 

@@ -206,7 +206,7 @@ impl World {
             Event::LateResult { .. } => audit.count("late results"),
             Event::Orphan { .. } => audit.count("claims never heard of"),
             Event::Overruled { .. } => audit.count("results overruled"),
-            Event::LinkLost { .. } => audit.count("links lost"),
+            Event::LinkLost { .. } => audit.count("connections lost"),
             Event::LeftClaimed { .. } => audit.count("jobs left claimed"),
             Event::ShutdownState { state, .. } => audit.count(state),
             _ => {}

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::World;
 use crate::job::id::RunId;
-use crate::worker::Link;
+use crate::worker::ConnectionId;
 
 /// How long a worker may take to renew its claims when its trouble is over. It waits up to five seconds between two attempts
 /// to connect, and as long after a refused statement.
@@ -30,7 +30,9 @@ impl World {
         let Some(audit) = &mut self.audit else { return };
         for (node, until) in &mut audit.troubles {
             let it = &self.nodes[*node];
-            let whole = [Link::Work, Link::Watch].iter().all(|link| it.connected.contains_key(link));
+            let whole = [ConnectionId::Work, ConnectionId::Watch]
+                .iter()
+                .all(|connection| it.connected.contains_key(connection));
             if *until + GRACE > self.time && (it.paused || !whole) {
                 *until = self.time.max(*until);
             }

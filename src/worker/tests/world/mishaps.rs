@@ -3,16 +3,16 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use crate::worker::Link;
+use crate::worker::ConnectionId;
 
-/// A fault of the next statement on a link.
+/// A fault of the next statement on a connection.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::worker::tests) enum Mishap {
-    /// The link is cut before it has reached the server.
+    /// The connection is cut before it has reached the server.
     LostBefore,
-    /// The link is cut when the server has executed it.
+    /// The connection is cut when the server has executed it.
     LostAfter,
-    /// The link is cut at once. The server executes the statement after this time.
+    /// The connection is cut at once. The server executes the statement after this time.
     LostMeanwhile(Duration),
     Refused,
     Slow(Duration),
@@ -20,22 +20,22 @@ pub(in crate::worker::tests) enum Mishap {
 
 #[derive(Debug, Default)]
 pub(in crate::worker::tests) struct Mishaps {
-    statements: BTreeMap<(usize, Link), VecDeque<Mishap>>,
+    statements: BTreeMap<(usize, ConnectionId), VecDeque<Mishap>>,
     /// How late the next notifications of each node are. `None` means that one is lost.
     notifications: BTreeMap<usize, VecDeque<Option<Duration>>>,
 }
 
 impl Mishaps {
-    pub(in crate::worker::tests) fn add(&mut self, node: usize, link: Link, mishap: Mishap) {
-        self.statements.entry((node, link)).or_default().push_back(mishap);
+    pub(in crate::worker::tests) fn add(&mut self, node: usize, connection: ConnectionId, mishap: Mishap) {
+        self.statements.entry((node, connection)).or_default().push_back(mishap);
     }
 
     pub(in crate::worker::tests) fn add_for_notification(&mut self, node: usize, late: Option<Duration>) {
         self.notifications.entry(node).or_default().push_back(late);
     }
 
-    pub(super) fn of_statement(&mut self, node: usize, link: Link) -> Option<Mishap> {
-        self.statements.get_mut(&(node, link))?.pop_front()
+    pub(super) fn of_statement(&mut self, node: usize, connection: ConnectionId) -> Option<Mishap> {
+        self.statements.get_mut(&(node, connection))?.pop_front()
     }
 
     /// How late the next notification is. `None` means that it is lost.

@@ -10,14 +10,14 @@ use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::queries::peers::{ListPeers, Peer, TakeTurns};
 use crate::worker::queries::relay::{OutboxState, RelayNews};
 use crate::worker::tests::server::new_job;
-use crate::worker::{Input, Link};
+use crate::worker::{ConnectionId, Input};
 
 use super::{Happening, TRIP, World, claim_of};
 
 /// The channel of all nodes.
 pub(super) const CHANNEL: &str = "venturi";
 
-/// The wishes of a node in a session of its watch link. They end with the session.
+/// The wishes of a node in a session of its watch connection. They end with the session.
 #[derive(Debug, Default)]
 pub(super) struct Session {
     epoch: u64,
@@ -71,7 +71,7 @@ impl World {
     /// Nothing happens if the session has ended.
     fn in_session(&mut self, node: usize, epoch: u64, say: impl FnOnce(&mut Session)) {
         let it = &mut self.nodes[node];
-        if it.connected.get(&Link::Watch) != Some(&epoch) {
+        if it.connected.get(&ConnectionId::Watch) != Some(&epoch) {
             return;
         }
         if it.session.epoch != epoch {
@@ -83,7 +83,7 @@ impl World {
     /// The facts of a node's current session.
     fn heard_by(&self, node: usize) -> Option<&Session> {
         let it = &self.nodes[node];
-        it.connected.get(&Link::Watch).filter(|epoch| **epoch == it.session.epoch).map(|_| &it.session)
+        it.connected.get(&ConnectionId::Watch).filter(|epoch| **epoch == it.session.epoch).map(|_| &it.session)
     }
 
     /// A queue notifies workers of jobs that it has stored.

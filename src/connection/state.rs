@@ -14,7 +14,7 @@ pub(crate) const STATEMENT_DEADLINE: Duration = Duration::from_secs(12);
 /// The time that connecting may take, with all hosts, TLS and login.
 pub(crate) const CONNECT_DEADLINE: Duration = Duration::from_secs(60);
 
-/// The number of a connection of a link. Each attempt to connect gets the next number. It tells late messages of a
+/// The number of an attempt to connect. Each attempt gets the next one. It tells late messages of a
 /// dropped connection from those of the current one.
 pub(crate) type Epoch = u64;
 
@@ -37,20 +37,20 @@ impl Purpose for () {
 
 /// A connection that is made again whenever it is lost.
 #[derive(Debug)]
-pub(crate) struct LinkState<P: Purpose> {
+pub(crate) struct ConnectionState<P: Purpose> {
     pub(crate) epoch: Epoch,
-    status: LinkStatus<P>,
+    status: ConnectionStatus<P>,
     retry: Retry,
     /// The waits after statements without a reply. They grow until a statement of the same class gets a reply.
     /// Other statements don't count: while commits wait for a lost standby, reads still succeed.
     silence: Retry,
     unanswered: Option<P::Class>,
-    /// `true` when a connection of this link has ever worked.
+    /// `true` when the connection has ever worked, in any epoch.
     pub(crate) proven: bool,
 }
 
 #[derive(Debug)]
-enum LinkStatus<P> {
+enum ConnectionStatus<P> {
     Down { retry_at: Instant },
     Connecting { deadline: Instant },
     Up { in_flight: Option<SentStatement<P>>, paused_until: Option<Instant> },
@@ -69,18 +69,25 @@ impl<P> SentStatement<P> {
     }
 }
 
-impl<P: Purpose> LinkState<P> {
+impl<P: Purpose> ConnectionState<P> {
     pub(crate) fn new(seed: u64, now: Instant) -> Self {
         let (retry, silence) = (Retry::new(seed), Retry::new(seed));
-        Self { epoch: 0, status: LinkStatus::Down { retry_at: now }, retry, silence, unanswered: None, proven: false }
+        Self {
+            epoch: 0,
+            status: ConnectionStatus::Down { retry_at: now },
+            retry,
+            silence,
+            unanswered: None,
+            proven: false,
+        }
     }
 
     /// Starts to connect if it is time to. Returns the number of the new connection.
     pub(crate) fn connect(&mut self, now: Instant) -> Option<Epoch> {
         match self.status {
-            LinkStatus::Down { retry_at } if retry_at <= now => {
+            ConnectionStatus::Down { retry_at } if retry_at <= now => {
                 self.epoch += 1;
-                self.status = LinkStatus::Connecting { deadline: later(now, CONNECT_DEADLINE) };
+                self.status = ConnectionStatus::Connecting { deadline: later(now, CONNECT_DEADLINE) };
                 Some(self.epoch)
             }
             _ => None,
@@ -88,26 +95,26 @@ impl<P: Purpose> LinkState<P> {
     }
 
     pub(crate) fn is_current(&self, epoch: Epoch) -> bool {
-        self.epoch == epoch && !matches!(self.status, LinkStatus::Down { .. })
+        self.epoch == epoch && !matches!(self.status, ConnectionStatus::Down { .. })
     }
 
     pub(crate) fn is_up(&self) -> bool {
-        matches!(self.status, LinkStatus::Up { .. })
+        matches!(self.status, ConnectionStatus::Up { .. })
     }
 
-    /// `true` when the link is up, has no statement in flight, and does not wait after a failure.
+    /// `true` when the connection is up, has no statement in flight, and does not wait after a failure.
     pub(crate) fn is_idle(&self) -> bool {
-        matches!(self.status, LinkStatus::Up { in_flight: None, paused_until: None })
+        matches!(self.status, ConnectionStatus::Up { in_flight: None, paused_until: None })
     }
 
     pub(crate) fn pass_time(&mut self, now: Instant) {
-        if let LinkStatus::Up { paused_until, .. } = &mut self.status {
+        if let ConnectionStatus::Up { paused_until, .. } = &mut self.status {
             paused_until.take_if(|until| *until <= now);
         }
     }
 
     pub(crate) fn up(&mut self) {
-        self.status = LinkStatus::Up { in_flight: None, paused_until: None };
+        self.status = ConnectionStatus::Up { in_flight: None, paused_until: None };
     }
 
     /// A statement succeeded, so the next waits are short again.
@@ -122,41 +129,41 @@ impl<P: Purpose> LinkState<P> {
     /// The connection was lost. Returns the wait before the next try, and the purpose of the statement that was in
     /// flight.
     pub(crate) fn down(&mut self, now: Instant) -> (Duration, Option<P>) {
-        let before = mem::replace(&mut self.status, LinkStatus::Down { retry_at: now });
-        let in_flight = if let LinkStatus::Up { in_flight, .. } = before { in_flight } else { None };
+        let before = mem::replace(&mut self.status, ConnectionStatus::Down { retry_at: now });
+        let in_flight = if let ConnectionStatus::Up { in_flight, .. } = before { in_flight } else { None };
         let unanswered = in_flight.as_ref().filter(|it| it.deadline() <= now).map(|it| it.purpose.class());
         let retry = if unanswered.is_some() { &mut self.silence } else { &mut self.retry };
         let wait = retry.next_delay();
         self.unanswered = unanswered.or(self.unanswered);
-        self.status = LinkStatus::Down { retry_at: later(now, wait) };
+        self.status = ConnectionStatus::Down { retry_at: later(now, wait) };
         (wait, in_flight.map(|it| it.purpose))
     }
 
     /// The server refused a statement for now. Nothing is sent for a while. Returns the wait.
     pub(crate) fn pause(&mut self, now: Instant) -> Duration {
         let wait = self.retry.next_delay();
-        if let LinkStatus::Up { paused_until, .. } = &mut self.status {
+        if let ConnectionStatus::Up { paused_until, .. } = &mut self.status {
             *paused_until = Some(later(now, wait));
         }
         wait
     }
 
     pub(crate) fn sent(&mut self, id: StatementId, purpose: P, now: Instant) {
-        if let LinkStatus::Up { in_flight, .. } = &mut self.status {
-            debug_assert!(in_flight.is_none(), "one statement in flight per link");
+        if let ConnectionStatus::Up { in_flight, .. } = &mut self.status {
+            debug_assert!(in_flight.is_none(), "one statement in flight per connection");
             *in_flight = Some(SentStatement { id, purpose, sent: now });
         }
     }
 
     /// `true` when the statement in flight has this id.
     pub(crate) fn is_in_flight(&self, id: StatementId) -> bool {
-        matches!(&self.status, LinkStatus::Up { in_flight: Some(it), .. } if it.id == id)
+        matches!(&self.status, ConnectionStatus::Up { in_flight: Some(it), .. } if it.id == id)
     }
 
     /// Ends the statement with this id, and returns its purpose. `None` means that it is not in flight.
     pub(crate) fn take(&mut self, id: StatementId) -> Option<P> {
         match &mut self.status {
-            LinkStatus::Up { in_flight, .. } => in_flight.take_if(|it| it.id == id).map(|it| it.purpose),
+            ConnectionStatus::Up { in_flight, .. } => in_flight.take_if(|it| it.id == id).map(|it| it.purpose),
             _ => None,
         }
     }
@@ -164,17 +171,17 @@ impl<P: Purpose> LinkState<P> {
     /// `true` when connecting or the statement in flight takes too long.
     pub(crate) fn is_overdue(&self, now: Instant) -> bool {
         match &self.status {
-            LinkStatus::Connecting { deadline } => *deadline <= now,
-            LinkStatus::Up { in_flight: Some(it), .. } => it.deadline() <= now,
+            ConnectionStatus::Connecting { deadline } => *deadline <= now,
+            ConnectionStatus::Up { in_flight: Some(it), .. } => it.deadline() <= now,
             _ => false,
         }
     }
 
     pub(crate) fn deadline(&self) -> Option<Instant> {
         match &self.status {
-            LinkStatus::Down { retry_at } => Some(*retry_at),
-            LinkStatus::Connecting { deadline } => Some(*deadline),
-            LinkStatus::Up { in_flight, paused_until } => {
+            ConnectionStatus::Down { retry_at } => Some(*retry_at),
+            ConnectionStatus::Connecting { deadline } => Some(*deadline),
+            ConnectionStatus::Up { in_flight, paused_until } => {
                 sooner(in_flight.as_ref().map(SentStatement::deadline), *paused_until)
             }
         }
@@ -183,7 +190,7 @@ impl<P: Purpose> LinkState<P> {
     /// When the statement in flight was sent.
     pub(crate) fn sent_at(&self) -> Option<Instant> {
         match &self.status {
-            LinkStatus::Up { in_flight: Some(it), .. } => Some(it.sent),
+            ConnectionStatus::Up { in_flight: Some(it), .. } => Some(it.sent),
             _ => None,
         }
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::world::*;
 use crate::events::observer::Event;
 use crate::handler::report::RunEnd;
-use crate::worker::Link;
+use crate::worker::ConnectionId;
 use crate::worker::kinds::KindRule;
 use crate::worker::settings::Config;
 
@@ -21,7 +21,7 @@ fn parted() -> (World, usize) {
 }
 
 #[test]
-fn a_busy_worker_settles_and_claims_over_both_links() {
+fn a_busy_worker_settles_and_claims_over_both_connections() {
     let (mut world, node) = parted();
     world.enqueue_many("a", 1_000);
     world.run_until(S(20));
@@ -45,7 +45,7 @@ fn no_more_jobs_run_at_once_than_there_are_slots() {
 }
 
 #[test]
-fn a_worker_whose_kind_has_a_cap_has_no_second_link() {
+fn a_worker_whose_kind_has_a_cap_has_no_second_connection() {
     let mut world = World::new(1);
     let capped = KindRule { cap: Some(4), ..kind("a") };
     let node = world.add(Config { least_beside: 1, ..config(8) }, vec![capped]);
@@ -56,7 +56,7 @@ fn a_worker_whose_kind_has_a_cap_has_no_second_link() {
 }
 
 #[test]
-fn a_worker_that_may_have_one_connection_has_no_second_link() {
+fn a_worker_that_may_have_one_connection_has_no_second_connection() {
     let mut world = World::new(1);
     world.behave(|_, _| Behaviour::takes(ms(3)));
     let mut config = Config { least_beside: 1, ..config(8) };
@@ -68,7 +68,7 @@ fn a_worker_that_may_have_one_connection_has_no_second_link() {
 }
 
 #[test]
-fn a_small_worker_has_no_second_link() {
+fn a_small_worker_has_no_second_connection() {
     let mut world = World::new(1);
     let node = world.add(config(8), vec![kind("a")]);
     world.enqueue_many("a", 100);
@@ -83,7 +83,7 @@ fn while_the_second_connection_is_down_the_first_settles_too() {
     world.enqueue_many("a", 200);
     world.run_until(ms(20));
     for at in 0..200 {
-        world.at(ms(20 + at), move |world| world.cut(node, Link::Second));
+        world.at(ms(20 + at), move |world| world.cut(node, ConnectionId::Second));
     }
     assert!(world.run_while(S(10), |world| !world.all_finished()));
     assert!(world.nodes[node].sent("exchange") > 5, "{:?}", world.nodes[node].statements);
@@ -115,7 +115,7 @@ fn claims_are_compared_while_nothing_is_being_settled() {
     for at in (0..100).step_by(3) {
         let (mut world, node) = parted();
         world.enqueue_many("a", 400);
-        world.at(Duration::from_micros(20_000 + at * 370), move |world| world.cut(node, Link::Work));
+        world.at(Duration::from_micros(20_000 + at * 370), move |world| world.cut(node, ConnectionId::Work));
         assert!(world.run_while(S(60), |world| !world.all_finished()));
         let lost = |event: &Event| matches!(event, Event::ClaimLost { .. } | Event::LateResult { .. });
         assert_eq!(world.nodes[node].events(lost), 0, "cut at {at}");

@@ -1,4 +1,4 @@
-//! Drives a link: connects, sends statements, and reports what happens.
+//! Drives a connection: connects, sends statements, and reports what happens.
 
 use std::cell::Cell;
 use std::collections::VecDeque;
@@ -13,8 +13,8 @@ use futures_util::future::{LocalBoxFuture, MaybeDone, maybe_done};
 
 use crate::connection::database::Database;
 use crate::connection::fault::Fault;
-use crate::connection::link::{Epoch, StatementId};
 use crate::connection::pooler::Route;
+use crate::connection::state::{Epoch, StatementId};
 use crate::sql::session::LockWait;
 use crate::sql::statement::{AnyStatement, Reply};
 use crate::sql::text::Texts;
@@ -25,7 +25,7 @@ use super::execute::StatementClient;
 use super::home::{self, Place};
 
 #[derive(Debug)]
-pub(super) enum LinkNews {
+pub(super) enum ConnectionEvent {
     Connected(Epoch, Route),
     Lost(Epoch, Fault),
     Reply(StatementId, Result<Reply, Fault>),
@@ -33,15 +33,15 @@ pub(super) enum LinkNews {
 }
 
 /// Connects, executes and disconnects when the engine says so.
-pub(super) struct LinkDriver {
+pub(super) struct ConnectionDriver {
     database: Database,
     listens: bool,
     texts: Texts,
     epoch: Epoch,
-    state: ConnectionState,
+    state: DriverState,
 }
 
-enum ConnectionState {
+enum DriverState {
     Down,
     Connecting(LocalBoxFuture<'static, Result<(Connection, Place), Fault>>),
     Up(Box<Up>),
@@ -66,13 +66,13 @@ struct Execution {
     cancel_on_drop: CancelOnDrop,
 }
 
-impl LinkDriver {
+impl ConnectionDriver {
     pub(super) fn new(database: Database) -> Self {
         let texts = Texts::new(database.schema_name());
-        Self { database, listens: false, texts, epoch: 0, state: ConnectionState::Down }
+        Self { database, listens: false, texts, epoch: 0, state: DriverState::Down }
     }
 
-    /// The watch link of a worker.
+    /// The watch connection of a worker.
     pub(super) fn watching(database: &Database) -> Self {
         Self { listens: database.listens(), ..Self::new(database.watched()) }
     }
@@ -80,10 +80,10 @@ impl LinkDriver {
     /// Begins to connect, instead of the old connection.
     pub(super) fn connect(&mut self, epoch: Epoch) {
         // Closes the old socket before a new one is opened.
-        self.state = ConnectionState::Down;
+        self.state = DriverState::Down;
         self.epoch = epoch;
         let (database, listens) = (self.database.clone(), self.listens);
-        self.state = ConnectionState::Connecting(Box::pin(async move { home::open(&database, listens).await }));
+        self.state = DriverState::Connecting(Box::pin(async move { home::open(&database, listens).await }));
     }
 
     /// As [`connect`](Self::connect). From now on, a standby will do if there is no primary.
@@ -94,19 +94,19 @@ impl LinkDriver {
 
     /// Drops the connection at once, even while a statement is in flight.
     pub(super) fn disconnect(&mut self) {
-        self.state = ConnectionState::Down;
+        self.state = DriverState::Down;
     }
 
     /// Disconnects for good. The returned task ends when the server has been asked to cancel the statement in flight.
     pub(super) fn end(&mut self) -> Option<Task<()>> {
-        let ConnectionState::Up(mut up) = mem::replace(&mut self.state, ConnectionState::Down) else { return None };
+        let DriverState::Up(mut up) = mem::replace(&mut self.state, DriverState::Down) else { return None };
         up.in_flight.front_mut()?.cancel_on_drop.cancel()
     }
 
     /// Sends the statement behind those that are in flight. It is executed after their commits, even if they fail.
     pub(super) fn execute(&mut self, id: StatementId, statement: AnyStatement, lock_wait: LockWait) {
-        let ConnectionState::Up(up) = &mut self.state else {
-            debug_assert!(false, "a statement is sent only while the link is up");
+        let DriverState::Up(up) = &mut self.state else {
+            debug_assert!(false, "a statement is sent only while the connection is up");
             return;
         };
         let client = Rc::clone(&up.client);
@@ -118,22 +118,20 @@ impl LinkDriver {
     }
 
     /// Returns the next news. Poll it until it is pending.
-    pub(super) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<LinkNews> {
+    pub(super) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<ConnectionEvent> {
         let news = match &mut self.state {
-            ConnectionState::Down => return Poll::Pending,
-            ConnectionState::Connecting(connecting) => {
-                ready!(connecting.as_mut().poll(cx)).map(|(connection, place)| {
-                    let route = connection.route;
-                    let up = Up::new(connection, place, self.texts.clone(), &self.database);
-                    self.state = ConnectionState::Up(Box::new(up));
-                    LinkNews::Connected(self.epoch, route)
-                })
-            }
-            ConnectionState::Up(up) => ready!(up.poll(cx)),
+            DriverState::Down => return Poll::Pending,
+            DriverState::Connecting(connecting) => ready!(connecting.as_mut().poll(cx)).map(|(connection, place)| {
+                let route = connection.route;
+                let up = Up::new(connection, place, self.texts.clone(), &self.database);
+                self.state = DriverState::Up(Box::new(up));
+                ConnectionEvent::Connected(self.epoch, route)
+            }),
+            DriverState::Up(up) => ready!(up.poll(cx)),
         };
         Poll::Ready(news.unwrap_or_else(|fault| {
             self.disconnect();
-            LinkNews::Lost(self.epoch, fault)
+            ConnectionEvent::Lost(self.epoch, fault)
         }))
     }
 }
@@ -152,7 +150,7 @@ impl Up {
 
     /// Polls the statement, which sends; then the traffic; then the statement again, which may have got its answer. An
     /// error means that the connection has ended.
-    fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Result<LinkNews, Fault>> {
+    fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Result<ConnectionEvent, Fault>> {
         if let Poll::Ready(reply) = self.poll_answer(cx) {
             return Poll::Ready(Ok(reply));
         }
@@ -160,7 +158,7 @@ impl Up {
             return Poll::Ready(Err(Fault::moved()));
         }
         match self.traffic.poll(cx) {
-            Poll::Ready(Ok(payload)) => Poll::Ready(Ok(LinkNews::Notified(payload))),
+            Poll::Ready(Ok(payload)) => Poll::Ready(Ok(ConnectionEvent::Notified(payload))),
             Poll::Ready(Err(fault)) => Poll::Ready(match self.poll_answer(cx) {
                 Poll::Ready(reply) if !only_says_closed(&reply) => Ok(reply),
                 _ => Err(fault),
@@ -170,7 +168,7 @@ impl Up {
     }
 
     /// Polls the first statement for its answer, and those behind it until they are sent.
-    fn poll_answer(&mut self, cx: &mut Context<'_>) -> Poll<LinkNews> {
+    fn poll_answer(&mut self, cx: &mut Context<'_>) -> Poll<ConnectionEvent> {
         for it in &mut self.in_flight {
             if it.answer.poll_unpin(cx).is_pending() && !it.is_sent.get() {
                 break;
@@ -181,12 +179,12 @@ impl Up {
         };
         let Some(mut first) = self.in_flight.pop_front() else { return Poll::Pending };
         first.cancel_on_drop.answered();
-        Poll::Ready(LinkNews::Reply(first.id, answer))
+        Poll::Ready(ConnectionEvent::Reply(first.id, answer))
     }
 }
 
 /// `true` if a reply says only that the connection is closed. The connection itself knows the reason.
-fn only_says_closed(news: &LinkNews) -> bool {
-    let LinkNews::Reply(_, Err(fault)) = news else { return false };
+fn only_says_closed(news: &ConnectionEvent) -> bool {
+    let ConnectionEvent::Reply(_, Err(fault)) = news else { return false };
     fault.source.as_ref().is_some_and(|error| error.is_closed())
 }
