@@ -13,7 +13,7 @@ use tokio_postgres::Transaction;
 use crate::features::workflow::calls::changed::changed;
 use crate::features::workflow::calls::children::{children, results};
 use crate::features::workflow::calls::first_of::first_of;
-use crate::features::workflow::calls::turns::attend;
+use crate::features::workflow::calls::line::attend;
 use crate::features::workflow::calls::{in_transaction, signal_waits, steps, unimplemented, waits};
 use crate::handler::context::Context;
 use crate::handler::outcome::TaskError;

@@ -8,7 +8,7 @@
 //!
 //! It times the library's own statements, with its own session settings and parameters. These are the same in both
 //! front-ends. Each statement runs in a transaction that is rolled back, and only the statement is timed. The reference
-//! is the same statement in the situation `small`, measured in turns.
+//! is the same statement in the situation `small`, measured alternately.
 //!
 //! | situation | what is in the tables |
 //! |---|---|

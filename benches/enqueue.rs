@@ -58,8 +58,8 @@ fn run() -> Result<()> {
         let round_began = Instant::now();
         for case in settings.cases() {
             let mut ways: Vec<Way> = case.ways().collect();
-            let turn = round % ways.len();
-            ways.rotate_left(turn);
+            let shift = round % ways.len();
+            ways.rotate_left(shift);
             for way in ways {
                 client.batch_execute(&format!("TRUNCATE {}.live", case.schema()))?;
                 let rows = settings.calls(case) * case.producers * case.rows;

@@ -12,7 +12,7 @@
 //! `due in 1 s` measures how late a job with a delay of one second starts. The worker's `poll_max` is a minute.
 //!
 //! The reference is LISTEN and a loop that claims a job, runs it and stores the result. `idle` has one loop, which is
-//! the best case for it. `half load` has one loop for each slot. Reference and front-ends take turns within each round.
+//! the best case for it. `half load` has one loop for each slot. Reference and front-ends alternate within each round.
 //! Percentiles are over all rounds, and the ratio is the median of the rounds' ratios of p50. The time includes the
 //! enqueueing itself, with commit and notification.
 //!

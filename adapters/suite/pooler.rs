@@ -16,7 +16,7 @@ pub(crate) fn start(database: &str) -> PgBouncer {
     PgBouncer::start(&server, SETTINGS).unwrap()
 }
 
-/// Allows a second connection. The two take turns.
+/// Allows a second connection. The two alternate.
 pub(crate) fn grow(pooler: &PgBouncer) {
     query(&mut sql_client(&pooler.url().replace("/jobs", "/pgbouncer")), "SET default_pool_size = 2");
 }

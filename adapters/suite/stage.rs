@@ -47,7 +47,7 @@ pub(crate) struct Stage {
     /// The database of workers.
     pub(crate) database: Database,
     pub(crate) queue: Queue,
-    /// The test and its handlers take turns.
+    /// The test and its handlers use it one after another.
     pub(crate) connection: Arc<Mutex<Connection>>,
     admin: blocking::Queue,
 }

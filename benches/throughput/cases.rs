@@ -52,7 +52,7 @@ pub(crate) struct Case {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Lanes {
     None,
-    /// None, but the jobs have 20 kinds in turn.
+    /// None, but the jobs cycle through 20 kinds.
     Kinds,
     /// A limit for the whole kind that is never reached.
     Limit,

@@ -244,7 +244,7 @@ CREATE TABLE {schema}.rate_state (
   kind       text             COLLATE "C" NOT NULL,
   -- Empty: the rate of the whole kind.
   lane       text             COLLATE "C" NOT NULL,
-  -- The last start in each slice of the period, the latest first, and the starts in each slice.
+  -- The last start in each bucket of the period, the latest first, and the starts in each bucket.
   times      timestamptz[],
   starts     int[],
   CONSTRAINT rate_state_pkey PRIMARY KEY (kind, lane, version)

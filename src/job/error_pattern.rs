@@ -46,7 +46,7 @@ fn masked_once(text: &str) -> String {
     let text: String = split(text, is_in_address).map(|part| if is_address(part) { "#" } else { part }).collect();
     let parts = Vec::from_iter(split(&text, is_in_word));
     let stays = |nth: usize, part: &str| {
-        // Words and gaps take turns. Three words reach over the version in "HTTP/1.1 503".
+        // Words and gaps alternate. Three words reach over the version in "HTTP/1.1 503".
         let before = parts.iter().copied().take(nth).rev().skip(1).step_by(2).take(3);
         let begins_source = parts.iter().take(nth).next_back().is_some_and(|gap| gap.ends_with(": "));
         !has_digit(part)

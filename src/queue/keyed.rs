@@ -1,7 +1,7 @@
 //! Calls that store a job with a dedup key or a once key: which of them share the next statement, and what its answers mean.
 //!
 //! While a caller decides how to merge its task with a pending job, other calls with the same key wait, because each
-//! would undo the other's decision. They wait for a short time only. A decision that comes too late is made again, in a longer turn.
+//! would undo the other's decision. They wait for a short time only. A decision that comes too late is made again, and then holds the key for longer.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -28,10 +28,10 @@ use super::{QueueEngine, QueuePurpose};
 pub(crate) const MAX_KEYED: usize = 100;
 
 /// How long other calls with the key wait for a caller that decides.
-const TURN: Duration = Duration::from_millis(50);
+const HOLD: Duration = Duration::from_millis(50);
 
 /// The same for a caller that decides again. So a slow `merge` does not lose each time.
-const LONG_TURN: Duration = Duration::from_secs(1);
+const LONG_HOLD: Duration = Duration::from_secs(1);
 
 /// The first and the longest wait for another transaction that holds a key.
 const BUSY: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(100));
@@ -77,16 +77,16 @@ impl KeyedCall {
     }
 
     /// Without a dedup key, nothing is decided.
-    fn takes_turns(&self) -> bool {
+    fn waits_in_line(&self) -> bool {
         self.keyed.job.dedup_key.is_some()
     }
 }
 
 /// A caller decides about a key.
 #[derive(Debug)]
-struct Turn {
+struct Hold {
     until: Instant,
-    /// In a long turn, only the task with this deadline may store its decision. All requests of a task have the same deadline.
+    /// During a long hold, only the task with this deadline may store its decision. All requests of a task have the same deadline.
     only_for: Option<Instant>,
 }
 
@@ -96,7 +96,7 @@ pub(super) struct KeyedCalls {
     /// Differs between processes, so that those that want the same key don't try again at the same time.
     seed: u64,
     waiting: VecDeque<KeyedCall>,
-    turns: BTreeMap<Key, Turn>,
+    holds: BTreeMap<Key, Hold>,
     /// Bytes that the calls hold. An estimate.
     bytes: usize,
     /// How many calls still go one by one, because the statement that they shared was refused.
@@ -105,7 +105,7 @@ pub(super) struct KeyedCalls {
 
 impl KeyedCalls {
     pub(super) fn new(seed: u64) -> Self {
-        Self { seed, waiting: VecDeque::new(), turns: BTreeMap::new(), bytes: 0, one_by_one: 0 }
+        Self { seed, waiting: VecDeque::new(), holds: BTreeMap::new(), bytes: 0, one_by_one: 0 }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -136,12 +136,12 @@ impl KeyedCalls {
 
     pub(super) fn deadline(&self) -> Option<Instant> {
         let calls = self.waiting.iter().filter_map(|call| sooner(Some(call.deadline), call.retry_at)).min();
-        let turns = if self.waiting.is_empty() { None } else { self.turns.values().map(|turn| turn.until).min() };
-        sooner(calls, turns)
+        let holds = if self.waiting.is_empty() { None } else { self.holds.values().map(|hold| hold.until).min() };
+        sooner(calls, holds)
     }
 
     pub(super) fn pass_time(&mut self, now: Instant) {
-        self.turns.retain(|_, turn| turn.until > now);
+        self.holds.retain(|_, hold| hold.until > now);
         for call in &mut self.waiting {
             call.retry_at.take_if(|at| *at <= now);
         }
@@ -182,13 +182,13 @@ impl KeyedCalls {
             let fits = calls.len() < max_calls && (calls.is_empty() || bytes + call.weight() <= max_bytes);
             let goes = call.retry_at.is_none() && fits && {
                 let key = call.key();
-                let turn = self.turns.get(&key);
-                if !call.takes_turns() {
+                let hold = self.holds.get(&key);
+                if !call.waits_in_line() {
                     true
                 } else if call.has_decided() {
-                    turn.and_then(|turn| turn.only_for).is_none_or(|task| task == call.deadline) && deciders.insert(key)
+                    hold.and_then(|hold| hold.only_for).is_none_or(|task| task == call.deadline) && deciders.insert(key)
                 } else {
-                    (deciders.contains(&key) || turn.is_none()) && !left_behind.contains(&key) && askers.insert(key)
+                    (deciders.contains(&key) || hold.is_none()) && !left_behind.contains(&key) && askers.insert(key)
                 }
             };
             if goes {
@@ -236,10 +236,10 @@ impl QueueEngine {
             }
             if is_changed {
                 let only_for = call.has_decided().then_some(call.deadline);
-                let until = later(now, if only_for.is_some() { LONG_TURN } else { TURN });
-                self.keyed.turns.insert(key, Turn { until, only_for });
+                let until = later(now, if only_for.is_some() { LONG_HOLD } else { HOLD });
+                self.keyed.holds.insert(key, Hold { until, only_for });
             } else if !unstored.contains(&key) {
-                self.keyed.turns.remove(&key);
+                self.keyed.holds.remove(&key);
             }
             if let KeyedAnswer::Busy = first {
                 call.held_up = true;
@@ -300,7 +300,7 @@ impl QueueEngine {
             }
             AfterFault::GiveUp => {
                 for call in calls {
-                    self.keyed.turns.remove(&call.key());
+                    self.keyed.holds.remove(&call.key());
                     self.answer(call.id, Err(not_stored(fault)));
                 }
             }

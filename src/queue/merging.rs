@@ -24,7 +24,7 @@ use crate::text::{encode, not_encoded};
 
 use super::call::{KeyedRequest, KeyedResponse};
 
-/// How often a task decides before it gives up. Calls of the same queue take turns, so only other sessions can change
+/// How often a task decides before it gives up. Calls of the same queue wait in line, so only other sessions can change
 /// the pending job that often.
 const MAX_ROUNDS: u32 = 100;
 

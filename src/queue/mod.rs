@@ -163,7 +163,7 @@ pub(crate) struct QueueEngine {
     keyed: KeyedCalls,
     /// Callers that wait for jobs to end.
     waiters: Waiters,
-    /// Calls with and without dedup keys take turns.
+    /// Calls with and without dedup keys alternate.
     keyed_is_next: bool,
     blocked: BlockedCalls,
     cancels: HeldCancels,

@@ -312,7 +312,7 @@ fn a_refused_notification_is_sent_once_more_to_all_workers() {
     assert!(queue.answers.is_empty(), "the caller waits for that");
     queue.refuse(FaultKind::Statement);
     assert_eq!(queue.answers[&1].as_ref().unwrap(), &Response::Enqueued(vec![1]));
-    assert_eq!(queue.rows(), 1, "the next call had to wait for its turn, no longer");
+    assert_eq!(queue.rows(), 1, "the next call had to wait in line, no longer");
 }
 
 #[test]

@@ -16,9 +16,9 @@
 //!
 //! `;wake=17` names a job of these kinds that has a row in the table `wake`. With `;wakes`, a worker that stops leaves some rows there to the others.
 //!
-//! `;job=17,18` names all new jobs. The worker whose turn it is claims each at once (`src/worker/turns.rs`). With `;left=17,18`, a worker
-//! names jobs that it could not start, and with `;passed=17,18` jobs that it has no slot for. `;peers` says that a worker has begun or
-//! ceased to take turns.
+//! `;job=17,18` names all new jobs. The worker whose rank owns a job claims it at once (`src/worker/time_slices.rs`). With `;left=17,18`, a worker
+//! names jobs that it could not start, and with `;passed=17,18` jobs that it has no slot for. `;peers` says that a worker has gained or
+//! lost its rank.
 //!
 //! `;commits=1` counts transactions that have enqueued jobs. If they are frequent, a worker opens the outbox, and says so with `;relay=`
 //! and a number (`src/worker/notify/outbox.rs`).
@@ -53,7 +53,7 @@ const LEFT: &str = "left=";
 /// Begins the part that names jobs for which a worker has no slot.
 const PASSED: &str = "passed=";
 
-/// Says that a worker has begun or ceased to take turns.
+/// Says that a worker has gained or lost its rank.
 const PEERS: &str = "peers";
 
 /// Begins the number of transactions that the notification stands for.
@@ -116,7 +116,7 @@ pub(crate) struct Notification {
     pub(crate) wakes: bool,
     /// All jobs that it is about, if it names them.
     pub(crate) jobs: Option<(Claimant, Vec<i64>)>,
-    /// A worker has begun or ceased to take turns.
+    /// A worker has gained or lost its rank.
     pub(crate) peers: bool,
     /// How many transactions of applications have enqueued jobs.
     pub(crate) commits: usize,
@@ -200,7 +200,7 @@ fn part_for(claimant: Claimant) -> &'static str {
     }
 }
 
-/// The text that says only that a worker has begun or ceased to take turns.
+/// The text that says only that a worker has gained or lost its rank.
 pub(crate) fn encode_peers() -> String {
     format!("{};{PEERS}", encode(&[], NEVER))
 }

@@ -10,8 +10,8 @@ use super::connections::Connections;
 use super::notice::{Announcement, Notice, Outbox};
 use super::runs::Runs;
 use super::shutdown::Shutdown;
+use super::time_slices::Ranks;
 use super::timer::Timer;
-use super::turns::Ranks;
 use crate::sql::notification::{ALL, FEW_JOBS};
 use crate::time::{later, seconds};
 

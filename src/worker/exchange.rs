@@ -7,7 +7,7 @@
 //! 1. It settles completed jobs, and claims as many. So the slots that are free belong to the work connection.
 //! 2. It claims only after full claims, and only if no kind has a cap, reserved slots, batches, a lane or a limit, and the worker shares
 //!    no slots. So these never depend on two claims.
-//! 3. It never claims a suspect, and it waits while less urgent jobs should have their turn.
+//! 3. It never claims a suspect, and it waits while less urgent jobs should get their quota.
 //! 4. Among several kinds, it leaves the first rows to the work connection, so that they don't choose the same ones.
 //!
 //! In a worker that fetches ahead, it fills the window instead, under the rules of `claim/ahead.rs`.

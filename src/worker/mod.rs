@@ -34,8 +34,8 @@ pub(crate) mod shared_slots;
 mod shutdown;
 pub(crate) mod shutdown_report;
 pub(crate) mod status;
+pub(crate) mod time_slices;
 pub(crate) mod timer;
-pub(crate) mod turns;
 
 #[cfg(test)]
 pub(crate) mod tests;

@@ -11,7 +11,7 @@ use super::runs::confirmation::Confirmation;
 use super::runs::result::RunResult;
 use super::runs::run::RowState;
 use super::shutdown_report::LeftReason;
-use super::turns::Ranks;
+use super::time_slices::Ranks;
 use super::{ConnectionId, Output};
 use crate::error::Error;
 use crate::events::observer::Event;
@@ -36,12 +36,12 @@ pub(crate) enum Notice {
     /// These running jobs may have been cancelled.
     CancelRequested(CancelledJobs),
     SchedulesChanged,
-    /// A worker has begun or ceased to take turns.
+    /// A worker has gained or lost its rank.
     PeersChanged,
     /// A transaction has enqueued jobs, and has sent their notification itself.
     Committed,
     Outbox(OutboxState),
-    /// It is this worker's turn to empty the outbox.
+    /// This worker's time slice has begun, so it empties the outbox.
     Beat,
     /// A claim does that.
     BeatTaken,

@@ -161,7 +161,7 @@ struct Division {
     slots: usize,
     members: BTreeMap<u64, Member>,
     /// Counts the times when slots were given away, and the members.
-    turn: u64,
+    sequence: u64,
     /// How many runs have ended.
     ended: u64,
 }
@@ -170,14 +170,14 @@ struct Member {
     usage: Usage,
     /// It got no slot when it asked last, and was not told to ask again.
     sleeps: bool,
-    /// The turn when it got slots last.
+    /// The value of `sequence` when it got slots last.
     served: u64,
     wake: Wake,
 }
 
 impl Division {
     fn new(slots: usize) -> Self {
-        Self { slots, members: BTreeMap::new(), turn: 0, ended: 0 }
+        Self { slots, members: BTreeMap::new(), sequence: 0, ended: 0 }
     }
 
     fn free(&self) -> usize {
@@ -185,9 +185,9 @@ impl Division {
     }
 
     fn join(&mut self, wake: Wake) -> u64 {
-        self.turn += 1;
-        self.members.insert(self.turn, Member { usage: Usage::default(), sleeps: false, served: 0, wake });
-        self.turn
+        self.sequence += 1;
+        self.members.insert(self.sequence, Member { usage: Usage::default(), sleeps: false, served: 0, wake });
+        self.sequence
     }
 
     fn leave(&mut self, id: u64) -> Vec<Wake> {
@@ -203,12 +203,12 @@ impl Division {
         let wanted = most.min(likely.max(free.div_ceil(2)));
         let is_ours = |nth: &usize| nth + self.goes_to_others(id, taken + nth - 1) <= free;
         let got = (1..=wanted.min(free)).take_while(is_ours).count();
-        self.turn += u64::from(got > 0);
+        self.sequence += u64::from(got > 0);
         if let Some(member) = self.members.get_mut(&id) {
             member.usage.taken = taken + got;
             member.sleeps = got == 0 && most > 0;
             if got > 0 {
-                member.served = self.turn;
+                member.served = self.sequence;
             }
         }
         got
@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn workers_take_turns_if_there_are_fewer_slots_than_workers() {
+    fn workers_alternate_if_there_are_fewer_slots_than_workers() {
         let (mut workers, woken) = workers(1, &[100, 100, 100]);
         let mut order = Vec::new();
         workers.iter_mut().for_each(|worker| _ = worker.claim());

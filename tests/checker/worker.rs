@@ -81,7 +81,7 @@ impl Worker {
         let state = state_of(stage, number, &proxy);
         DECLARED.set(code);
         RETRIES.set(setup.retries);
-        // Traits and functions take turns, so that each continues the jobs of the other.
+        // Traits and functions alternate, so that each continues the jobs of the other.
         let has_functions = number % 2 == 1;
         macro_rules! build {
             ($front:ident, $function:ident) => {{

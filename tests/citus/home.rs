@@ -100,10 +100,12 @@ fn the_first_worker_at_home_finds_the_job_of_a_transaction_that_was_open_before_
 }
 
 #[test]
-fn workers_at_the_coordinator_take_turns_and_leave_the_outbox_empty() {
+fn workers_at_the_coordinator_have_time_slices_and_leave_the_outbox_empty() {
     let site = Site::new(shared().coordinator(), Front::Threads);
     let _workers = FRONTS.map(|front| site.on(front).work_with(HOUR));
-    until("both take turns", || site.value("SELECT count(*) FROM peers_from_coordinator('') WHERE takes_turns") == "2");
+    until("both have time slices", || {
+        site.value("SELECT count(*) FROM peers_from_coordinator('') WHERE takes_turns") == "2"
+    });
     let (queue, mut session) = (blocking::Queue::lazy(&site.database("producer")), site.session("producer"));
     for nth in 1..=10 {
         queue.enqueue(Mail(1)).unwrap();

@@ -217,7 +217,7 @@ fn a_thread_runs_its_handler_inside_the_runs_span() {
 }
 
 #[test]
-fn futures_that_take_turns_on_a_thread_are_each_inside_their_own_runs_span() {
+fn futures_that_alternate_on_a_thread_are_each_inside_their_own_runs_span() {
     check("futures", |database, meeting| {
         let builder = venturi::r#async::Worker::builder(meeting).database(database).register::<Work>();
         let worker = configured!(builder, "futures").middleware(Tracing::new()).build().expect("a worker");

@@ -88,7 +88,7 @@ impl Borrow<Arc<Lab>> for Estate {
 #[derive(Default)]
 pub(crate) struct Lab {
     book: Mutex<Book>,
-    turned: Condvar,
+    changed: Condvar,
     gates: Mutex<BTreeMap<String, CancellationToken>>,
     all_open: AtomicBool,
     /// The events that observers got, with the names of the workers.
@@ -157,7 +157,7 @@ impl Lab {
         let of_kind = book.going(Some(kind));
         let peak = book.peaks.entry(kind).or_default();
         *peak = of_kind.max(*peak);
-        self.turned.notify_all();
+        self.changed.notify_all();
         Visit { lab: Arc::clone(self), nth: book.runs.len() - 1, returned: false }
     }
 
@@ -199,7 +199,7 @@ impl Lab {
             }
             let left = deadline.saturating_duration_since(Instant::now());
             assert!(!left.is_zero(), "{what}: not within {time:?}; so far {:#?}", book.runs);
-            book = self.turned.wait_timeout(book, left).unwrap_or_else(PoisonError::into_inner).0;
+            book = self.changed.wait_timeout(book, left).unwrap_or_else(PoisonError::into_inner).0;
         }
     }
 
@@ -226,7 +226,7 @@ impl Lab {
         if let Some(run) = self.book().runs.get_mut(nth) {
             change(run);
         }
-        self.turned.notify_all();
+        self.changed.notify_all();
     }
 
     fn book(&self) -> MutexGuard<'_, Book> {

@@ -42,9 +42,9 @@ pub(crate) fn a_spawner_that_panics_ends_the_worker(front: &dyn Front) {
 
 pub(crate) fn a_spawner_that_fails_now_and_then_costs_no_job_a_failure(front: &dyn Front) {
     let stage = Stage::new(front);
-    let turn = std::sync::atomic::AtomicU32::new(0);
+    let calls = std::sync::atomic::AtomicU32::new(0);
     let spawner = move |run: BoxFuture| {
-        if turn.fetch_add(1, std::sync::atomic::Ordering::Relaxed) % 2 == 1 {
+        if calls.fetch_add(1, std::sync::atomic::Ordering::Relaxed) % 2 == 1 {
             drop(std::thread::spawn(|| future::block_on(run)));
         }
     };

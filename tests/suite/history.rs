@@ -88,15 +88,15 @@ pub(crate) fn changes_between_two_pages_neither_hide_nor_repeat_a_job(front: &dy
     let mut filter = JobFilter::new().limit(40);
     let mut seen = Vec::new();
     let worker = stage.work(&WorkerSpec { concurrency: Some(2), ..WorkerSpec::default() });
-    for turn in 0.. {
+    for nth in 0.. {
         let page = queue.jobs(filter.clone()).expect("a page");
         seen.extend(page.jobs.iter().map(|job| job.id.get()));
-        stage.enqueue(job(format!("new {turn}")));
+        stage.enqueue(job(format!("new {nth}")));
         let Some(next) = page.next else { break };
         // A web page would send the cursor back as text.
         let cursor: Cursor = next.to_string().parse().expect("its own text");
         filter = filter.after(cursor);
-        if turn == 3 {
+        if nth == 3 {
             worker.tell_to_stop();
         }
     }

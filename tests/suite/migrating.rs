@@ -58,7 +58,7 @@ pub(crate) fn pending_migrations_are_listed_before_they_are_applied(front: &dyn 
     assert_eq!((Some(&pending().version), pending().steps.len()), (versions().last(), 0));
 }
 
-pub(crate) fn callers_who_migrate_at_once_take_turns(front: &dyn Front) {
+pub(crate) fn callers_who_migrate_at_once_go_one_after_another(front: &dyn Front) {
     let stage = Stage::bare(front, place::url());
     let database = stage.place.database();
     thread::scope(|scope| {
@@ -72,7 +72,7 @@ pub(crate) fn callers_who_migrate_at_once_take_turns(front: &dyn Front) {
     stage.assert_works("afterwards");
 }
 
-/// Holds the lock that makes migrations take turns.
+/// Holds the lock that makes migrations run one after another.
 fn hold_migrations(place: &Place) -> postgres::Client {
     let mut session = place.session();
     let key = format!("venturi migrate {}", place.schema);
@@ -86,7 +86,7 @@ pub(crate) fn a_migration_that_is_cut_half_way_leaves_nothing_behind(front: &dyn
     thread::scope(|scope| {
         let database = stage.place.database();
         let caller = scope.spawn(move || front.migrate(&database));
-        let waiting = eventually("the migration waits its turn", || {
+        let waiting = eventually("the migration waits in line", || {
             Some(stage.place.blocked_backends()).filter(|waiting| !waiting.is_empty())
         });
         stage.place.terminate(&waiting);

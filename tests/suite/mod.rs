@@ -378,7 +378,7 @@ macro_rules! bodies {
     (queue) => {
         $crate::suite::bodies! { tests:
             migrating: [
-                callers_who_migrate_at_once_take_turns,
+                callers_who_migrate_at_once_go_one_after_another,
                 a_migration_that_is_cut_half_way_leaves_nothing_behind,
                 functions_of_a_renamed_schema_use_its_tables_again,
                 a_newer_schema_that_allows_it_is_worked_with,

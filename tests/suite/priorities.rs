@@ -58,7 +58,7 @@ pub(crate) fn by_default_high_priorities_get_three_quarters(front: &dyn Front) {
     let stage = Stage::new(front);
     let order = order_of_tiers(&stage, 130, &WorkerSpec { concurrency: Some(2), ..WorkerSpec::default() });
     let shares = TIERS.map(|tier| share(&order[..160], tier));
-    // The shares are 75, 18.75 and 6.25 percent of 160. Two slots may start out of turn.
+    // The shares are 75, 18.75 and 6.25 percent of 160. Two slots may start outside the quotas.
     assert!(
         (115..=125).contains(&shares[0]) && (26..=34).contains(&shares[1]) && (6..=14).contains(&shares[2]),
         "{shares:?}"
@@ -130,7 +130,7 @@ pub(crate) fn limits_and_caps_are_shared_like_slots(front: &dyn Front) {
             let order: Vec<_> =
                 stage.wait("80 starts", |book| Some(book.of(lane).get(..80)?.iter().map(|run| run.priority).collect()));
             let shares = TIERS.map(|tier| share(&order, tier));
-            // Several lanes get the turns by chance.
+            // With several lanes, chance decides which one gets a quota.
             let error = if lanes.len() == 1 { 6 } else { 18 };
             let is_fair = shares.iter().zip([40, 20, 20]).all(|(found, wanted)| found.abs_diff(wanted) <= error);
             assert!(is_fair, "{limits:?}, cap {cap:?}, lane {lane:?}: {shares:?}");

@@ -28,7 +28,7 @@ pub(crate) fn page(html: String) -> String {
     let mut shown = String::with_capacity(html.len());
     for part in html.split_inclusive('<') {
         let (tag, content) = part.split_at_checked(part.find('>').unwrap_or(0)).unwrap_or(("", part));
-        // Names and values take turns.
+        // Names and values alternate.
         let mut pieces = tag.split_inclusive('"');
         while let Some(name) = pieces.next() {
             let value = pieces.next().unwrap_or_default();

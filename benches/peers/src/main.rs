@@ -23,7 +23,7 @@
 //! | `ROUNDS` | 3 | the table has the medians of all rounds |
 //! | `CHART` | none | the file for a chart |
 //! | `RATE` | 1,000 or 20 | jobs a second in a soak or during a dump |
-//! | `BASELINE` | none | this program as built with another version of venturi, which then takes turns in the service |
+//! | `BASELINE` | none | this program as built with another version of venturi, which then alternates with this one in the service |
 //! | `NO_TRANSACTION` | unset | the service enqueues over each queue's own connection |
 //! | `RIVER_COOLDOWN_MS` | 20 | the least time between two fetches of riverqueue in the service |
 //! | `DBOS_POLL_MS` | 200 | the time between two polls of a worker of DBOS |

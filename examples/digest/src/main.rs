@@ -85,7 +85,7 @@ fn run(arguments: &Arguments) -> Result<End> {
     arguments.front.migrate(&database)?;
     let results = Results::open(&arguments.schema)?;
 
-    let planning = results.take_turn()?;
+    let planning = results.lock_planning()?;
     results.create_table()?;
     let mut progress = Progress::new(&results)?;
     let walk = folder::walk(&arguments.folder)?;

@@ -62,7 +62,7 @@ pub(crate) struct Counts {
 }
 
 /// The right to plan and enqueue. It ends with its connection, even if the program is killed.
-pub(crate) struct Turn {
+pub(crate) struct PlanningLock {
     _connection: Client,
 }
 
@@ -79,10 +79,10 @@ impl Results {
     }
 
     /// Waits until no other process plans and enqueues here. Two at once would enqueue the same files.
-    pub(crate) fn take_turn(&self) -> Result<Turn> {
+    pub(crate) fn lock_planning(&self) -> Result<PlanningLock> {
         let mut client = self.connect()?.client;
         client.execute("SELECT pg_advisory_lock(hashtextextended('digest ' || $1, 0))", &[&self.0.name])?;
-        Ok(Turn { _connection: client })
+        Ok(PlanningLock { _connection: client })
     }
 
     pub(crate) fn create_table(&self) -> Result<()> {

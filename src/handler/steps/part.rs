@@ -22,7 +22,7 @@ pub(crate) enum Part {
         retry_in: Option<Duration>,
     },
     /// The wait has returned before others that ran beside it.
-    Turn,
+    WentFirst,
     /// A child was requeued before the stored ends were fixed.
     Reopened,
     /// `run_now` has ended the backoff.
@@ -54,7 +54,7 @@ impl Part {
         match self {
             Self::Ends { nth, of: pages, .. } => format!("{of} (ends {nth} of {pages}, run {run})"),
             Self::Failed { attempt, .. } => format!("{of} (attempt {attempt}, run {run})"),
-            Self::Turn => format!("{of} (went first, run {run})"),
+            Self::WentFirst => format!("{of} (went first, run {run})"),
             Self::Reopened => format!("{of} (reopened, run {run})"),
             Self::Due => format!("{of} (due, run {run})"),
             Self::Took { .. } => format!("{of} (taken)"),
@@ -77,7 +77,7 @@ impl Part {
             Self::Failed { attempt, is_last, error, retry_in } => to_raw_value(
                 &json!({ "failed": (attempt, is_last, error), "retry_in": retry_in.map(|it| it.as_secs_f64()) }),
             ),
-            Self::Turn => tagged("turn", true),
+            Self::WentFirst => tagged("turn", true),
             Self::Reopened => tagged("reopened", true),
             Self::Due => tagged("due", true),
             Self::Took { nth, is_late } => tagged("took", (nth, is_late)),
@@ -105,7 +105,7 @@ impl Part {
                 error,
                 retry_in,
             }),
-            "turn" => Some(Self::Turn),
+            "turn" => Some(Self::WentFirst),
             "reopened" => Some(Self::Reopened),
             "due" => Some(Self::Due),
             "took" => serde_json::from_str(value).ok().map(|(nth, is_late)| Self::Took { nth, is_late }),

@@ -29,7 +29,7 @@ pub(super) struct Past {
     ends: BTreeMap<String, Ends>,
     failures: BTreeMap<String, Failure>,
     /// The order in which concurrent waits have returned.
-    turns: BTreeMap<String, usize>,
+    return_order: BTreeMap<String, usize>,
     entries: usize,
     bytes: usize,
     /// The number of the last entry that is a step or a wait.
@@ -136,7 +136,7 @@ impl Past {
         let Wait { cause, name, limit, until, .. } = wait;
         // An older worker stores no other entry for a requeued child.
         if cause == Cause::Children && self.ends.remove(&name).is_some() {
-            self.turns.remove(&name);
+            self.return_order.remove(&name);
         }
         let deadline = match limit {
             Limit::AfterPause(_) => Deadline::At(until.unwrap_or(paused_at)),
@@ -166,10 +166,10 @@ impl Past {
                 };
                 self.failures.insert(step, Failure { attempt, last_error: is_last.then_some(error), entry });
             }
-            Part::Turn => _ = self.turns.entry(step).or_insert(entry),
+            Part::WentFirst => _ = self.return_order.entry(step).or_insert(entry),
             Part::Reopened => {
                 self.ends.remove(&step);
-                self.turns.remove(&step);
+                self.return_order.remove(&step);
             }
             Part::Due => _ = self.deadlines.remove(&(Cause::Attempt, step)),
             Part::Took { nth, .. } => self.signals.end_wait(step, nth),
@@ -197,8 +197,8 @@ impl Past {
         self.deadlines.get(&(cause, name.to_owned())).copied()
     }
 
-    pub(super) fn turn(&self, name: &str) -> Option<usize> {
-        self.turns.get(name).copied()
+    pub(super) fn return_position(&self, name: &str) -> Option<usize> {
+        self.return_order.get(name).copied()
     }
 
     /// The pages of the ends of these children, and whether a later step or wait has fixed them.

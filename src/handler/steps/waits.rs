@@ -1,4 +1,4 @@
-//! Deadlines and turns, as the journal has them.
+//! Deadlines and the order of waits, as the journal has them.
 
 use std::time::{Duration, SystemTime};
 
@@ -67,10 +67,10 @@ impl Step {
 
     /// The rank of a wait that is over since this time.
     pub(crate) fn rank_since(&self, since: SystemTime) -> Rank {
-        self.steps.state().past.turn(&self.name).map_or(Rank::OverSince(since), Rank::Replayed)
+        self.steps.state().past.return_position(&self.name).map_or(Rank::OverSince(since), Rank::Replayed)
     }
 
-    pub(crate) fn has_turn(&self) -> bool {
-        self.steps.state().past.turn(&self.name).is_some()
+    pub(crate) fn has_gone_first(&self) -> bool {
+        self.steps.state().past.return_position(&self.name).is_some()
     }
 }

@@ -104,7 +104,7 @@ fn keys_that_come_together_share_a_statement_and_one_key_is_in_it_once() {
 }
 
 #[test]
-fn calls_with_once_keys_share_a_statement_and_wait_for_no_turn() {
+fn calls_with_once_keys_share_a_statement_and_do_not_wait_in_line() {
     let mut queue = TestQueue::ready();
     queue.tell(QueueInput::Call(1, once("k")));
     for (id, key) in [(2, "k"), (3, "l"), (4, "k")] {
@@ -146,9 +146,9 @@ fn calls_with_the_same_key_wait_while_one_of_them_decides_but_not_for_long() {
     queue.enqueue_keyed(5, "k");
     queue.enqueue_keyed(6, "k");
     assert!(queue.is_idle(), "2 decides");
-    let turn = queue.engine.deadline().unwrap() - queue.now;
-    assert!(turn <= Duration::from_millis(50), "{turn:?}");
-    queue.pass(turn);
+    let hold = queue.engine.deadline().unwrap() - queue.now;
+    assert!(hold <= Duration::from_millis(50), "{hold:?}");
+    queue.pass(hold);
     assert_eq!(queue.keys(), ["k"], "one of them");
     queue.reply(Reply::new::<EnqueueKeyed>(vec![stored(1, false)]));
     assert!(queue.answers[&5].is_ok() && !queue.answers.contains_key(&6));
@@ -181,7 +181,7 @@ fn no_caller_begins_to_decide_while_a_decision_waits_for_another_process() {
 }
 
 #[test]
-fn a_call_that_waits_for_its_turn_until_the_timeout_reports_the_key() {
+fn a_call_that_waits_in_line_until_the_timeout_reports_the_key() {
     let mut queue = TestQueue::ready();
     queue.enqueue_keyed(1, "k");
     queue.reply(Reply::new::<EnqueueKeyed>(vec![changed()]));
@@ -248,7 +248,7 @@ fn a_merge_that_takes_longer_than_the_timeout_is_an_error() {
     assert_eq!(error.kind(), ErrorKind::Contended);
     assert!(error.to_string().contains("`merge` took longer") && queue.is_idle(), "{error}");
     queue.enqueue_keyed(3, "k");
-    assert_eq!(queue.keys(), ["k"], "its turn is over");
+    assert_eq!(queue.keys(), ["k"], "its hold is over");
 }
 
 #[test]
@@ -287,7 +287,7 @@ fn a_lost_connection_leaves_a_keyed_job_in_doubt_only_if_it_was_sent() {
 }
 
 #[test]
-fn jobs_with_and_without_a_key_take_turns() {
+fn jobs_with_and_without_a_key_alternate() {
     let mut queue = TestQueue::ready();
     queue.enqueue(0, 0.0);
     for id in 1..=3 {

@@ -81,7 +81,7 @@ fn a_thousand_callers_share_each_look() {
 }
 
 #[test]
-fn more_callers_take_turns() {
+fn more_callers_are_served_one_after_another() {
     let mut queue = TestQueue::ready();
     let _callers: Vec<_> = (1..=2_500).map(|job| queue.wait(job, 60_000 * MS)).collect();
     for _ in 0..20 {

@@ -117,21 +117,21 @@ fn twenty_commits_keep_the_outbox_open_without_a_notification() {
 }
 
 #[test]
-fn a_worker_takes_turns_until_it_says_otherwise_or_its_session_ends() {
+fn a_worker_has_a_rank_until_it_says_otherwise_or_its_session_ends() {
     test_support::not_on_citus!("there is no outbox");
     let mut db = Db::new();
     let name = db.schema.as_str().to_owned();
     let sql = db
         .render("INSERT INTO {schema}.worker (name, version, kinds, expires_at) VALUES ($1, '', '{a}', now() + '1 h')");
     db.client.execute(&sql, &[&name]).unwrap();
-    let has_turns = |db: &mut Db| db.ask(ListPeers(ME.into()))[0].takes_turns;
+    let is_ranked = |db: &mut Db| db.ask(ListPeers(ME.into()))[0].has_rank;
     let mut other = session();
-    for takes_turns in [true, false, true] {
-        ask(&mut other, &db.texts, &TakeTurns { worker: name.as_str().into(), takes_turns, channel: name.clone() });
-        assert_eq!(has_turns(&mut db), takes_turns);
+    for has_rank in [true, false, true] {
+        ask(&mut other, &db.texts, &HoldRank { worker: name.as_str().into(), has_rank, channel: name.clone() });
+        assert_eq!(is_ranked(&mut db), has_rank);
     }
     drop(other);
-    until("the lock is gone", || !has_turns(&mut db));
+    until("the lock is gone", || !is_ranked(&mut db));
 }
 
 /// The jobs that each notification about ready ones names.

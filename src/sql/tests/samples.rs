@@ -211,7 +211,7 @@ fn inquiries() -> Vec<AnyStatement> {
         NextReady { kinds: vec!["a".into()], floor: 0, skip: vec![1], suspect: true, in_lanes: false }.into(),
         NextReady { kinds: vec!["a".into()], floor: 0, skip: vec![1], suspect: true, in_lanes: true }.into(),
         ListPeers(ME.into()).into(),
-        TakeTurns { worker: ME.into(), takes_turns: true, channel: "channel".to_owned() }.into(),
+        HoldRank { worker: ME.into(), has_rank: true, channel: "channel".to_owned() }.into(),
         BatchDue { names: vec!["a"], size: 5, linger: Duration::from_secs(1), ids: Some(vec![1]) }.into(),
         FirstReady(1).into(),
         EstimateHistory.into(),

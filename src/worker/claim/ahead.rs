@@ -13,7 +13,7 @@
 
 use std::time::{Duration, Instant};
 
-use super::priority_turns::{Floor, PriorityTurns};
+use super::priority_quotas::{Floor, PriorityQuotas};
 use super::readiness::State;
 use super::{Claimer, Scope, lanes};
 use crate::job::claimed::ClaimedJob;
@@ -50,7 +50,7 @@ pub(super) struct FetchingAhead {
     /// The last probe has given no permit.
     was_refused: bool,
     /// The claims differ too much in size to count as one each. So their shares are counted apart, in jobs.
-    priorities: PriorityTurns,
+    priorities: PriorityQuotas,
     /// How many more jobs each connection is claiming than it is settling.
     growth_on_work: usize,
     growth_on_second: usize,
@@ -64,7 +64,7 @@ struct Permit {
 
 impl FetchingAhead {
     pub(super) fn new(rules: &Rules) -> Self {
-        let priorities = PriorityTurns::new(rules.config.priority_ratio, rules.seed);
+        let priorities = PriorityQuotas::new(rules.config.priority_ratio, rules.seed);
         let (has_backlog, permits, was_refused, growth_on_work, growth_on_second) = Default::default();
         Self { has_backlog, permits, was_refused, priorities, growth_on_work, growth_on_second }
     }

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::time::SystemTime;
 
-use super::priority_turns::Floor;
+use super::priority_quotas::Floor;
 use crate::worker::capacity::{Capacity, Class};
 use crate::worker::context::WorkerContext;
 use crate::worker::queries::claim::{Claim, Favour};
@@ -120,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_of_the_lanes_that_end_their_jobs_in_turn_gets_the_promised_shares() {
+    fn each_of_the_lanes_that_end_their_jobs_alternately_gets_the_promised_shares() {
         for lanes in 1..=32 {
             let mut boosts = Boosts::new(Some(4), 0);
             boosts.slots_claimed(Floor::None, false);

@@ -1,7 +1,7 @@
 //! Makes the statement for the next claim.
 
 use super::plan::{Occasion, Plan, plan};
-use super::priority_turns::Floor;
+use super::priority_quotas::Floor;
 use super::scans::Starts;
 use super::{Claimer, Last, Scope, Searched};
 use crate::worker::capacity::{Capacity, Class};
@@ -153,10 +153,10 @@ impl Claimer {
         if slots.class == Class::Reserved {
             return self.search(cx, claim, slots, Floor::None);
         }
-        let turn = self.priorities.turn(claim.want.unsigned_abs(), matches!(self.last, Last::Full));
-        claim.want = claim.want.min(i32::try_from(turn.slots).unwrap_or(i32::MAX));
-        self.batch_floor = turn.floor;
-        self.search(cx, claim, slots, turn.floor)
+        let quota = self.priorities.quota(claim.want.unsigned_abs(), matches!(self.last, Last::Full));
+        claim.want = claim.want.min(i32::try_from(quota.slots).unwrap_or(i32::MAX));
+        self.batch_floor = quota.floor;
+        self.search(cx, claim, slots, quota.floor)
     }
 
     /// The turns of priorities count slots, so they don't count these jobs.

@@ -8,7 +8,7 @@ use crate::job::claimed::ClaimedJob;
 use crate::time::{later, seconds};
 use crate::worker::prelude::*;
 use crate::worker::queries::claim_reply::LanesReply;
-use crate::worker::turns::BEAT;
+use crate::worker::time_slices::BEAT;
 
 /// A rate makes up for claims that are up to this late (`debt_of` in `rates.sql`).
 const CATCH_UP: Duration = Duration::from_millis(100);
@@ -135,7 +135,7 @@ impl KindLimits {
             None => Waiting::Nothing,
         };
         // At first, other workers may not know of the job.
-        wait.map(|wait| if has_waited { limit.next_turn(cx, kind, wait, gap) } else { cx.after(wait) })
+        wait.map(|wait| if has_waited { limit.next_try(cx, kind, wait, gap) } else { cx.after(wait) })
     }
 }
 
@@ -182,12 +182,13 @@ impl Limit {
         beat.min(cx.after(BEAT * places / running * 3 / 2))
     }
 
-    fn next_turn(self, cx: &WorkerContext, kind: usize, wait: Duration, gap: Option<Duration>) -> Instant {
+    fn next_try(self, cx: &WorkerContext, kind: usize, wait: Duration, gap: Option<Duration>) -> Instant {
         let rank = cx.ranks.of_kind(kind);
         let free_at = cx.after(wait);
         let is_high = gap.unwrap_or(wait) < BEAT;
-        let turn = if is_high { rank.next_beat(cx, RATE_BEAT, free_at) } else { rank.in_turn(cx, BEAT, free_at) };
-        if self.stands_in.is_running(cx.now) { turn.min(later(free_at, STAND_IN_BEAT)) } else { turn }
+        let own_slice =
+            if is_high { rank.next_beat(cx, RATE_BEAT, free_at) } else { rank.in_own_slice(cx, BEAT, free_at) };
+        if self.stands_in.is_running(cx.now) { own_slice.min(later(free_at, STAND_IN_BEAT)) } else { own_slice }
     }
 }
 

@@ -16,7 +16,7 @@ mod lingering;
 mod notices;
 mod plan;
 mod poll;
-mod priority_turns;
+mod priority_quotas;
 mod readiness;
 mod replies;
 mod scans;
@@ -45,7 +45,7 @@ use leftovers::Leftovers;
 use limits::KindLimits;
 use lingering::Lingering;
 use poll::Poll;
-use priority_turns::{Floor, PriorityTurns};
+use priority_quotas::{Floor, PriorityQuotas};
 use readiness::Readiness;
 use scans::{Reach, Scans};
 use sharing::Sharing;
@@ -85,7 +85,7 @@ pub(super) struct Claimer {
     /// How many jobs one claim may take. It is halved after a failure.
     size: BatchSize,
     contention: Contention,
-    priorities: PriorityTurns,
+    priorities: PriorityQuotas,
     boosts: Boosts,
     yielding: Yielding,
     throttle: Throttle,
@@ -135,7 +135,7 @@ impl Claimer {
         let portion = (rules.config.concurrency + rules.config.fetch_ahead).min(LARGEST_PORTION);
         // A test should see the same order each time.
         let phase = if rules.config.drain.is_some() { 0 } else { rules.seed };
-        let mut priorities = PriorityTurns::new(rules.config.priority_ratio, phase);
+        let mut priorities = PriorityQuotas::new(rules.config.priority_ratio, phase);
         if rules.kinds.iter().any(|kind| kind.cap.is_some() || kind.reserved > 0) {
             priorities.shuffle();
         }

@@ -15,7 +15,7 @@ use crate::worker::prelude::*;
 use crate::worker::queries::relay::OutboxState;
 use crate::worker::queries::settle::Settlement;
 use crate::worker::runs::result::CountsAs;
-use crate::worker::turns::{BEAT, SLOW_BEAT};
+use crate::worker::time_slices::{BEAT, SLOW_BEAT};
 
 /// A result that frees a limit waits for this part of its run at most, so that the limit stays in use.
 const WAITING_PART: u32 = 10;
@@ -215,8 +215,9 @@ impl Claimer {
         self.lanes.needs_survey = true;
         self.scans.owe_full(kind);
         self.lingering.forget_jobs(kind);
-        let turn = self.limits.of(kind).is_paced(cx, kind).then(|| cx.ranks.of_kind(kind).in_turn(cx, BEAT, cx.now));
-        let later = self.lingering.next_question(cx, kind).or(turn);
+        let own_slice =
+            self.limits.of(kind).is_paced(cx, kind).then(|| cx.ranks.of_kind(kind).in_own_slice(cx, BEAT, cx.now));
+        let later = self.lingering.next_question(cx, kind).or(own_slice);
         if later.is_none() {
             self.backlog.set(cx.after(BACKLOG_AGE));
         }

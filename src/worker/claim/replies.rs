@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use super::contention::RETRY_LOCKED;
-use super::priority_turns::Floor;
+use super::priority_quotas::Floor;
 use super::readiness::State;
 use super::{Claimer, Last};
 use crate::connection::fault::Fault;
@@ -13,7 +13,7 @@ use crate::worker::queries::claim::{Claim, Purpose};
 use crate::worker::queries::claim_reply::{ClaimReply, LeftAs, LeftJob};
 use crate::worker::queries::next_ready::NextReady;
 use crate::worker::runs::result::RunResult;
-use crate::worker::turns::SLOW_BEAT;
+use crate::worker::time_slices::SLOW_BEAT;
 
 /// The time until a job is tried again whose lane was locked. That is about one commit.
 const RETRY_LANE: Duration = Duration::from_millis(4);
@@ -101,10 +101,10 @@ impl Claimer {
         if job.is_untold {
             self.handover.keep_job(cx, kind, job.id, true);
         }
-        let own_span = cx.ranks.of_kind(kind).in_turn(cx, SLOW_BEAT, sent_at);
-        if own_span > cx.now && !self.handover.has_job(job.id) {
+        let own_slice = cx.ranks.of_kind(kind).in_own_slice(cx, SLOW_BEAT, sent_at);
+        if own_slice > cx.now && !self.handover.has_job(job.id) {
             // It is another worker's job, and that may be searching just now.
-            self.name(cx, kind, job.id, own_span);
+            self.name(cx, kind, job.id, own_slice);
         } else if job.reason == LeftAs::LaneLocked {
             self.name(cx, kind, job.id, cx.after(RETRY_LANE));
         } else {

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use super::lanes::{SURVEY_LASTS, indexes};
 use super::limits::has_left_jobs;
-use super::priority_turns::Floor;
+use super::priority_quotas::Floor;
 use super::readiness::State;
 use super::{Claimer, Last, Scope, Searched};
 use crate::job::claimed::ClaimedJob;
@@ -82,7 +82,7 @@ impl Claimer {
             took: took.filter(|_| scope.floor.is_none()),
             is_stream,
         };
-        self.count_turn(cx, scope, sent, reply);
+        self.count_for_quotas(cx, scope, sent, reply);
         self.searched_for_window(cx, scope, reply, matches!(self.last, Last::Full) && !is_stream);
         if end.is_full && !end.is_stream && scope.class == Class::FreeSlots {
             self.search_plain_kinds(cx);
@@ -250,7 +250,7 @@ impl Claimer {
     }
 
     /// Counts the jobs for the shares of the priorities.
-    fn count_turn(&mut self, cx: &WorkerContext, scope: &Scope, sent: &Claim, reply: &ClaimReply) {
+    fn count_for_quotas(&mut self, cx: &WorkerContext, scope: &Scope, sent: &Claim, reply: &ClaimReply) {
         match scope.class {
             Class::Batch(kind) => return self.boosts.batch_claimed(cx, kind, sent, reply),
             Class::Reserved => return,

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use crate::worker::prelude::*;
 use crate::worker::queries::relay::{OutboxState, RelayNews};
-use crate::worker::turns::BEAT;
+use crate::worker::time_slices::BEAT;
 
 /// The outbox opens if so many commits have come within this time. That is the rate at which it stays open, too, because
 /// commits that notify wait for each other, and on a slow disk reach little more.

@@ -1,16 +1,16 @@
-//! Keeps the ranks of this worker up to date (`src/worker/turns.rs`).
+//! Keeps the ranks of this worker up to date (`src/worker/time_slices.rs`).
 //!
-//! A worker takes turns while it listens and can start jobs. It shows that with a lock of its session, so one that was killed no
+//! A worker has a rank while it listens and can start jobs. It shows that with a lock of its session, so one that was killed no
 //! longer counts, although it stays in the table of workers for minutes.
 
 use std::time::{Duration, Instant};
 
 use crate::worker::notice::Directive;
 use crate::worker::prelude::*;
-use crate::worker::queries::peers::{ListPeers, TakeTurns};
-use crate::worker::turns::{BEAT, Ranks};
+use crate::worker::queries::peers::{HoldRank, ListPeers};
+use crate::worker::time_slices::{BEAT, Ranks};
 
-/// A worker that has had no slot to spare for this time leaves its turns to the others.
+/// A worker that has had no slot to spare for this time leaves its time slices to the others.
 const FULL_FOR: Duration = Duration::from_secs(2);
 
 /// How often a worker with jobs checks for killed workers, which send no notification.
@@ -33,9 +33,9 @@ impl Duty for Peers {
         if !self.is_listed || !cx.hears_notifications() || cx.shutdown.stops_by_itself() {
             return None;
         }
-        let takes_turns = cx.is_running() && !self.full.has_expired(cx.now);
-        if takes_turns != self.has_lock {
-            let change = TakeTurns { worker: cx.rules.worker.clone(), takes_turns, channel: cx.rules.channel.clone() };
+        let has_rank = cx.is_running() && !self.full.has_expired(cx.now);
+        if has_rank != self.has_lock {
+            let change = HoldRank { worker: cx.rules.worker.clone(), has_rank, channel: cx.rules.channel.clone() };
             return Some(Call::new(change, Self::changed));
         }
         (cx.is_running() && self.refresh.take(cx.now))
@@ -74,16 +74,16 @@ impl Duty for Peers {
 }
 
 impl Peers {
-    fn changed(&mut self, _: &WorkerContext, sent: &TakeTurns, reply: Replied<'_, TakeTurns>) -> Handled {
+    fn changed(&mut self, _: &WorkerContext, sent: &HoldRank, reply: Replied<'_, HoldRank>) -> Handled {
         reply?;
-        self.has_lock = sent.takes_turns;
+        self.has_lock = sent.has_rank;
         Ok(())
     }
 
     fn listed(&mut self, cx: &WorkerContext, _: &ListPeers, reply: Replied<'_, ListPeers>) -> Handled {
         let mut peers = reply.inspect_err(|_| self.refresh.set(cx.now))?;
         // Workers that are all full still have to share the outbox.
-        peers.retain(|peer| peer.takes_turns || !self.has_lock);
+        peers.retain(|peer| peer.has_rank || !self.has_lock);
         self.refreshed.set(cx.after(REFRESH_EVERY));
         cx.out.direct(Directive::Rank(Ranks::new(&cx.rules, &peers)));
         Ok(())

@@ -1,6 +1,6 @@
 //! Decides when to scan for due jobs.
 //!
-//! 1. Scan when the next job is due. Notifications and earlier replies tell us when that is. Workers take turns, so only
+//! 1. Scan when the next job is due. Notifications and earlier replies tell us when that is. Each worker has its time slices, so only
 //!    one of them scans at that very time.
 //! 2. While this worker has enough to do, scan at most twice a second. Each scan may notify other workers.
 //! 3. Usually look back only to the previous scan (`src/worker/look_back.rs`).
@@ -16,7 +16,7 @@ use crate::worker::claim::contention::RETRY_LOCKED;
 use crate::worker::look_back::{LookBack, SLOW};
 use crate::worker::prelude::*;
 use crate::worker::promotion::queries::Promote;
-use crate::worker::turns::SLOW_BEAT;
+use crate::worker::time_slices::SLOW_BEAT;
 
 /// The shortest time between two scans of a busy worker.
 const BUSY_INTERVAL: Duration = Duration::from_millis(500);
@@ -67,9 +67,9 @@ impl Duty for Promotion {
             Notice::Claimed { may_be_more, .. } => self.has_backlog = may_be_more,
             Notice::Rescan => self.rescan(),
             Notice::DueAt(at) => {
-                let turn = in_turn(cx, at);
-                self.next_due.set_sooner(turn);
-                self.due_since_query.set_sooner(turn);
+                let own_slice = in_own_slice(cx, at);
+                self.next_due.set_sooner(own_slice);
+                self.due_since_query.set_sooner(own_slice);
                 // After a long transaction, the job may be far overdue. If full scans are slow, a later one finds it.
                 if at <= cx.now && self.look_back.unbounded_takes <= SLOW {
                     self.look_back.search_everything();
@@ -113,7 +113,7 @@ impl Promotion {
 
     fn learn(&mut self, cx: &WorkerContext, next_due: Option<f64>) {
         self.next_due = self.due_since_query;
-        self.next_due.set_sooner(next_due.map(|due| in_turn(cx, cx.after(seconds(due)))));
+        self.next_due.set_sooner(next_due.map(|due| in_own_slice(cx, cx.after(seconds(due)))));
     }
 
     fn promoted(
@@ -138,7 +138,7 @@ impl Promotion {
 }
 
 /// When this worker scans for a job that is due at this time, whichever of its kinds the job has.
-fn in_turn(cx: &WorkerContext, due: Instant) -> Instant {
+fn in_own_slice(cx: &WorkerContext, due: Instant) -> Instant {
     let ranks = (0..cx.rules.kinds.len()).map(|kind| cx.ranks.of_kind(kind));
-    ranks.map(|rank| rank.in_turn(cx, SLOW_BEAT, due.max(cx.now))).min().unwrap_or(due)
+    ranks.map(|rank| rank.in_own_slice(cx, SLOW_BEAT, due.max(cx.now))).min().unwrap_or(due)
 }

@@ -1,4 +1,4 @@
-//! Finding the workers that take turns, and becoming one of them.
+//! Finding the workers that have a rank, and becoming one of them.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ pub(crate) struct ListPeers(pub(crate) Arc<str>);
 pub(crate) struct Peer {
     pub(crate) name: String,
     pub(crate) kinds: Vec<String>,
-    pub(crate) takes_turns: bool,
+    pub(crate) has_rank: bool,
 }
 
 impl Operation for ListPeers {
@@ -29,24 +29,24 @@ impl Operation for ListPeers {
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         each(rows, |row| {
-            Ok(Peer { name: get(row, "name")?, kinds: get(row, "kinds")?, takes_turns: get(row, "takes_turns")? })
+            Ok(Peer { name: get(row, "name")?, kinds: get(row, "kinds")?, has_rank: get(row, "takes_turns")? })
         })
     }
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct TakeTurns {
+pub(crate) struct HoldRank {
     pub(crate) worker: Arc<str>,
-    pub(crate) takes_turns: bool,
+    pub(crate) has_rank: bool,
     pub(crate) channel: String,
 }
 
-impl Operation for TakeTurns {
+impl Operation for HoldRank {
     type Output = ();
     const TEXT: Text = sql!("take_turns").on_any_server();
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(&*self.worker), param(self.takes_turns), param(&self.channel), param(notification::encode_peers())]
+        vec![param(&*self.worker), param(self.has_rank), param(&self.channel), param(notification::encode_peers())]
     }
 
     fn read(&self, _: &[Row]) -> Result<Self::Output, ReadError> {

@@ -7,7 +7,7 @@ use super::world::{Behaviour, World, config, kind, ms};
 use crate::handler::report::RunEnd;
 use crate::job::task::Priority;
 use crate::worker::settings::Config;
-use crate::worker::turns::SLOW_BEAT;
+use crate::worker::time_slices::SLOW_BEAT;
 use crate::worker::{ConnectionId, Input};
 
 const S: fn(u64) -> Duration = Duration::from_secs;

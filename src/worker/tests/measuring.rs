@@ -43,7 +43,7 @@ fn engine_steps() {
     println!("{:>5} {:>12} {:>10} {:>9} {:>8} {:>10} {:>6}", head.0, head.1, head.2, head.3, head.4, head.5, head.6);
     let mut cases = Vec::new();
     for concurrency in CONCURRENCIES {
-        // They take turns, so that other load on the machine slows both.
+        // They alternate, so that other load on the machine slows both.
         let both: Vec<_> = (0..rounds).map(|_| (drive(concurrency, jobs), keep_book(concurrency, jobs))).collect();
         let steps = both.first().unwrap().0.steps as f64;
         let per_job = |time: Duration| time.as_secs_f64() * 1e9 / jobs as f64;

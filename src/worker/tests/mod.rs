@@ -41,6 +41,6 @@ pub(crate) mod simulation;
 mod snapshots;
 mod streams;
 mod throughput;
-mod turns;
+mod time_slices;
 mod waits;
 mod world;

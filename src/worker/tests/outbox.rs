@@ -40,7 +40,7 @@ fn the_outbox_opens_although_slow_commits_reach_only_25_a_second() {
 }
 
 #[test]
-fn workers_claim_the_jobs_of_frequent_transactions_in_turns_and_rest_when_they_end() {
+fn workers_claim_the_jobs_of_frequent_transactions_in_time_slices_and_rest_when_they_end() {
     let mut world = crew(8);
     assert!(commit_jobs(&mut world, 100, 5) < 30);
     let notified = world.notified;

@@ -179,7 +179,7 @@ fn a_locked_job_lets_a_worker_rest_whose_names_share_a_cap() {
 mod slow {
     use super::*;
 
-    /// Two kinds end their jobs in turn. Without the idle one, each claim is full.
+    /// Two kinds end their jobs alternately. Without the idle one, each claim is full.
     #[test]
     fn each_capped_kind_shares_its_starts_among_priorities_under_any_name() {
         let tiers = [Priority::High, Priority::Normal, Priority::Low];

@@ -37,7 +37,7 @@ use crate::worker::queries::claim::Round;
 use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
 use crate::worker::queries::next_work::{NextWork, WorkAhead};
 use crate::worker::queries::own_claims::OwnClaims;
-use crate::worker::queries::peers::{ListPeers, TakeTurns};
+use crate::worker::queries::peers::{HoldRank, ListPeers};
 use crate::worker::queries::relay::{OutboxState, RelayNews};
 use crate::worker::queries::renew::Renew;
 use crate::worker::queries::window::{CheckWindow, RecordStarts};
@@ -352,8 +352,8 @@ impl Server {
             Reply::new::<RelayNews>(OutboxState::Over)
         } else if statement.is::<ListPeers>() {
             Reply::new::<ListPeers>(Vec::new())
-        } else if statement.is::<TakeTurns>() {
-            Reply::new::<TakeTurns>(())
+        } else if statement.is::<HoldRank>() {
+            Reply::new::<HoldRank>(())
         } else if statement.is::<Listen>() {
             Reply::new::<Listen>(())
         } else if let Some(ReserveIds(count)) = statement.get() {

@@ -274,7 +274,7 @@ fn a_single_job_that_a_limit_holds_back_starts_soon_after_the_end_of_any_other()
 }
 
 #[test]
-fn workers_take_turns_under_a_rate_again_soon_after_a_slow_moment() {
+fn workers_use_time_slices_under_a_rate_again_soon_after_a_slow_moment() {
     let mut world = fleet_under(&Limits::none().rate_in_all(100, ms(1_000)).burst(10));
     world.enqueue_many("limited", 2_000);
     world.take_server_away(ms(300));

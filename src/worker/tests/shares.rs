@@ -41,7 +41,7 @@ fn assert_fair<T: std::fmt::Debug>(found: &[(T, [usize; 3])]) {
 
 /// The other jobs end together. So the claims for their slots are large, and those for the held kind are small.
 #[test]
-fn a_kind_whose_jobs_end_alone_does_not_pay_the_turns_of_all_slots() {
+fn a_kind_whose_jobs_end_alone_does_not_pay_the_quotas_of_all_slots() {
     let rules = [
         ("a cap", KindRule { cap: Some(1), ..kind("held") }),
         ("a limit", limited(1, None)),

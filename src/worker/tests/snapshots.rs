@@ -143,7 +143,7 @@ fn the_order_of_a_drain_does_not_depend_on_how_long_searches_take() {
 }
 
 #[test]
-fn the_turns_of_priorities_are_the_same_in_each_drain() {
+fn the_quotas_of_priorities_are_the_same_in_each_drain() {
     let order = |seed| {
         let mut world = World::new(seed);
         for priority in [Priority::High, Priority::Normal, Priority::Low].repeat(20) {

@@ -49,7 +49,7 @@ use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::queries::next_ready::NextReady;
 use crate::worker::queries::next_work::NextWork;
 use crate::worker::queries::own_claims::OwnClaims;
-use crate::worker::queries::peers::{ListPeers, TakeTurns};
+use crate::worker::queries::peers::{HoldRank, ListPeers};
 use crate::worker::queries::window::CheckWindow;
 use crate::worker::recovery::queries::Stale;
 use crate::worker::settings::Config;
@@ -898,7 +898,7 @@ fn writes(statement: &AnyStatement) -> bool {
         || statement.is::<CheckWindow>()
         || statement.is::<NextReady>()
         || statement.is::<ListPeers>()
-        || statement.is::<TakeTurns>()
+        || statement.is::<HoldRank>()
         || statement.is::<FindDueSchedules>()
         || statement.is::<CleanupBatch>()
         || statement.is::<CleanupOnce>()

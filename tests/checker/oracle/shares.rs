@@ -13,7 +13,7 @@ const LOW: usize = 2;
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     let may_be_low = |run: &&Run| first_start(history, run).is_none_or(|(_, it)| it.batch.priority(it.nth) == LOW);
-    let turns: BTreeSet<Time> = history.runs.values().filter(may_be_low).map(|run| run.claim.at).collect();
+    let low_claims: BTreeSet<Time> = history.runs.values().filter(may_be_low).map(|run| run.claim.at).collect();
     for (kind, runs) in group(history.runs.values(), |run| Some(run.kind)) {
         let worker = undisturbed_worker(history, kind, &runs);
         if worker.is_none_or(|it| it.strict_priority || matches!(it.share, Some(Share::Batches(..)))) {
@@ -21,9 +21,9 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
         }
         let end = first_call(history, kind);
         let lanes = group(runs, |run| Some(run.claim.lane.clone()));
-        let low_turns =
+        let low_claims_of =
             |runs: &[&Run]| BTreeSet::from_iter(runs.iter().copied().filter(may_be_low).map(|run| run.claim.at));
-        let rounds: BTreeMap<_, _> = lanes.iter().map(|(lane, runs)| (lane.clone(), low_turns(runs))).collect();
+        let rounds: BTreeMap<_, _> = lanes.iter().map(|(lane, runs)| (lane.clone(), low_claims_of(runs))).collect();
         for (lane, runs) in lanes {
             if history.policies[kind].ever(&lane).iter().any(|caps| caps.ordered) {
                 continue;
@@ -36,7 +36,7 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
                 // Other lanes may go first for one round.
                 let own = last(&rounds[&lane]);
                 let next_round = rounds.values().filter_map(|it| it.range(own..).nth(2)).filter(|_| lane.is_some());
-                let since = next_round.fold(last(&turns), |since, at| since.min(*at));
+                let since = next_round.fold(last(&low_claims), |since, at| since.min(*at));
                 let passed =
                     claims.range(since.min(run.claim.at)..run.claim.at).filter(|it| *it.1 == run.worker).count();
                 (passed > MOST_CLAIMS)

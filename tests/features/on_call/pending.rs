@@ -22,7 +22,7 @@ fn status(site: &Site, job: JobId) -> JobStatus {
 }
 
 /// Runs the jobs with one slot, and returns them in the order of their ends.
-fn run_in_turn<const N: usize>(site: &Site, mut jobs: [JobId; N]) -> [JobId; N] {
+fn run_one_by_one<const N: usize>(site: &Site, mut jobs: [JobId; N]) -> [JobId; N] {
     let _worker = site.start(1);
     until("all have completed", || jobs.iter().all(|job| status(site, *job) == JobStatus::Completed));
     jobs.sort_by_key(|job| site.job(*job).finished_at);
@@ -117,7 +117,7 @@ fn an_ordered_lane_keeps_its_order() {
         let demand: i32 = site.client().query_one("SELECT runnable_jobs(NULL, 1, now())", &[]).unwrap().get(0);
         assert_eq!(demand, 0, "an autoscaler needs no worker for them");
         site.schema.advance(HOUR).unwrap();
-        assert_eq!(run_in_turn(site, jobs), jobs);
+        assert_eq!(run_one_by_one(site, jobs), jobs);
     });
 }
 

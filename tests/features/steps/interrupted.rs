@@ -115,7 +115,7 @@ enum Concurrent {
     /// It ships within another step.
     Nested,
     /// The charge is not polled while it ships, as in a loop over a stream.
-    InTurns,
+    Alternating,
     /// The charge ends with a sleep.
     Sleeps,
 }
@@ -141,7 +141,7 @@ impl venturi::r#async::Handler<&'static Notes> for Concurrent {
             // The worker answers this after the check of the step.
             zip(shipped, async { (context.history(1).await, notes.note("may end")) }).await.0
         };
-        if let Self::InTurns = self {
+        if let Self::Alternating = self {
             let mut charge = std::pin::pin!(charge);
             or(&mut charge, async { Ok(spawn_blocking(|| notes.wait_for("held")).await?) }).await?;
             ship.await?;
@@ -339,7 +339,7 @@ fn a_refused_step_and_a_wait_within_another_step_do_not_wait_for_each_other() {
 #[test]
 fn at_shutdown_a_step_begins_if_a_running_one_cannot_finish_without_it() {
     let place = Place::new(Front::Futures);
-    let job = place.interrupt(Concurrent::InTurns, DAY, drop);
+    let job = place.interrupt(Concurrent::Alternating, DAY, drop);
     assert_eq!(place.effects(), ["charge", "ship"]);
     assert_eq!(job.status, JobStatus::Completed);
 }

@@ -231,7 +231,7 @@ fn a_wait_drops_no_running_step() {
 }
 
 #[test]
-fn a_wait_returns_after_a_step_that_began_while_its_turn_was_stored() {
+fn a_wait_returns_after_a_step_that_began_while_its_position_was_stored() {
     let (place, job) = started(Joined::LateStepAndSignals);
     place.signal(job, "a", 1);
     assert_eq!((place.work(), place.take_notes()), (vec![Completed], names(["step", "wait"]).into()));

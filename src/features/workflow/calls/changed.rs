@@ -1,7 +1,7 @@
 //! `changed`.
 
+use super::line::let_others_replay;
 use super::steps::read;
-use super::turns::let_others_replay;
 use crate::handler::outcome::TaskError;
 use crate::handler::steps::{Part, Step};
 

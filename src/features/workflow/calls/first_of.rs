@@ -176,7 +176,7 @@ async fn replay_children<R>(step: &Step, children: Children<'_, R>) -> Result<St
     let ends = ends(step, &name, jobs, Rest::Never).await?;
     if ends.wait {
         // A wait beside this one may go first now.
-        if step.has_turn() {
+        if step.has_gone_first() {
             store_part(step, &step.name, Part::Reopened).await?;
         }
         return Ok(Standing::Blocked(vec![part_of(step, Cause::Children, &name)]));

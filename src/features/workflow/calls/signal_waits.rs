@@ -5,8 +5,8 @@ use std::time::{Duration, SystemTime};
 use serde::de::DeserializeOwned;
 
 use super::first_of::first_of;
+use super::line::let_others_replay;
 use super::steps::store_part;
-use super::turns::let_others_replay;
 use super::waits::{Receipt, Standing, wait};
 use crate::error::{Error, ErrorKind};
 use crate::handler::outcome::TaskError;

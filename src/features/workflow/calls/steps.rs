@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::turns::{POLLS, block, let_others_replay, yield_now};
+use super::line::{POLLS, block, let_others_replay, yield_now};
 use crate::error::Error;
 use crate::events::WorkSpan;
 use crate::handler::ending::check_commits;

@@ -4,8 +4,8 @@ use std::time::SystemTime;
 
 use serde::de::IgnoredAny;
 
+use super::line::{block, wait_in_line};
 use super::steps::{read, store_part};
-use super::turns::{block, take_turn};
 use crate::handler::outcome::TaskError;
 use crate::handler::steps::scheduler::Rank;
 use crate::handler::steps::waits::Timing;
@@ -23,14 +23,14 @@ pub(super) enum Standing<T> {
     Blocked(Vec<Wait>),
 }
 
-/// Says which signal a wait has returned. It is stored in the wait's turn, so one that `select!` drops takes no signal.
+/// Says which signal a wait has returned. It is stored when the wait is first in line, so one that `select!` drops takes no signal.
 pub(super) enum Receipt {
     /// Of `signal`: the number of the signal, or `None` for the timeout.
     Signal(Option<u32>),
     FirstOf(Winner),
 }
 
-/// Returns the value of a wait in its turn, or pauses the job. `check` runs after the journal is read.
+/// Returns the value of a wait when it is first in line, or pauses the job. `check` runs after the journal is read.
 pub(super) async fn wait<T>(
     step: &Step,
     check: impl Future<Output = Result<Standing<T>, TaskError>>,
@@ -44,19 +44,19 @@ pub(super) async fn wait<T>(
         Ok(Standing::Over(value, since)) => finish(step, since, None).await.map(|()| value),
         Ok(Standing::Takes(value, since, receipt)) => finish(step, since, Some(receipt)).await.map(|()| value),
         Err(error) => {
-            take_turn(step, Rank::Retries, Vec::new()).await;
+            wait_in_line(step, Rank::Retries, Vec::new()).await;
             Err(error)
         }
     }
 }
 
-/// Waits for the turn of a wait that is over, and stores what a replay needs to return the same.
+/// Waits until a wait that is over is first in line, and stores what a replay needs to return the same.
 async fn finish(step: &Step, since: SystemTime, receipt: Option<Receipt>) -> Result<(), TaskError> {
     let rank = step.rank_since(since);
-    take_turn(step, rank, Vec::new()).await;
+    wait_in_line(step, rank, Vec::new()).await;
     let is_replayed = matches!(rank, Rank::Replayed(_));
-    let stores_turn = step.has_other_wait() && !is_replayed;
-    if receipt.is_none() && !stores_turn {
+    let stores_order = step.has_other_wait() && !is_replayed;
+    if receipt.is_none() && !stores_order {
         return Ok(());
     }
     step.line_up(Rank::Busy, Vec::new());
@@ -71,11 +71,11 @@ async fn finish(step: &Step, since: SystemTime, receipt: Option<Receipt>) -> Res
         }
         None => {}
     }
-    if stores_turn {
-        store_part(step, &step.name, Part::Turn).await?;
+    if stores_order {
+        store_part(step, &step.name, Part::WentFirst).await?;
     }
-    // A step may have begun meanwhile. The turn is stored now, so this wait stays ahead of the others.
-    take_turn(step, if is_replayed { rank } else { Rank::Replayed(usize::MAX) }, Vec::new()).await;
+    // A step may have begun meanwhile. The order is stored now, so this wait stays ahead of the others.
+    wait_in_line(step, if is_replayed { rank } else { Rank::Replayed(usize::MAX) }, Vec::new()).await;
     Ok(())
 }
 

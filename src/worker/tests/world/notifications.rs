@@ -7,7 +7,7 @@ use crate::sql::notification;
 use crate::sql::notify::{Listen, Notify, ShowInterest};
 use crate::sql::statement::{AnyStatement, Reply};
 use crate::worker::queries::exchange::SettleAndClaim;
-use crate::worker::queries::peers::{ListPeers, Peer, TakeTurns};
+use crate::worker::queries::peers::{HoldRank, ListPeers, Peer};
 use crate::worker::queries::relay::{OutboxState, RelayNews};
 use crate::worker::tests::server::new_job;
 use crate::worker::{ConnectionId, Input};
@@ -22,7 +22,7 @@ pub(super) const CHANNEL: &str = "venturi";
 pub(super) struct Session {
     epoch: u64,
     listening: bool,
-    takes_turns: bool,
+    has_rank: bool,
     interest: BTreeSet<i64>,
 }
 
@@ -47,10 +47,10 @@ impl World {
             Some(Reply::new::<RelayNews>(self.relay(round)))
         } else if claim_of(statement).and_then(|claim| claim.named.as_ref()).is_some_and(|named| named.is_beat) {
             Some(self.beat(statement))
-        } else if let Some(TakeTurns { takes_turns, .. }) = statement.get() {
-            self.in_session(node, epoch, |session| session.takes_turns = *takes_turns);
+        } else if let Some(HoldRank { has_rank, .. }) = statement.get() {
+            self.in_session(node, epoch, |session| session.has_rank = *has_rank);
             self.deliver(&notification::encode_peers());
-            Some(Reply::new::<TakeTurns>(()))
+            Some(Reply::new::<HoldRank>(()))
         } else if statement.is::<ListPeers>() {
             let others = (0..self.nodes.len()).filter(|other| *other != node);
             Some(Reply::new::<ListPeers>(others.filter_map(|other| self.peer(other)).collect()))
@@ -65,7 +65,7 @@ impl World {
     fn peer(&self, node: usize) -> Option<Peer> {
         let name = self.nodes[node].name.clone();
         let kinds = self.server.workers.get(&name)?.iter().cloned().collect();
-        Some(Peer { name, kinds, takes_turns: self.heard_by(node).is_some_and(|session| session.takes_turns) })
+        Some(Peer { name, kinds, has_rank: self.heard_by(node).is_some_and(|session| session.has_rank) })
     }
 
     /// Nothing happens if the session has ended.

@@ -146,7 +146,7 @@ struct Line {
     changed: Condvar,
     pace: AtomicU64,
     /// Held while a slow line carries data.
-    turn: Mutex<()>,
+    line: Mutex<()>,
     cuts_next_reply: AtomicBool,
 }
 
@@ -195,7 +195,7 @@ impl Line {
         self.mode_after(Mode::Stall);
         let pace = self.pace.load(SeqCst);
         if pace > 0 {
-            let _turn = self.turn.lock().unwrap_or_else(PoisonError::into_inner);
+            let _line = self.line.lock().unwrap_or_else(PoisonError::into_inner);
             thread::sleep(Duration::from_secs_f64(bytes as f64 / pace as f64));
         }
     }

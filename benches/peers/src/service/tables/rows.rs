@@ -1,4 +1,4 @@
-//! Lets the queues take turns in some cases, and keeps the results of all rounds.
+//! Runs the queues one after another in some cases, and keeps the results of all rounds.
 
 use std::env;
 use std::path::PathBuf;

@@ -48,7 +48,7 @@ impl Floor {
 
 /// The limits of the next claim.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Turn {
+pub(crate) struct Quota {
     pub(crate) floor: Floor,
     pub(crate) slots: u32,
 }
@@ -62,7 +62,7 @@ pub(crate) struct Turn {
 /// With many free slots, the first claim for Low would come only after `r²` claims. So the first backlog is claimed in
 /// three parts instead of one. The lower priorities get their slots of this backlog in advance, but at least one each.
 #[derive(Clone, Debug)]
-pub(crate) struct PriorityTurns {
+pub(crate) struct PriorityQuotas {
     /// `None` means strict priority.
     ratio: Option<u64>,
     /// The last claimed slot. Modulo r², unless `is_shuffled`.
@@ -85,7 +85,7 @@ struct Ahead {
     normal: u32,
 }
 
-impl PriorityTurns {
+impl PriorityQuotas {
     /// A ratio below 2 means strict priority. `phase` is random, so that workers that start together claim low
     /// priorities at different times.
     pub(crate) fn new(ratio: Option<u32>, phase: u64) -> Self {
@@ -109,19 +109,19 @@ impl PriorityTurns {
     /// Decides the limits of a claim for `free` slots.
     ///
     /// After a partial claim there is no floor, because no job was left waiting for a slot.
-    pub(crate) fn turn(&mut self, free: u32, previous_claim_was_full: bool) -> Turn {
+    pub(crate) fn quota(&mut self, free: u32, previous_claim_was_full: bool) -> Quota {
         let ahead = self.ahead(free);
-        let turn = if free == 0 || !previous_claim_was_full {
-            Turn { floor: Floor::None, slots: free.saturating_sub(ahead.low + ahead.normal).max(free.min(1)) }
+        let quota = if free == 0 || !previous_claim_was_full {
+            Quota { floor: Floor::None, slots: free.saturating_sub(ahead.low + ahead.normal).max(free.min(1)) }
         } else if ahead.low > 0 {
-            Turn { floor: Floor::Low, slots: ahead.low.min(free) }
+            Quota { floor: Floor::Low, slots: ahead.low.min(free) }
         } else if ahead.normal > 0 {
-            Turn { floor: Floor::Normal, slots: ahead.normal.min(free) }
+            Quota { floor: Floor::Normal, slots: ahead.normal.min(free) }
         } else {
-            Turn { floor: self.floor(self.weight(free).into()), slots: free }
+            Quota { floor: self.floor(self.weight(free).into()), slots: free }
         };
-        self.asked = turn.slots;
-        turn
+        self.asked = quota.slots;
+        quota
     }
 
     fn floor(&self, free: i64) -> Floor {
@@ -218,14 +218,14 @@ mod tests {
     use super::*;
 
     /// Claims `total` slots, `free` at a time, from a queue that always has jobs of the priorities in `present`.
-    fn saturated(turns: &mut PriorityTurns, free: u32, total: u32, present: &[i32]) -> Vec<i32> {
+    fn saturated(quotas: &mut PriorityQuotas, free: u32, total: u32, present: &[i32]) -> Vec<i32> {
         let (mut claimed, mut full, mut left) = (Vec::new(), true, free);
         while claimed.len() < total as usize {
-            let Turn { floor, slots } = turns.turn(left, full);
+            let Quota { floor, slots } = quotas.quota(left, full);
             let best = present.iter().copied().find(|tier| *tier >= floor.code());
             full = best.is_some();
             let got = if full { slots } else { 0 };
-            turns.claimed(got, floor);
+            quotas.claimed(got, floor);
             left = if got == left { free } else { left - got };
             claimed.extend(best.into_iter().flat_map(|tier| std::iter::repeat_n(tier, slots as usize)));
         }
@@ -240,8 +240,8 @@ mod tests {
     fn a_saturated_queue_is_shared_in_the_promised_parts() {
         for free in [1, 5, 16] {
             for phase in [0, 7, u64::MAX] {
-                let mut turns = PriorityTurns::new(Some(4), phase);
-                let found = shares(&saturated(&mut turns, free, 1_600, &[0, 1, 2]));
+                let mut quotas = PriorityQuotas::new(Some(4), phase);
+                let found = shares(&saturated(&mut quotas, free, 1_600, &[0, 1, 2]));
                 for (found, wanted) in found.iter().zip([75.0, 18.75, 6.25]) {
                     assert!((found - wanted).abs() <= 2.0, "{free} free, phase {phase}: {found} instead of {wanted}");
                 }
@@ -250,14 +250,14 @@ mod tests {
     }
 
     #[test]
-    fn one_slot_at_a_time_each_priority_gets_its_turn_within_r_squared_claims() {
+    fn one_slot_at_a_time_each_priority_gets_its_quota_within_r_squared_claims() {
         for ratio in [2, 3, 4, 10] {
-            let mut turns = PriorityTurns::new(Some(ratio), 5);
+            let mut quotas = PriorityQuotas::new(Some(ratio), 5);
             let window = (ratio * ratio) as usize;
-            let claimed = saturated(&mut turns, 1, ratio * ratio * 5, &[0, 1, 2]);
-            for turn in claimed.windows(window) {
+            let claimed = saturated(&mut quotas, 1, ratio * ratio * 5, &[0, 1, 2]);
+            for quota in claimed.windows(window) {
                 for tier in 0..3 {
-                    assert!(turn.contains(&tier), "ratio {ratio}: {turn:?} lacks {tier}");
+                    assert!(quota.contains(&tier), "ratio {ratio}: {quota:?} lacks {tier}");
                 }
             }
         }
@@ -267,8 +267,8 @@ mod tests {
     fn at_first_each_priority_starts_within_r_squared_slots_however_many_are_free() {
         for ratio in [2, 3, 4, 10] {
             for free in [1, 2, 3, 5, 16, 64] {
-                let mut turns = PriorityTurns::new(Some(ratio), 5);
-                let claimed = saturated(&mut turns, free, ratio * ratio + 64, &[0, 1, 2]);
+                let mut quotas = PriorityQuotas::new(Some(ratio), 5);
+                let claimed = saturated(&mut quotas, free, ratio * ratio + 64, &[0, 1, 2]);
                 // All slots of one claim start together.
                 let window = (ratio * ratio).max(free) as usize;
                 for tier in 0..3 {
@@ -280,44 +280,44 @@ mod tests {
 
     #[test]
     fn only_the_first_backlog_takes_more_exchanges_than_one() {
-        let mut turns = PriorityTurns::new(Some(4), 0);
-        let slots = |turns: &mut PriorityTurns, free, full| {
-            let turn = turns.turn(free, full);
-            turns.claimed(turn.slots, turn.floor);
-            (turn.floor, turn.slots)
+        let mut quotas = PriorityQuotas::new(Some(4), 0);
+        let slots = |quotas: &mut PriorityQuotas, free, full| {
+            let quota = quotas.quota(free, full);
+            quotas.claimed(quota.slots, quota.floor);
+            (quota.floor, quota.slots)
         };
-        assert_eq!(slots(&mut turns, 16, false), (Floor::None, 12));
-        assert_eq!(slots(&mut turns, 4, true), (Floor::Low, 1));
-        assert_eq!(slots(&mut turns, 3, true), (Floor::Normal, 3));
+        assert_eq!(slots(&mut quotas, 16, false), (Floor::None, 12));
+        assert_eq!(slots(&mut quotas, 4, true), (Floor::Low, 1));
+        assert_eq!(slots(&mut quotas, 3, true), (Floor::Normal, 3));
         for _ in 0..100 {
-            assert_eq!(slots(&mut turns, 16, true).1, 16);
+            assert_eq!(slots(&mut quotas, 16, true).1, 16);
         }
     }
 
     #[test]
-    fn turns_that_are_forgiven_are_not_taken_and_later_ones_are() {
-        let mut turns = PriorityTurns::new(Some(4), 0);
-        saturated(&mut turns, 16, 16, &[0, 1, 2]);
+    fn quotas_that_are_forgiven_are_not_taken_and_later_ones_are() {
+        let mut quotas = PriorityQuotas::new(Some(4), 0);
+        saturated(&mut quotas, 16, 16, &[0, 1, 2]);
         for _ in 0..40 {
-            turns.forgive();
-            assert_eq!(saturated(&mut turns, 16, 16, &[0, 1, 2]), [0; 16]);
+            quotas.forgive();
+            assert_eq!(saturated(&mut quotas, 16, 16, &[0, 1, 2]), [0; 16]);
         }
-        assert!(saturated(&mut turns, 16, 17 * 16, &[0, 1, 2]).contains(&2));
+        assert!(saturated(&mut quotas, 16, 17 * 16, &[0, 1, 2]).contains(&2));
     }
 
     #[test]
     fn a_slot_that_owes_to_low_does_not_owe_to_normal() {
-        let mut turns = PriorityTurns::new(Some(4), 0);
-        turns.claimed(16, Floor::None);
-        assert_eq!((turns.low, turns.normal), (1, 3));
-        turns.claimed(17, Floor::None);
-        assert_eq!((turns.low, turns.normal), (2, 7 - 1));
+        let mut quotas = PriorityQuotas::new(Some(4), 0);
+        quotas.claimed(16, Floor::None);
+        assert_eq!((quotas.low, quotas.normal), (1, 3));
+        quotas.claimed(17, Floor::None);
+        assert_eq!((quotas.low, quotas.normal), (2, 7 - 1));
     }
 
     #[test]
     fn what_is_owed_does_not_depend_on_how_claims_are_cut() {
-        let mut once = PriorityTurns::new(Some(4), 9);
-        let mut singly = PriorityTurns::new(Some(4), 9);
+        let mut once = PriorityQuotas::new(Some(4), 9);
+        let mut singly = PriorityQuotas::new(Some(4), 9);
         once.claimed(64, Floor::None);
         singly.widest = 64;
         (0..64).for_each(|_| singly.claimed(1, Floor::None));
@@ -326,64 +326,64 @@ mod tests {
 
     #[test]
     fn an_empty_priority_costs_one_claim_in_vain_per_debt() {
-        let mut turns = PriorityTurns::new(Some(4), 0);
+        let mut quotas = PriorityQuotas::new(Some(4), 0);
         let mut floored = 0;
         for _ in 0..160 {
-            let floor = turns.turn(1, true).floor;
+            let floor = quotas.quota(1, true).floor;
             if !floor.is_none() {
-                turns.claimed(0, floor);
+                quotas.claimed(0, floor);
                 floored += 1;
             }
-            turns.claimed(1, Floor::None);
+            quotas.claimed(1, Floor::None);
         }
         assert!((35..=40).contains(&floored), "{floored} of 160");
-        let only_high = saturated(&mut turns, 5, 100, &[0]);
+        let only_high = saturated(&mut quotas, 5, 100, &[0]);
         assert!(only_high.iter().all(|tier| *tier == 0));
     }
 
     #[test]
     fn a_claim_that_failed_pays_nothing() {
-        let mut turns = PriorityTurns::new(Some(2), 0);
-        turns.claimed(4, Floor::None);
-        assert_eq!(turns.turn(1, true).floor, Floor::Low);
-        assert_eq!(turns.turn(1, true).floor, Floor::Low);
-        turns.claimed(1, Floor::Low);
-        assert_eq!(turns.turn(1, true).floor, Floor::Normal);
+        let mut quotas = PriorityQuotas::new(Some(2), 0);
+        quotas.claimed(4, Floor::None);
+        assert_eq!(quotas.quota(1, true).floor, Floor::Low);
+        assert_eq!(quotas.quota(1, true).floor, Floor::Low);
+        quotas.claimed(1, Floor::Low);
+        assert_eq!(quotas.quota(1, true).floor, Floor::Normal);
     }
 
     #[test]
     fn no_floor_is_used_after_a_partial_claim_or_without_a_free_slot() {
-        let mut turns = PriorityTurns::new(Some(2), 0);
-        turns.claimed(8, Floor::None);
-        assert_eq!(turns.turn(1, false).floor, Floor::None);
-        assert_eq!(turns.turn(0, true), Turn { floor: Floor::None, slots: 0 });
+        let mut quotas = PriorityQuotas::new(Some(2), 0);
+        quotas.claimed(8, Floor::None);
+        assert_eq!(quotas.quota(1, false).floor, Floor::None);
+        assert_eq!(quotas.quota(0, true), Quota { floor: Floor::None, slots: 0 });
     }
 
     #[test]
     fn debts_that_cannot_be_paid_stay_small() {
-        let mut turns = PriorityTurns::new(Some(2), 0);
+        let mut quotas = PriorityQuotas::new(Some(2), 0);
         for _ in 0..100_000 {
-            assert_eq!(turns.turn(8, false).floor, Floor::None);
-            turns.claimed(3, Floor::None);
+            assert_eq!(quotas.quota(8, false).floor, Floor::None);
+            quotas.claimed(3, Floor::None);
         }
-        assert!(turns.low <= 6 && turns.normal <= 6, "{turns:?}");
+        assert!(quotas.low <= 6 && quotas.normal <= 6, "{quotas:?}");
     }
 
     #[test]
     fn strict_priority_never_uses_a_floor() {
         for ratio in [None, Some(0), Some(1)] {
-            let mut turns = PriorityTurns::new(ratio, 3);
-            let claimed = saturated(&mut turns, 1, 500, &[0, 1, 2]);
+            let mut quotas = PriorityQuotas::new(ratio, 3);
+            let claimed = saturated(&mut quotas, 1, 500, &[0, 1, 2]);
             assert!(claimed.iter().all(|tier| *tier == 0));
         }
     }
 
     #[test]
     fn the_largest_ratio_and_claim_do_not_overflow() {
-        let mut turns = PriorityTurns::new(Some(u32::MAX), u64::MAX);
+        let mut quotas = PriorityQuotas::new(Some(u32::MAX), u64::MAX);
         for _ in 0..4 {
-            turns.claimed(u32::MAX, Floor::None);
+            quotas.claimed(u32::MAX, Floor::None);
         }
-        assert!(turns.low + turns.normal <= 5);
+        assert!(quotas.low + quotas.normal <= 5);
     }
 }

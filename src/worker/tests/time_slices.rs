@@ -87,7 +87,7 @@ fn the_next_worker_takes_the_job_of_a_frozen_one() {
 }
 
 #[test]
-fn a_killed_worker_loses_its_turns_although_it_is_still_listed() {
+fn a_killed_worker_loses_its_time_slices_although_it_is_still_listed() {
     let mut world = crew(4, 4);
     world.kill(1);
     assert!(longest_wait(&mut world, 40) < ms(205));
@@ -96,7 +96,7 @@ fn a_killed_worker_loses_its_turns_although_it_is_still_listed() {
 }
 
 #[test]
-fn a_worker_that_stops_loses_its_turns_while_its_last_job_runs() {
+fn a_worker_that_stops_loses_its_time_slices_while_its_last_job_runs() {
     let mut world = crew(4, 16);
     world.behave(|_, _| Behaviour::takes(S(100)));
     let (_, busy, _) = one_job(&mut world);
@@ -172,7 +172,7 @@ fn a_wide_limit_is_refilled_at_beats_and_a_narrow_one_at_once() {
 }
 
 #[test]
-fn a_rate_is_delivered_although_most_workers_miss_their_turns() {
+fn a_rate_is_delivered_although_most_workers_miss_their_time_slices() {
     for mishap in [World::freeze, World::kill] {
         let mut world = World::new(1);
         for _ in 0..16 {

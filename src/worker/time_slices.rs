@@ -1,6 +1,6 @@
-//! Says whose turn it is, so that workers don't race for the same jobs.
+//! Says whose time slice it is, so that workers don't race for the same jobs.
 //!
-//! The server's clock is divided into equal spans, which go to the workers in the order of their ranks. A wrong rank costs only time,
+//! The server's clock is divided into equal time slices, which go to the workers in the order of their ranks. A wrong rank costs only time,
 //! because locks decide who gets a job.
 
 use std::time::{Duration, Instant};
@@ -12,10 +12,10 @@ use crate::job::backoff::mix;
 use crate::sql::interest::fnv_1a;
 use crate::time::later;
 
-/// The span for work that is always there: the outbox, and jobs behind a rate.
+/// The slice for work that is always there: the outbox, and jobs behind a rate.
 pub(crate) const BEAT: Duration = Duration::from_millis(20);
 
-/// The span for work that another worker has probably done.
+/// The slice for work that another worker has probably done.
 pub(crate) const SLOW_BEAT: Duration = Duration::from_millis(100);
 
 /// The position of this worker among some workers.
@@ -25,7 +25,7 @@ pub(crate) struct Rank {
     others: u32,
 }
 
-/// A worker that knows of no others has all turns.
+/// A worker that knows of no others has all time slices.
 #[derive(Debug, Default)]
 pub(crate) struct Ranks {
     pub(crate) in_fleet: Rank,
@@ -77,33 +77,33 @@ impl Rank {
         mix(number) % u64::from(self.workers()) == u64::from(self.before)
     }
 
-    /// When the first span of this worker after `at` begins.
-    pub(crate) fn next_beat(self, cx: &WorkerContext, span: Duration, at: Instant) -> Instant {
-        let period = span * self.workers();
-        let shifted = later(at, period - span * self.before);
+    /// When the first slice of this worker after `at` begins.
+    pub(crate) fn next_beat(self, cx: &WorkerContext, slice: Duration, at: Instant) -> Instant {
+        let period = slice * self.workers();
+        let shifted = later(at, period - slice * self.before);
         later(at, cx.connections.clock().until_multiple_of(period, shifted))
     }
 
     /// The next time for something that each worker does once in this period, so that they don't all do it at once.
     pub(crate) fn once_in(self, cx: &WorkerContext, period: Duration) -> Instant {
-        let span = period / self.workers();
-        self.next_beat(cx, span, cx.after(span)).min(cx.after(period))
+        let slice = period / self.workers();
+        self.next_beat(cx, slice, cx.after(slice)).min(cx.after(period))
     }
 
-    /// As [`in_turn`](Self::in_turn), for work of several calls. It leaves the second half of its span to the next worker's beat.
-    pub(crate) fn early_in_turn(self, cx: &WorkerContext, span: Duration, at: Instant) -> Instant {
-        let next = self.next_beat(cx, span, at);
-        if self.is_alone() || next > later(at, span * self.others + span / 2) { at } else { next }
+    /// As [`in_own_slice`](Self::in_own_slice), for work of several calls. It leaves the second half of its slice to the next worker's beat.
+    pub(crate) fn early_in_own_slice(self, cx: &WorkerContext, slice: Duration, at: Instant) -> Instant {
+        let next = self.next_beat(cx, slice, at);
+        if self.is_alone() || next > later(at, slice * self.others + slice / 2) { at } else { next }
     }
 
-    /// `at` itself if it lies in a span of this worker, or else the next beat. So one worker is on time, and the others follow one by one.
-    pub(crate) fn in_turn(self, cx: &WorkerContext, span: Duration, at: Instant) -> Instant {
-        let next = self.next_beat(cx, span, at);
-        if next > later(at, span * self.others) { at } else { next }
+    /// `at` itself if it lies in a slice of this worker, or else the next beat. So one worker is on time, and the others follow one by one.
+    pub(crate) fn in_own_slice(self, cx: &WorkerContext, slice: Duration, at: Instant) -> Instant {
+        let next = self.next_beat(cx, slice, at);
+        if next > later(at, slice * self.others) { at } else { next }
     }
 }
 
-/// By their names, the workers of one host would be neighbours. If that host hung, a job would wait for all their spans.
+/// By their names, the workers of one host would be neighbours. If that host hung, a job would wait for all their slices.
 fn sort_key(worker: &str) -> (u64, &str) {
     (mix(fnv_1a(worker.as_bytes())), worker)
 }

@@ -1,4 +1,4 @@
-//! Lets a future wait for its turn among concurrent steps and waits. `steps/scheduler.rs` has the order.
+//! Lets a future wait in line among concurrent steps and waits. `steps/scheduler.rs` has the order.
 
 use std::collections::BTreeSet;
 use std::future::poll_fn;
@@ -25,7 +25,7 @@ pub(crate) async fn attend<T>(step: &Step, call: impl Future<Output = Result<T, 
 }
 
 /// Returns when all before it have gone, apart from those that are stuck. Returns these.
-pub(super) async fn take_turn(step: &Step, rank: Rank, blocked_on: Vec<Wait>) -> BTreeSet<Ticket> {
+pub(super) async fn wait_in_line(step: &Step, rank: Rank, blocked_on: Vec<Wait>) -> BTreeSet<Ticket> {
     let mut stuck = BTreeSet::new();
     if !step.is_future() {
         return stuck;
@@ -52,7 +52,7 @@ pub(super) async fn take_turn(step: &Step, rank: Rank, blocked_on: Vec<Wait>) ->
 
 /// Returns when the futures beside this one have come as far as they can, so that the run knows all their places.
 pub(super) async fn let_others_replay(step: &Step) {
-    take_turn(step, Rank::Retries, Vec::new()).await;
+    wait_in_line(step, Rank::Retries, Vec::new()).await;
     step.line_up(Rank::Busy, Vec::new());
 }
 
@@ -70,7 +70,7 @@ async fn is_polled(step: &Step, ahead: &Ahead) -> bool {
 pub(super) async fn block(step: &Step, mut waits: Vec<Wait>) -> TaskError {
     let checked = match step.check_room() {
         Ok(()) if step.is_future() => {
-            step.check_stuck(&take_turn(step, Rank::Blocked, std::mem::take(&mut waits)).await)
+            step.check_stuck(&wait_in_line(step, Rank::Blocked, std::mem::take(&mut waits)).await)
         }
         checked => checked,
     };
