@@ -2,8 +2,8 @@
 #![deny(clippy::disallowed_methods)]
 
 // `tests/simulation.rs` includes this file by its path, and would look for the module beside it.
-#[path = "panic_boundary/place.rs"]
-mod place;
+#[path = "panic_boundary/location.rs"]
+mod location;
 
 use std::any::{Any, type_name};
 use std::fmt;
@@ -16,9 +16,9 @@ use log::Level;
 
 use crate::text;
 
-use place::Latest;
+use location::Latest;
 #[cfg(any(feature = "driver", test))]
-pub(crate) use place::note_places;
+pub(crate) use location::note_locations;
 
 /// Calls user code. If it panics, the error says "panicked: …". After a worker has started, it ends like "(at src/mail.rs:7)".
 ///
@@ -135,8 +135,8 @@ impl<F: Future, M: FnOnce() -> F + Unpin> Future for GuardedFuture<M, F> {
 fn describe(payload: Box<dyn Any + Send>, latest: Latest) -> String {
     let message = text::panic_text(&*payload);
     discard(payload);
-    match latest.place_of(&message) {
-        Some(place) => format!("panicked: {message} (at {place})"),
+    match latest.location_of(&message) {
+        Some(location) => format!("panicked: {message} (at {location})"),
         None => format!("panicked: {message}"),
     }
 }
@@ -192,8 +192,8 @@ mod tests {
     }
 
     #[test]
-    fn a_panic_names_its_own_place_although_another_one_comes_while_it_unwinds() {
-        note_places();
+    fn a_panic_names_its_own_location_although_another_one_comes_while_it_unwinds() {
+        note_locations();
         let line = line!() + 3;
         let caught = super::guarded(|| {
             let _on_the_way = Contained::new(PanicsWhenDropped);
@@ -203,8 +203,8 @@ mod tests {
     }
 
     #[test]
-    fn a_panic_that_no_hook_has_seen_does_not_get_the_place_of_another() {
-        note_places();
+    fn a_panic_that_no_hook_has_seen_does_not_get_the_location_of_another() {
+        note_locations();
         let caught = super::guarded(|| {
             assert!(catch_unwind(|| panic!("handled")).is_err());
             panic::resume_unwind(Box::new("unseen"))

@@ -121,7 +121,7 @@ fn planned(plan: Plan, task_panics: bool) -> String {
 }
 
 fn end(plan: Plan, task_panics: bool) -> RunEnd {
-    futures_lite::future::block_on(start(&planned(plan, task_panics), &Arc::default())).end.without_place()
+    futures_lite::future::block_on(start(&planned(plan, task_panics), &Arc::default())).end.without_location()
 }
 
 fn panicked(text: &str) -> RunEnd {

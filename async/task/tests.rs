@@ -53,7 +53,7 @@ impl Bench {
         let Ok(Input::Finished(id, report)) = self.inputs.try_recv() else { panic!("no report") };
         assert_eq!(id, ID);
         assert!(self.inputs.try_recv().is_err(), "a run is reported once");
-        report.end.without_place()
+        report.end.without_location()
     }
 }
 

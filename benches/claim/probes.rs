@@ -120,7 +120,7 @@ fn claim_params(kinds: &[String], want: i32, marks: &[Mark]) -> Params {
     ]
 }
 
-/// The first row of a kind, or the place where it would be: `created_at` and id.
+/// The first row of a kind, or the position where it would be: `created_at` and id.
 type Mark = (SystemTime, i64);
 
 const MARK: &str = "

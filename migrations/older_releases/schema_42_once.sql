@@ -2,7 +2,7 @@
 -- doing so after an upgrade, and so does a call that has waited for it. Each such row counts until it
 -- expires, and then workers delete it like any key. Today's code writes none.
 --
---   what            kind        key                            job_id         its place today
+--   what            kind        key                            job_id         its table today
 --   successor       empty       chr(1), "after " and the job   the successor  chain_link
 --   signal ID       of the key  chr(1) twice, and a hash       0              kept_signal_id
 --   requeue marker  of the job  chr(1) and the dedup key       the job        requeue_marker

@@ -72,7 +72,8 @@ CREATE TABLE {schema}.live (
   origins             text[]      COLLATE "C",
   -- This child was cancelled without its parent, so a retry of the parent leaves it alone.
   is_cancelled_alone  boolean,
-  -- It was postponed when it was due. Like a retry, it holds up the later jobs of an ordered lane.
+  -- It was postponed when it was due. Like a retry, it keeps its position in an ordered lane, and
+  -- holds up the later jobs.
   keeps_place         boolean,
   -- The dead or cancelled job whose follow-up this is.
   follows             bigint,

@@ -175,8 +175,8 @@ CREATE TABLE {schema}.lane_change (
 COMMENT ON TABLE {schema}.lane_change IS
   'Lanes that a claim has to check. Triggers add the rows, and claims delete them. Never change it.';
 
--- A turn is the place of a lane in the round of its kind and priority. Only lanes in which jobs
--- wait need one. The holder of the lane's lock replaces it, and workers delete the idle ones.
+-- A turn is the position of a lane in the round-robin of its kind and priority. Only lanes in which
+-- jobs wait need one. The holder of the lane's lock replaces it, and workers delete the idle ones.
 CREATE TABLE {schema}.turn (
   -- The earliest turn goes first. In the future: the lane waits for its rate or cools down.
   -- NULL: it is full or empty, so no claim reads it until a change comes.
@@ -198,9 +198,9 @@ CREATE TABLE {schema}.turn (
   -- Its oldest ready jobs and their ages, which spare a backlog its searches. A claim checks each.
   job_ids       bigint[],
   job_ages      timestamptz[],
-  -- Its place in the round, kept for a claim that may take a suspect.
+  -- Its position in the round-robin, kept for a claim that may take a suspect.
   passed_at     timestamptz,
-  -- Its place in the round, kept while another priority uses up the room of the lane.
+  -- Its position in the round-robin, kept while another priority uses up the room of the lane.
   kept_at       timestamptz,
   -- It ends with the time, so that a scan from the end finds the row before its deleted versions.
   CONSTRAINT turn_pkey PRIMARY KEY (lane, kind, priority, checked_at) WITH (deduplicate_items = off)
@@ -288,7 +288,8 @@ CREATE TRIGGER job_added AFTER INSERT ON {schema}.live
   WHEN (NEW.state < 0)
   EXECUTE FUNCTION {schema}.job_changed();
 
--- A job has become ready, has changed its place, or has stopped running. A claim does not fire it.
+-- A job has become ready, has changed its position, or has stopped running. A claim does not
+-- fire it.
 CREATE TRIGGER job_moved AFTER UPDATE OF state, lane, kind, priority, created_at ON {schema}.live
   FOR EACH ROW
   WHEN (NEW.state < 2 AND greatest(OLD.lane, NEW.lane) > '')

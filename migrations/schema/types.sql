@@ -68,7 +68,7 @@ CREATE TYPE {schema}.rate AS (
 CREATE TYPE {schema}.held_kind AS (
   names   text[] COLLATE "C",
   key     bigint,       -- of its lock. NULL: it needs none
-  places  int,
+  places  int,          -- the free permits: how many more jobs may run
   starts  int,
   free_at timestamptz,  -- when to try again
   rate    {schema}.rate
@@ -107,9 +107,9 @@ CREATE TYPE {schema}.claim_cursor AS (
   unpaid    int                  -- the turns read to find those, less what slots have paid since
 );
 
--- The queues of the nth kind have the places from 3n - 2 to 3n.
+-- The queues of the nth kind have the indexes from 3n - 2 to 3n.
 CREATE TYPE {schema}.claim_queue AS (
-  place        int,
+  place        int,                 -- its index
   kind         text COLLATE "C",
   priority     smallint,
   names        text[] COLLATE "C",  -- NULL: the kind has one name
@@ -123,7 +123,7 @@ CREATE TYPE {schema}.claim_queue AS (
 -- A backlog in the lanes of one queue, which claims serve without a look at the other queues. Times
 -- are seconds since 1970.
 CREATE TYPE {schema}.lane_backlog AS (
-  place       int,               -- of its queue
+  place       int,               -- the index of its queue
   limited     boolean,           -- some of the worker's kinds have limits
   surveyed_at double precision,
   first_turn  double precision,
@@ -149,8 +149,8 @@ CREATE TYPE {schema}.lane_visit AS (
   running_since timestamptz,
   first_at      timestamptz,  -- in an ordered lane, the only job that may start
   first_id      bigint,
-  place         int,          -- of its queue. NULL: the worker does not have the kind
-  places        int,          -- how many more jobs may run
+  place         int,          -- the index of its queue. NULL: the worker does not have the kind
+  places        int,          -- the free permits: how many more jobs may run
   starts        int,          -- how many may start under the rate. NULL: there is none
   tid           tid,
   priority      smallint,
@@ -168,8 +168,8 @@ CREATE TYPE {schema}.claim_offer AS (
   created_at timestamptz,
   scope      bigint,
   visit      int,
-  place      int,
-  places     int,
+  place      int,      -- the index of its queue
+  places     int,      -- the free permits of its lane
   starts     int,
   tid        tid,
   is_suspect boolean,

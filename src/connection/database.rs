@@ -28,7 +28,7 @@ const MAX_CONNECT_TIMEOUT: Duration = Duration::from_secs(3_600);
 /// The longest identifier that PostgreSQL does not cut.
 const MAX_SCHEMA: usize = 63;
 
-/// The place of the jobs: a PostgreSQL server, a database, and a schema.
+/// Where the jobs are: a PostgreSQL server, a database, and a schema.
 ///
 /// Creating a `Database` does not connect. The connection string can change these defaults: `connect_timeout` 10 s,
 /// `keepalives_idle` 30 s, `keepalives_interval` 10 s, `keepalives_count` 3, `tcp_user_timeout` 30 s,
@@ -138,7 +138,7 @@ impl Database {
     fn read(dsn: &str, inherited: &Options, environment: Option<&Arc<Environment>>) -> Result<Self, Error> {
         let mut options = Options::parse(dsn)?;
         // An empty string is mostly a variable that was not set. It must not lead to any local server.
-        if options.is_empty() && !environment.is_some_and(|it| it.names_a_place()) {
+        if options.is_empty() && !environment.is_some_and(|it| it.names_a_location()) {
             return Err(refused(NO_HOST));
         }
         match environment {

@@ -22,7 +22,7 @@ use crate::sql::text::Texts;
 use super::cancel::CancelOnDrop;
 use super::connection::{Connection, Traffic};
 use super::execute::StatementClient;
-use super::home::{self, Place};
+use super::home::{self, Node};
 
 #[derive(Debug)]
 pub(super) enum ConnectionEvent {
@@ -43,7 +43,7 @@ pub(super) struct ConnectionDriver {
 
 enum DriverState {
     Down,
-    Connecting(LocalBoxFuture<'static, Result<(Connection, Place), Fault>>),
+    Connecting(LocalBoxFuture<'static, Result<(Connection, Node), Fault>>),
     Up(Box<Up>),
 }
 
@@ -121,9 +121,9 @@ impl ConnectionDriver {
     pub(super) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<ConnectionEvent> {
         let news = match &mut self.state {
             DriverState::Down => return Poll::Pending,
-            DriverState::Connecting(connecting) => ready!(connecting.as_mut().poll(cx)).map(|(connection, place)| {
+            DriverState::Connecting(connecting) => ready!(connecting.as_mut().poll(cx)).map(|(connection, node)| {
                 let route = connection.route;
-                let up = Up::new(connection, place, self.texts.clone(), &self.database);
+                let up = Up::new(connection, node, self.texts.clone(), &self.database);
                 self.state = DriverState::Up(Box::new(up));
                 ConnectionEvent::Connected(self.epoch, route)
             }),
@@ -137,12 +137,12 @@ impl ConnectionDriver {
 }
 
 impl Up {
-    fn new(connection: Connection, place: Place, texts: Texts, database: &Database) -> Self {
+    fn new(connection: Connection, node: Node, texts: Texts, database: &Database) -> Self {
         let Connection { client, traffic, route } = connection;
         Self {
-            client: Rc::new(StatementClient::new(client, texts, database, route, place == Place::Home)),
+            client: Rc::new(StatementClient::new(client, texts, database, route, node == Node::Home)),
             in_flight: VecDeque::new(),
-            home_in_reach: (place == Place::Away)
+            home_in_reach: (node == Node::Away)
                 .then(|| maybe_done(home::comes_in_reach(database.clone()).boxed_local())),
             traffic,
         }

@@ -22,7 +22,7 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(30);
 const LONGEST_PAUSE_FOR_ONE_HOST: Duration = Duration::from_secs(300);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Place {
+pub(crate) enum Node {
     /// Statements use the tables of the node directly.
     Home,
     /// The home is another server, which the settings did not lead to.
@@ -32,21 +32,21 @@ pub(crate) enum Place {
 }
 
 /// As [`Connection::open_for`], but to the home if the schema has one, and the settings lead there.
-pub(crate) async fn open(database: &Database, listening: bool) -> Result<(Connection, Place), Fault> {
+pub(crate) async fn open(database: &Database, listening: bool) -> Result<(Connection, Node), Fault> {
     let mut first = Connection::open_for(database, listening).await?;
     if first.route != Route::Direct || !is_distributed(&mut first, database).await? {
-        return Ok((first, Place::Anywhere));
+        return Ok((first, Node::Anywhere));
     }
     let mut home = match ask(&mut first, database, MAY_WORK_HERE).await? {
         Sighting::Wanted => first,
-        Sighting::Nowhere => return Ok((first, Place::Anywhere)),
+        Sighting::Nowhere => return Ok((first, Node::Anywhere)),
         Sighting::Other { .. } | Sighting::Unknown => match find_home(database).await {
             Some(home) => home,
-            None => return Ok((for_passing_on(first, database).await?, Place::Away)),
+            None => return Ok((for_passing_on(first, database).await?, Node::Away)),
         },
     };
     home.traffic.drive(home.client.batch_execute(SESSION_AT_HOME)).await.map_err(Fault::not_sent)?;
-    Ok((home, Place::Home))
+    Ok((home, Node::Home))
 }
 
 /// Changes to the coordinator if the home has a clone. Without a way there, each statement fails and says why.

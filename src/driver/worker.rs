@@ -14,7 +14,7 @@ use crate::events::observer::EventSource;
 use crate::features::registry;
 use crate::handler::cancellation::{CancelHook, CancellationToken};
 use crate::handler::context::{Policies, WorkerInfo};
-use crate::panic_boundary::{Contained, log_safely, note_places};
+use crate::panic_boundary::{Contained, log_safely, note_locations};
 use crate::text;
 use crate::threads::inbox::Inbox;
 use crate::threads::observers::EventSink;
@@ -116,7 +116,7 @@ pub(crate) fn start<S: Send + Sync + 'static>(
     let (own_inbox, own_outbox, own_health) = (inbox.clone(), outbox.clone(), health.clone());
     let hook = tell_shutdown(&shutdown, inbox.clone());
     let make = move || {
-        note_places();
+        note_locations();
         let woken = own_inbox.clone();
         let driver = WorkerDriver {
             pool: Pool::new(handlers.runners, handlers.state, own_inbox.clone(), rules.config.concurrency),

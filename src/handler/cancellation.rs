@@ -206,10 +206,10 @@ impl CancellationToken {
             }
             None => {
                 call(hook);
-                return CancelHook { place: None };
+                return CancelHook { registration: None };
             }
         };
-        CancelHook { place: Some((Arc::clone(&self.node), key)) }
+        CancelHook { registration: Some((Arc::clone(&self.node), key)) }
     }
 }
 
@@ -322,12 +322,12 @@ impl fmt::Debug for Cancelled {
 /// callback.
 #[must_use = "dropping a hook takes it back"]
 pub(crate) struct CancelHook {
-    place: Option<(Arc<TokenNode>, u64)>,
+    registration: Option<(Arc<TokenNode>, u64)>,
 }
 
 impl Drop for CancelHook {
     fn drop(&mut self) {
-        let Some((node, key)) = self.place.take() else { return };
+        let Some((node, key)) = self.registration.take() else { return };
         let callback = node.waiting.lock().hooks.remove(&key);
         // Drop the callback after the lock is released, because its captured values may use this token.
         drop(callback);

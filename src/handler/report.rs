@@ -73,8 +73,8 @@ pub(crate) enum RunEnd {
 
 #[cfg(test)]
 impl RunEnd {
-    /// A panic has a place only after some test has started a worker.
-    pub(crate) fn without_place(self) -> Self {
+    /// A panic has a location only after some test has started a worker.
+    pub(crate) fn without_location(self) -> Self {
         match self {
             Self::Panicked(text) => Self::Panicked(test_support::without_place(&text)),
             other => other,

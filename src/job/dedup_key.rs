@@ -92,10 +92,10 @@ macro_rules! keys_from {
 keys_from!(&str, i32, i64, u32, u64);
 
 macro_rules! keys_from_tuples {
-    ($($place:tt $part:ident),*) => {
+    ($($index:tt $part:ident),*) => {
         impl<$($part: fmt::Display),*> From<($($part),*)> for DedupKey {
             fn from(tuple: ($($part),*)) -> Self {
-                let parts = [$(tuple.$place.to_string()),*];
+                let parts = [$(tuple.$index.to_string()),*];
                 Self(parts.map(|part| part.replace('\\', r"\\").replace(':', r"\:")).join(":"))
             }
         }

@@ -61,7 +61,7 @@ fn is_variant(word: &str) -> bool {
         && word.chars().zip(word.chars().skip(1)).any(joins_words)
 }
 
-/// Masks URLs and the paths of files, but not the place of a panic.
+/// Masks URLs and the paths of files, but not the location of a panic.
 fn without_paths(text: &str) -> String {
     let is_in_path = |letter: char| !letter.is_whitespace() && !"\"'`()[]{}<>,".contains(letter);
     let mask = |word: &str| {

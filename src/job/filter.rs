@@ -312,7 +312,7 @@ pub struct JournalPage {
     pub next: Option<Cursor>,
 }
 
-/// The place where a page of a listing ended. The next page begins there.
+/// The position where a page of a listing ended. The next page begins there.
 ///
 /// You may store the text of a cursor, or send it to a browser and back. [`Display`](fmt::Display), [`FromStr`] and
 /// serde read and write it. Treat the text as opaque, because its format may change. A cursor stays valid when jobs
@@ -412,7 +412,7 @@ impl FromStr for Cursor {
     fn from_str(text: &str) -> Result<Self, Error> {
         let mut parts = text.split('.');
         let number = |parts: &mut std::str::Split<'_, char>| parts.next()?.parse().ok();
-        let place = match parts.next() {
+        let position = match parts.next() {
             Some("jobs") => number(&mut parts).map(|below| Position::Jobs { below }),
             Some("journal") => {
                 number(&mut parts).zip(number(&mut parts)).map(|(job, after)| Position::Journal { job, after })
@@ -420,7 +420,7 @@ impl FromStr for Cursor {
             Some("bulk") => BulkPosition::parse(&mut parts).map(Position::Bulk),
             _ => None,
         };
-        place.filter(|_| parts.next().is_none()).map(Self).ok_or_else(|| unfit("venturi did not write its text"))
+        position.filter(|_| parts.next().is_none()).map(Self).ok_or_else(|| unfit("venturi did not write its text"))
     }
 }
 

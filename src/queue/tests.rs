@@ -607,7 +607,7 @@ fn many_rows_are_copied_under_numbers_that_were_reserved() {
 }
 
 #[test]
-fn a_copy_shares_nothing_with_the_calls_around_it_and_keeps_its_place() {
+fn a_copy_shares_nothing_with_the_calls_around_it_and_keeps_its_position() {
     let mut queue = TestQueue::ready();
     queue.enqueue(1, 0.0);
     queue.enqueue(2, 0.0);

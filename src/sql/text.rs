@@ -173,14 +173,14 @@ impl Texts {
 }
 
 pub(crate) fn with_parts(template: String) -> String {
-    PARTS.iter().fold(template, |sql, (place, part)| with_part(&sql, place, part))
+    PARTS.iter().fold(template, |sql, (placeholder, part)| with_part(&sql, placeholder, part))
 }
 
-/// Puts a part where its place is. Where the place begins a line, all lines of the part are indented like it.
-pub(crate) fn with_part(sql: &str, place: &str, part: &str) -> String {
+/// Puts a part where its placeholder is. Where the placeholder begins a line, all lines of the part are indented like it.
+pub(crate) fn with_part(sql: &str, placeholder: &str, part: &str) -> String {
     let mut whole = String::with_capacity(sql.len() + part.len());
     let mut rest = sql;
-    while let Some((before, after)) = rest.split_once(place) {
+    while let Some((before, after)) = rest.split_once(placeholder) {
         let line = before.rsplit('\n').next().unwrap_or_default();
         let indent = if line.trim().is_empty() { line } else { "" };
         whole.push_str(before);
@@ -193,7 +193,7 @@ pub(crate) fn with_part(sql: &str, place: &str, part: &str) -> String {
 /// Puts the schema, the numbers of [`code`] and the [`hints`] into a template.
 ///
 /// `{schema}` and `{channel}` (which has the schema's name) become a quoted identifier, `{schema_in_text}` the same inside an
-/// `E'…'` literal. All in one pass, so that a name that looks like a place stays a name.
+/// `E'…'` literal. All in one pass, so that a name that looks like a placeholder stays a name.
 pub(crate) fn render(template: &str, schema: &SchemaName) -> String {
     let mut quoted = schema.quoted();
     let mut in_text = quoted.replace('\\', r"\\").replace('\'', "''");
@@ -203,17 +203,18 @@ pub(crate) fn render(template: &str, schema: &SchemaName) -> String {
         in_text = in_text.replace('$', r"\x24");
     }
     let needs = KNOWN_NEEDS.to_string();
-    let value_of = |place: &str| match place {
+    let value_of = |placeholder: &str| match placeholder {
         "schema" | "channel" => Some(quoted.as_str()),
         "schema_in_text" => Some(in_text.as_str()),
         "known_needs" => Some(needs.as_str()),
-        _ => code::literal(place).or_else(|| hints::sql(place)),
+        _ => code::literal(placeholder).or_else(|| hints::sql(placeholder)),
     };
     let mut sql = String::with_capacity(template.len() + 256);
     let mut rest = template;
     while let Some((before, after)) = rest.split_once('{') {
         sql.push_str(before);
-        let found = after.split_once('}').and_then(|(place, remaining)| Some((value_of(place)?, remaining)));
+        let found =
+            after.split_once('}').and_then(|(placeholder, remaining)| Some((value_of(placeholder)?, remaining)));
         let (value, remaining) = found.unwrap_or(("{", after));
         sql.push_str(value);
         rest = remaining;

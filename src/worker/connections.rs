@@ -17,7 +17,7 @@ use crate::sql::statement::{AnyStatement, Reply};
 /// A statement in flight.
 #[derive(Debug)]
 pub(crate) struct Sent {
-    /// The place of its duty.
+    /// The index of its duty.
     pub(super) duty: usize,
     pub(super) name: &'static str,
     pub(super) lock_wait: LockWait,

@@ -163,7 +163,7 @@ impl<D: Duty> Scheduled<D> {
 
 /// A [`Scheduled`] duty of any type.
 pub(crate) trait AnyDuty {
-    /// `nth` is its place among the duties.
+    /// `nth` is its index among the duties.
     fn send(&mut self, cx: &WorkerContext, connection: ConnectionId, nth: usize) -> Option<(AnyStatement, Sent)>;
     fn on_end(&mut self, cx: &WorkerContext, ended: EndedStatement);
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice);

@@ -43,8 +43,8 @@ pub(super) fn switch_on(
     [dice, variations, changes, long_lived, erasures, chains, requests, interventions]: [&mut Dice; 8],
 ) -> Features {
     let mut on = Features::new();
-    for (place, group) in GROUPS.iter().enumerate() {
-        let dice = match GROUPS.len() - place {
+    for (index, group) in GROUPS.iter().enumerate() {
+        let dice = match GROUPS.len() - index {
             1 => &mut *interventions,
             2 => &mut *requests,
             3 => &mut *chains,

@@ -71,26 +71,26 @@ pub(super) async fn handle<F: Front>(
 }
 
 async fn follow_all<F: Front>(context: &mut Context<Carry>, recorder: &Recorder<'_>) -> Result<Outcome, TaskError> {
-    let (program, mut place) = (&recorder.payload.program, 0);
+    let (program, mut index) = (&recorder.payload.program, 0);
     let only_futures = lock(&recorder.state.history).setup.only_futures;
-    while let Some(op) = program.get(place) {
-        let mut next = place + 1;
-        recorder.reach(place..next, context);
+    while let Some(op) = program.get(index) {
+        let mut next = index + 1;
+        recorder.reach(index..next, context);
         if recorder.state.is_second_version && recorder.payload.is_versioned {
-            versions::before_line::<F>(place, context, recorder).await?;
+            versions::before_line::<F>(index, context, recorder).await?;
         }
         let value = match *op {
             Op::Together(how, most) if only_futures => {
                 next += program[next..].iter().take(most).take_while(|it| how.takes(it)).count();
-                recorder.reach(place + 1..next, context);
-                together::<F>(how, place + 1..next, context, recorder).await?
+                recorder.reach(index + 1..next, context);
+                together::<F>(how, index + 1..next, context, recorder).await?
             }
             Op::ContinueAs(ref program) => return continue_as(program, context, recorder),
-            _ if op.is_step() || op.is_wait() => maybe_nested::<F>(place, true, context, recorder).await?,
-            _ => follow::<F>(place, context, recorder).await?,
+            _ if op.is_step() || op.is_wait() => maybe_nested::<F>(index, true, context, recorder).await?,
+            _ => follow::<F>(index, context, recorder).await?,
         };
         let has_closed = matches!(op, Op::HearOrClose(_)) && value == TIMED_OUT;
-        recorder.pass(place, value, context);
+        recorder.pass(index, value, context);
         recorder.run(|run| run.front = next);
         if has_closed {
             // Meanwhile, senders meet the closed series of a job that has not ended.
@@ -99,7 +99,7 @@ async fn follow_all<F: Front>(context: &mut Context<Carry>, recorder: &Recorder<
             }
             break;
         }
-        place = next;
+        index = next;
     }
     Ok(Outcome::completed())
 }
@@ -123,17 +123,17 @@ fn continue_as(program: &[Op], context: &mut Context<Carry>, recorder: &Recorder
 /// The value of a selection is that of its winner, and which line that is.
 async fn together<F: Front>(
     how: Combinator,
-    places: Range<usize>,
+    indexes: Range<usize>,
     context: &Context<Carry>,
     recorder: &Recorder<'_>,
 ) -> Result<String, TaskError> {
     let mut lines = Vec::new();
-    for place in places {
+    for index in indexes {
         lines.push(Box::pin(async move {
             // A selection may drop a step.
-            let value = maybe_nested::<F>(place, how != Combinator::Select, context, recorder).await?;
-            recorder.pass(place, value.clone(), context);
-            Ok::<_, TaskError>(format!("{value} in line {place}"))
+            let value = maybe_nested::<F>(index, how != Combinator::Select, context, recorder).await?;
+            recorder.pass(index, value.clone(), context);
+            Ok::<_, TaskError>(format!("{value} in line {index}"))
         }));
     }
     // `select!` may poll its futures in another order each time.
@@ -403,14 +403,14 @@ impl<'a> Recorder<'a> {
         Origin::Child { parent: self.id.0, life: self.claim.life, line, nth }
     }
 
-    fn reach(&self, places: Range<usize>, context: &Context<Carry>) {
-        self.run(|run| run.front = places.start);
-        for place in places {
-            let (op, name, told) = (self.payload.program[place].clone(), self.name(place), context.cancel_reason());
-            let (owner, signals) = (owner(&self.payload.program, place), signals_of(&self.payload.program, place));
+    fn reach(&self, indexes: Range<usize>, context: &Context<Carry>) {
+        self.run(|run| run.front = indexes.start);
+        for index in indexes {
+            let (op, name, told) = (self.payload.program[index].clone(), self.name(index), context.cancel_reason());
+            let (owner, signals) = (owner(&self.payload.program, index), signals_of(&self.payload.program, index));
             let line = Line {
                 op,
-                place,
+                index,
                 name,
                 owner,
                 signals,
@@ -424,8 +424,8 @@ impl<'a> Recorder<'a> {
             };
             self.run(|run| run.lines.push(line));
             if lock(&self.state.history).setup.writes_output {
-                context.emit(place);
-                context.progress(place as u64, self.id.1.into());
+                context.emit(index);
+                context.progress(index as u64, self.id.1.into());
             }
             lock(&self.state.history).advance(self.payload.origin);
         }

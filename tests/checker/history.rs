@@ -60,7 +60,7 @@ pub(super) struct History {
     pub(super) runs: BTreeMap<(i64, u32), Run>,
     /// The worker and the runs of each call of a batch handler.
     pub(super) batches: Vec<(usize, Vec<(i64, u32)>)>,
-    /// The place of each run in `batches`.
+    /// The index of each run in `batches`.
     pub(super) batch_of: BTreeMap<(i64, u32), usize>,
     /// The calls that have failed as a whole.
     pub(super) failed_calls: BTreeSet<usize>,
@@ -248,7 +248,7 @@ pub(super) struct Run {
 #[derive(Debug)]
 pub(super) struct Line {
     pub(super) op: Op,
-    pub(super) place: usize,
+    pub(super) index: usize,
     pub(super) name: String,
     /// The line that has enqueued its children. It is an earlier one if the name is used again.
     pub(super) owner: usize,
@@ -475,7 +475,7 @@ impl Run {
     }
 
     pub(super) fn is_open(&self, line: &Line) -> bool {
-        line.place >= self.front && line.passed.is_none()
+        line.index >= self.front && line.passed.is_none()
     }
 
     /// True for a `first_of` whose winner an earlier run has stored. It can only wait for children that have won.

@@ -54,7 +54,7 @@ fn judge(run: &Run, updates: &Updates) -> Option<String> {
             _ => {}
         }
     }
-    let reached = Vec::from_iter(run.lines.iter().map(|line| line.place));
+    let reached = Vec::from_iter(run.lines.iter().map(|line| line.index));
     let owed = run.lines.iter().position(|line| line.op == Op::CompleteIn).map_or(reached.len(), |at| at + 1);
     let has_returned = matches!(run.settled, Some((_, JournalEvent::Completed | JournalEvent::Paused)));
     let has_progress = owed == 0 || (progress.total, progress.done + 1) >= (run.number.into(), owed as u64);

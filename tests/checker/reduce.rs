@@ -41,16 +41,16 @@ fn smaller(workload: &Workload) -> Vec<Workload> {
     for actions in shorter(&workload.actions) {
         add(&|it| it.actions.clone_from(&actions));
     }
-    for (place, WorkerSpec { kinds, slots, .. }) in workload.workers.iter().enumerate() {
-        add(&|it| _ = it.workers.remove(place));
-        add(&|it| it.workers[place] = WorkerSpec { kinds: kinds.clone(), slots: *slots, ..WorkerSpec::default() });
+    for (index, WorkerSpec { kinds, slots, .. }) in workload.workers.iter().enumerate() {
+        add(&|it| _ = it.workers.remove(index));
+        add(&|it| it.workers[index] = WorkerSpec { kinds: kinds.clone(), slots: *slots, ..WorkerSpec::default() });
     }
     for kind in 0..KINDS.len() {
         add(&|it| it.setup.declared[kind] = Caps::default());
     }
-    for (place, action) in workload.actions.iter().enumerate() {
+    for (index, action) in workload.actions.iter().enumerate() {
         for instead in simpler(action) {
-            add(&|it| _ = it.actions.splice(place..=place, instead.clone()));
+            add(&|it| _ = it.actions.splice(index..=index, instead.clone()));
         }
     }
     all

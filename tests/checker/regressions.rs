@@ -231,7 +231,7 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
             "actions": [{"Downtime": [{"Enqueue": {"count": 3, "lanes": 1, "delay": 1}}, "Rest"]}]}"#,
     ),
     (
-        "a delayed job keeps its place in an ordered lane behind a full pass of promotion",
+        "a delayed job keeps its position in an ordered lane behind a full pass of promotion",
         r#"{"setup": {"declared": [{"ordered": true}, {}, {}]}, "workers": [{"kinds": [0], "slots": 2}],
             "actions": [{"Downtime": [{"Enqueue": {"count": 520, "delay": 1, "via": "Bulk", "priorities": [2]}},
                 {"Enqueue": {"count": 1, "lanes": 1, "delay": 1}}, {"Wait": 50}, {"Enqueue": {"count": 1, "lanes": 1}}]}]}"#,

@@ -12,7 +12,7 @@ pub(super) fn story(history: &History, breach: &Breach) -> String {
     let seconds = |time: Time| time.duration_since(start).unwrap_or_default().as_secs_f64();
     let tell = |run: &Run| {
         let Run { job, number, kind, worker, .. } = run;
-        let (lane, open) = (&run.claim.lane, Vec::from_iter(run.open_lines().map(|line| line.place)));
+        let (lane, open) = (&run.claim.lane, Vec::from_iter(run.open_lines().map(|line| line.index)));
         let end =
             run.settled.map_or("no result".to_owned(), |(at, outcome)| format!("{outcome} at {:.3}", seconds(at)));
         (

@@ -318,7 +318,7 @@ fn job_row(row: &Row) -> Outcomes<JobRow> {
 
 impl Snapshot {
     pub(super) fn job(&self, id: i64) -> Option<&JobRow> {
-        self.jobs.binary_search_by_key(&id, |job| job.id).ok().map(|place| &self.jobs[place])
+        self.jobs.binary_search_by_key(&id, |job| job.id).ok().map(|index| &self.jobs[index])
     }
 
     pub(super) fn with(&self, status: Status) -> impl Iterator<Item = &JobRow> {

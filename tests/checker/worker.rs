@@ -109,8 +109,8 @@ impl Worker {
                 if spec.retains_nothing {
                     it = it.retain_completed(ms(0)).retain_cancelled(ms(0)).retain_dead(ms(0));
                 }
-                for (place, &kind) in spec.kinds.iter().enumerate() {
-                    let share = spec.share.filter(|it| place == 0 || *it == Share::OneForEach && spec.kinds.len() == 2);
+                for (index, &kind) in spec.kinds.iter().enumerate() {
+                    let share = spec.share.filter(|it| index == 0 || *it == Share::OneForEach && spec.kinds.len() == 2);
                     it = match names {
                         Names::Current => register!(it, kind, share, Current, $function if has_functions),
                         Names::Both => register!(it, kind, share, Both, $function if has_functions),

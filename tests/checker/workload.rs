@@ -519,7 +519,7 @@ impl Batch {
     }
 
     pub(super) fn priority(&self, nth: usize) -> usize {
-        nth.checked_rem(self.priorities.len()).map_or(1, |place| self.priorities[place])
+        nth.checked_rem(self.priorities.len()).map_or(1, |index| self.priorities[index])
     }
 
     pub(super) fn delay(&self, nth: usize) -> Duration {
@@ -558,8 +558,8 @@ pub(super) fn listens(program: &[Op]) -> bool {
 }
 
 /// The line whose signal or children this one waits for.
-pub(super) fn owner(program: &[Op], place: usize) -> usize {
-    let op = &program[place];
+pub(super) fn owner(program: &[Op], index: usize) -> usize {
+    let op = &program[index];
     let lends = |race: &Race| match op {
         Op::Signal(_) => race.signals > 0,
         Op::Children(batch) => race.children.as_ref() == Some(batch),
@@ -567,14 +567,14 @@ pub(super) fn owner(program: &[Op], place: usize) -> usize {
     };
     let is_lender = |it: &Op| matches!(it, Op::FirstOf(race) if race.lends_names && lends(race));
     let is_rival = |it: &Op| it == op || matches!((it, op), (Op::Signal(_), Op::Signal(_)));
-    let nearest = program[..place].iter().rposition(|it| is_lender(it) || is_rival(it));
-    nearest.filter(|it| is_lender(&program[*it])).unwrap_or(place)
+    let nearest = program[..index].iter().rposition(|it| is_lender(it) || is_rival(it));
+    nearest.filter(|it| is_lender(&program[*it])).unwrap_or(index)
 }
 
 /// The line and the number of each signal that this line asks for.
-pub(super) fn signals_of(program: &[Op], place: usize) -> Vec<(usize, usize)> {
-    let owner = owner(program, place);
-    program[place].signals().map(|nth| (owner, if owner == place { nth } else { 1 })).collect()
+pub(super) fn signals_of(program: &[Op], index: usize) -> Vec<(usize, usize)> {
+    let owner = owner(program, index);
+    program[index].signals().map(|nth| (owner, if owner == index { nth } else { 1 })).collect()
 }
 
 impl Op {

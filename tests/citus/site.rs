@@ -1,4 +1,4 @@
-//! The place of one test: a schema on a cluster, with its roles, queues and workers.
+//! The fixture of one test: a schema on a cluster, with its roles, queues and workers.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};

@@ -54,7 +54,7 @@ pub(crate) fn serve(front: &dyn Front) {
     }
     let database = Database::new(&url).and_then(|it| it.schema(&schema)).expect("a database");
     let lab = Arc::<Lab>::default();
-    let _ = lab.place.set((url.clone(), schema.clone()));
+    let _ = lab.url_and_schema.set((url.clone(), schema.clone()));
     let running = front.start(&worker, database, Arc::clone(&lab)).expect("a worker");
     // The parent closes the other end to stop the worker, and its death does the same.
     std::thread::scope(|scope| {
@@ -88,9 +88,9 @@ pub(crate) struct Worker {
 
 impl Worker {
     pub(crate) fn start(stage: &Stage<'_>, spec: &WorkerSpec, mood: Mood) -> Self {
-        test_support::spare_schemas::retire(&stage.place.schema);
+        test_support::spare_schemas::retire(&stage.fixture.schema);
         let orders =
-            Orders { url: stage.place.url.clone(), schema: stage.place.schema.clone(), worker: spec.clone(), mood };
+            Orders { url: stage.fixture.url.clone(), schema: stage.fixture.schema.clone(), worker: spec.clone(), mood };
         let mut command = Command::new(std::env::current_exe().expect("this program"));
         command.args([&format!("{}::child_process", stage.front.mount()), "--exact", "--nocapture"]);
         command.env(VARIABLE, serde_json::to_string(&orders).expect("orders"));

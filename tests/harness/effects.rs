@@ -11,15 +11,15 @@ use super::probe::{Finish, LONGEST, stored};
 pub(crate) const TABLE: &str = "CREATE TABLE effect (job bigint NOT NULL)";
 const EFFECT: &str = "INSERT INTO effect VALUES ($1)";
 
-fn place(lab: &Lab) -> (&str, String) {
-    let (url, schema) = lab.place.get().expect("handlers know where they are");
+fn url_and_search_path(lab: &Lab) -> (&str, String) {
+    let (url, schema) = lab.url_and_schema.get().expect("handlers know where they are");
     (url, format!("SET search_path = \"{schema}\""))
 }
 
 #[cfg(feature = "blocking")]
 pub(crate) fn on_thread<C>(context: &mut Context<C>, lab: &Arc<Lab>, finish: &Finish) -> String {
     use venturi::blocking::CompleteIn;
-    let (url, search) = place(lab);
+    let (url, search) = url_and_search_path(lab);
     let mut client = postgres::Client::connect(url, postgres::NoTls).expect("the server is there");
     client.batch_execute(&search).expect("a search path");
     let mut transaction = client.transaction().expect("a transaction");
@@ -44,7 +44,7 @@ pub(crate) fn on_thread<C>(_context: &mut Context<C>, _lab: &Arc<Lab>, _finish: 
 #[cfg(feature = "async")]
 pub(crate) async fn in_future<C: Send>(context: &mut Context<C>, lab: &Arc<Lab>, finish: &Finish) -> String {
     use venturi::r#async::CompleteIn;
-    let (url, search) = place(lab);
+    let (url, search) = url_and_search_path(lab);
     let mut client = sessions::connect(url.to_owned()).await;
     client.batch_execute(&search).await.expect("a search path");
     let transaction = client.transaction().await.expect("a transaction");

@@ -96,7 +96,7 @@ pub(crate) struct Lab {
     /// The notes of the layers around handlers.
     notes: Mutex<Vec<String>>,
     /// The server and the schema, for handlers with their own transactions.
-    pub(crate) place: OnceLock<(String, String)>,
+    pub(crate) url_and_schema: OnceLock<(String, String)>,
 }
 
 impl Lab {

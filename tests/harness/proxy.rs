@@ -5,9 +5,9 @@ use test_support::spare_schemas;
 use tokio_postgres::config::Host;
 use venturi::Database;
 
-use super::place::Place;
+use super::fixture::Fixture;
 
-impl Place {
+impl Fixture {
     pub(crate) fn proxy(&self) -> Proxy {
         spare_schemas::retire(&self.schema);
         let config: tokio_postgres::Config = self.url.parse().expect("a proper DSN");

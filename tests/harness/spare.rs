@@ -7,7 +7,7 @@ use test_support::spare_schemas;
 use venturi::Database;
 use venturi::testing::TestSchema;
 
-use super::place::url;
+use super::fixture::url;
 
 /// A schema on the shared server that is like a newly migrated one.
 pub(crate) struct SpareSchema(TestSchema);

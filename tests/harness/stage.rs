@@ -9,9 +9,9 @@ use std::time::Duration;
 use test_support::wait::eventually;
 use venturi::Database;
 
+use super::fixture::{self, Fixture, JobRow};
 use super::front::{Front, Handlers, Job, Producer, Running, WorkerSpec};
 use super::lab::{Lab, Run};
-use super::place::{self, JobRow, Place};
 use super::probe::Kind;
 
 /// The longest wait for the workers at the end of a test. They are told to stop, and their handlers are released.
@@ -19,7 +19,7 @@ const WIND_DOWN: Duration = Duration::from_secs(20);
 
 pub(crate) struct Stage<'a> {
     pub(crate) front: &'a dyn Front,
-    pub(crate) place: Place,
+    pub(crate) fixture: Fixture,
     pub(crate) lab: Arc<Lab>,
     queue: OnceCell<Box<dyn Producer>>,
     workers: RefCell<Vec<Rc<Running>>>,
@@ -28,33 +28,33 @@ pub(crate) struct Stage<'a> {
 impl<'a> Stage<'a> {
     /// A migrated schema on the shared server. An earlier test may have used it.
     pub(crate) fn new(front: &'a dyn Front) -> Self {
-        Self::on(front, Place::migrated(|database| front.migrate(database).expect("migrating an empty schema")))
+        Self::on(front, Fixture::migrated(|database| front.migrate(database).expect("migrating an empty schema")))
     }
 
     /// The same with a schema that no other test uses, for tests that read the server's counters.
     pub(crate) fn fresh(front: &'a dyn Front) -> Self {
-        Self::at(front, place::url())
+        Self::at(front, fixture::url())
     }
 
     /// A migrated schema on this server.
     pub(crate) fn at(front: &'a dyn Front, url: String) -> Self {
         let stage = Self::bare(front, url);
-        front.migrate(&stage.place.database()).expect("migrating an empty schema");
+        front.migrate(&stage.fixture.database()).expect("migrating an empty schema");
         stage
     }
 
     /// A schema that does not exist yet.
     pub(crate) fn bare(front: &'a dyn Front, url: String) -> Self {
-        Self::on(front, Place::new(url))
+        Self::on(front, Fixture::new(url))
     }
 
-    fn on(front: &'a dyn Front, place: Place) -> Self {
+    fn on(front: &'a dyn Front, fixture: Fixture) -> Self {
         // With RUST_LOG, a failing test shows the log of its workers.
         let _ = env_logger::builder().is_test(true).try_init();
         let (queue, workers) = (OnceCell::new(), RefCell::default());
         let lab = Arc::<Lab>::default();
-        let _ = lab.place.set((place.url.clone(), place.schema.clone()));
-        Self { front, place, lab, queue, workers }
+        let _ = lab.url_and_schema.set((fixture.url.clone(), fixture.schema.clone()));
+        Self { front, fixture, lab, queue, workers }
     }
 
     pub(crate) fn on_threads(&self) -> bool {
@@ -62,8 +62,8 @@ impl<'a> Stage<'a> {
     }
 
     pub(crate) fn queue(&self) -> &dyn Producer {
-        let name = format!("{}_producer", self.place.name);
-        let connect = || self.front.connect(&self.place.database_named(&name)).expect("connecting the queue");
+        let name = format!("{}_producer", self.fixture.name);
+        let connect = || self.front.connect(&self.fixture.database_named(&name)).expect("connecting the queue");
         &**self.queue.get_or_init(connect)
     }
 
@@ -79,7 +79,7 @@ impl<'a> Stage<'a> {
 
     /// Starts a worker, which stops at the end of the test at the latest.
     pub(crate) fn work(&self, spec: &WorkerSpec) -> Rc<Running> {
-        self.work_on(spec, self.place.database())
+        self.work_on(spec, self.fixture.database())
     }
 
     /// The same, with other database settings.
@@ -103,30 +103,30 @@ impl<'a> Stage<'a> {
 
     /// Waits until a worker recovers jobs of others. This takes ten seconds after it has connected.
     pub(crate) fn await_recovery(&self) {
-        let bait = self.place.insert(
+        let bait = self.fixture.insert(
             "INSERT INTO live (kind, payload, state, run_count, claimed_by, claim_expires_at) \
              VALUES ('bait', '{}', 2, 1, 'ghost', now() - interval '1 second') RETURNING id",
         );
         let recovered = format!("SELECT count(*) FROM live WHERE id = {bait} AND state < 2");
-        eventually("a worker recovers", || (self.place.number(&recovered) == 1).then_some(()));
-        self.place.run(&format!("DELETE FROM live WHERE id = {bait}; DELETE FROM journal WHERE job_id = {bait}"));
+        eventually("a worker recovers", || (self.fixture.number(&recovered) == 1).then_some(()));
+        self.fixture.run(&format!("DELETE FROM live WHERE id = {bait}; DELETE FROM journal WHERE job_id = {bait}"));
     }
 
     /// The connections on which workers listen.
     pub(crate) fn listeners(&self) -> Vec<i32> {
-        self.place.backends(place::LISTENS)
+        self.fixture.backends(fixture::LISTENS)
     }
 
     /// Enqueues a job and waits until the worker has completed it.
     pub(crate) fn assert_works(&self, tag: &str) {
         let id = self.enqueue(super::probe::job(tag));
-        self.place.wait_status(id, "completed");
+        self.fixture.wait_status(id, "completed");
     }
 
     /// Runs one job to its end, and returns its row.
     pub(crate) fn finish(&self, job: Job) -> (i64, JobRow) {
         let id = self.enqueue(job);
-        let row = self.place.wait_job(id, "finished", |row| !matches!(row.status.as_str(), "pending" | "claimed"));
+        let row = self.fixture.wait_job(id, "finished", |row| !matches!(row.status.as_str(), "pending" | "claimed"));
         (id, row)
     }
 }
@@ -148,9 +148,9 @@ impl Drop for Stage<'_> {
         workers.iter().for_each(|worker| worker.wind_down(WIND_DOWN));
         // Workers and handlers hold the lab for as long as they live.
         if Arc::strong_count(&self.lab) > 1 {
-            test_support::spare_schemas::retire(&self.place.schema);
+            test_support::spare_schemas::retire(&self.fixture.schema);
         }
-        self.place.clean_up();
+        self.fixture.clean_up();
     }
 }
 

@@ -129,11 +129,11 @@ fn every_link_leads_somewhere() {
             if link.contains("://") || link.contains(' ') || link.is_empty() {
                 continue;
             }
-            let (file, place) = link.split_once('#').unwrap_or((link, ""));
+            let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
             let folder = document.parent().unwrap_or(Path::new(""));
             let target = if file.is_empty() { document.clone() } else { folder.join(file) };
             let there = root().join(&target);
-            if !there.exists() || !place.is_empty() && !anchors(&text(&target)).contains(place) {
+            if !there.exists() || !anchor.is_empty() && !anchors(&text(&target)).contains(anchor) {
                 wrong.push(format!("{}: {link}", document.display()));
             }
         }

@@ -51,8 +51,8 @@ fn what_readers_copy_imports_from_the_modules() -> io::Result<()> {
 
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut files = Vec::new();
-    for place in ["README.md", "adapters", "async", "blocking", "derive", "docs", "examples", "src", "web"] {
-        collect_files(root.join(place), &mut files)?;
+    for path in ["README.md", "adapters", "async", "blocking", "derive", "docs", "examples", "src", "web"] {
+        collect_files(root.join(path), &mut files)?;
     }
     let mut wrong = Vec::new();
     for file in files {

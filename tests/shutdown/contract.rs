@@ -84,7 +84,7 @@ mod repeats {
 }
 
 /// The files behind the short names in the table of rules.
-const PLACES: [(&str, &str); 8] = [
+const FILES: [(&str, &str); 8] = [
     ("threads", "src/worker/tests/contract_threads.rs"),
     ("trouble", "src/worker/tests/contract_trouble.rs"),
     ("stories", "src/worker/tests/simulation/mod.rs"),
@@ -107,9 +107,9 @@ fn every_rule_of_the_contract_names_tests_that_exist() {
     for line in lines.filter_map(|line| line.strip_prefix("//! ")) {
         let (rule, test) = line.split_at(6);
         rules.extend(Some(rule.trim_end()).filter(|rule| !rule.is_empty()));
-        let (place, name) = test.split_once(": ").unwrap_or(("", test));
+        let (file, name) = test.split_once(": ").unwrap_or(("", test));
         let path =
-            PLACES.iter().find(|(short, _)| *short == place).map_or(format!("tests/{place}.rs"), |it| it.1.to_owned());
+            FILES.iter().find(|(short, _)| *short == file).map_or(format!("tests/{file}.rs"), |it| it.1.to_owned());
         assert!(read(&path).contains(&format!("fn {name}(")), "{rule} {name} is not in {path}");
     }
     let all: Vec<_> = (1..=42).map(|number| format!("C-{number:02}")).collect();

@@ -35,19 +35,19 @@ const PEER_RECOVERS_AFTER: Duration = Duration::from_secs(11);
 #[test]
 fn sigterm_drains_and_loses_nothing() -> Outcomes {
     for front in [Front::Threads, Front::Futures] {
-        let mut place = Place::new()?;
-        let ids = place.enqueue(5)?;
-        let mut worker = place.start(front, Duration::from_secs(60))?;
+        let mut fixture = Fixture::new()?;
+        let ids = fixture.enqueue(5)?;
+        let mut worker = fixture.start(front, Duration::from_secs(60))?;
         worker.hear("a chore begins", 2)?;
         worker.signal("TERM")?;
         worker.hear("shutdown: draining", 1)?;
         assert!(worker.child.try_wait()?.is_none(), "it waits for what it has begun");
-        place.open()?;
+        fixture.open()?;
         let (status, said) = worker.end()?;
         assert_eq!(status.code(), Some(0), "{said:?}");
         assert!(said.iter().any(|line| line.starts_with("report: settled=2 released=0")), "{said:?}");
-        assert_eq!(place.statuses()?, [("completed", 2), ("pending", 3)].map(|(it, n)| (it.to_owned(), n)).into());
-        assert_eq!((place.runs(ids[0])?, place.runs(ids[4])?), (1, 0));
+        assert_eq!(fixture.statuses()?, [("completed", 2), ("pending", 3)].map(|(it, n)| (it.to_owned(), n)).into());
+        assert_eq!((fixture.runs(ids[0])?, fixture.runs(ids[4])?), (1, 0));
     }
     Ok(())
 }
@@ -55,17 +55,17 @@ fn sigterm_drains_and_loses_nothing() -> Outcomes {
 /// The log must also say why, once for each job that is given back.
 #[test]
 fn sigterm_gives_back_the_futures_that_do_not_end_in_time() -> Outcomes {
-    let mut place = Place::new()?;
-    place.enqueue(3)?;
-    let mut worker = place.start(Front::Futures, Duration::from_millis(200))?;
+    let mut fixture = Fixture::new()?;
+    fixture.enqueue(3)?;
+    let mut worker = fixture.start(Front::Futures, Duration::from_millis(200))?;
     worker.hear("a chore begins", 2)?;
     worker.signal("TERM")?;
     let (status, said) = worker.end()?;
     assert_eq!(status.code(), Some(0), "{said:?}");
     assert!(said.iter().any(|line| line.starts_with("report: settled=0 released=2")), "{said:?}");
     let told = said.iter().filter(|line| line.ends_with("released, shutdown_timeout")).count();
-    assert_eq!((told, place.entries("released")?), (2, 2), "{said:?}");
-    assert_eq!(place.statuses()?, [("pending".to_owned(), 3)].into());
+    assert_eq!((told, fixture.entries("released")?), (2, 2), "{said:?}");
+    assert_eq!(fixture.statuses()?, [("pending".to_owned(), 3)].into());
     Ok(())
 }
 
@@ -73,25 +73,25 @@ fn sigterm_gives_back_the_futures_that_do_not_end_in_time() -> Outcomes {
 #[test]
 fn a_job_whose_worker_gets_sigkill_while_it_stops_runs_again_after_its_lease() -> Outcomes {
     for (front, drain, state) in [(Front::Threads, 100, "waiting_for_thread"), (Front::Futures, 60_000, "draining")] {
-        let mut place = Place::new()?;
-        let id = place.enqueue(1)?[0];
-        let mut worker = place.start(front, Duration::from_millis(drain))?;
+        let mut fixture = Fixture::new()?;
+        let id = fixture.enqueue(1)?[0];
+        let mut worker = fixture.start(front, Duration::from_millis(drain))?;
         worker.hear("a chore begins", 1)?;
-        let mut peer = place.start(front, Duration::from_secs(60))?;
+        let mut peer = fixture.start(front, Duration::from_secs(60))?;
         peer.hear("the watch connection is up", 1)?;
         worker.signal("TERM")?;
         worker.hear(&format!("shutdown: {state}"), 1)?;
         // This is much longer than the lease. A stopping worker must keep its jobs.
         std::thread::sleep(PEER_RECOVERS_AFTER);
-        assert_eq!((place.runs(id)?, place.entries("stale-recovered")?), (1, 0));
+        assert_eq!((fixture.runs(id)?, fixture.entries("stale-recovered")?), (1, 0));
         worker.signal("KILL")?;
         assert_eq!(worker.end()?.0.signal(), Some(9));
-        assert_eq!(place.statuses()?, [("claimed".to_owned(), 1)].into());
+        assert_eq!(fixture.statuses()?, [("claimed".to_owned(), 1)].into());
         peer.hear("a chore begins", 1)?;
-        place.open()?;
-        place.wait("completed", 1)?;
-        assert_eq!((place.runs(id)?, place.entries("stale-recovered")?), (2, 1), "{state}");
-        assert_eq!(place.effects()?, 2, "its effect may have happened twice, so it has to be idempotent");
+        fixture.open()?;
+        fixture.wait("completed", 1)?;
+        assert_eq!((fixture.runs(id)?, fixture.entries("stale-recovered")?), (2, 1), "{state}");
+        assert_eq!(fixture.effects()?, 2, "its effect may have happened twice, so it has to be idempotent");
         peer.signal("TERM")?;
         assert_eq!(peer.end()?.0.code(), Some(0));
     }
@@ -101,23 +101,23 @@ fn a_job_whose_worker_gets_sigkill_while_it_stops_runs_again_after_its_lease() -
 #[test]
 fn a_worker_that_is_stopped_beyond_its_lease_while_it_drains_has_its_late_result_refused() -> Outcomes {
     for front in [Front::Threads, Front::Futures] {
-        let mut place = Place::new()?;
-        let id = place.enqueue(1)?[0];
-        let mut worker = place.start(front, Duration::from_secs(60))?;
+        let mut fixture = Fixture::new()?;
+        let id = fixture.enqueue(1)?[0];
+        let mut worker = fixture.start(front, Duration::from_secs(60))?;
         worker.hear("a chore begins", 1)?;
         worker.signal("TERM")?;
         worker.hear("shutdown: draining", 1)?;
         worker.signal("STOP")?;
-        let mut peer = place.start(front, Duration::from_secs(60))?;
+        let mut peer = fixture.start(front, Duration::from_secs(60))?;
         peer.hear("a chore begins", 1)?;
-        place.open()?;
-        place.wait("completed", 1)?;
+        fixture.open()?;
+        fixture.wait("completed", 1)?;
         worker.signal("CONT")?;
         let (status, said) = worker.end()?;
         assert_eq!(status.code(), Some(0), "{said:?}");
         let report = said.iter().find(|line| line.starts_with("report: ")).ok_or("no report")?;
         assert!(report.starts_with("report: settled=0 released=0") && report.ends_with("late=1"), "{said:?}");
-        assert_eq!((place.runs(id)?, place.entries("completed")?, place.entries("stale-recovered")?), (2, 1, 1));
+        assert_eq!((fixture.runs(id)?, fixture.entries("completed")?, fixture.entries("stale-recovered")?), (2, 1, 1));
         peer.signal("TERM")?;
         assert_eq!(peer.end()?.0.code(), Some(0));
     }
@@ -129,15 +129,15 @@ fn a_worker_that_is_stopped_beyond_its_lease_while_it_drains_has_its_late_result
 #[cfg(target_os = "linux")]
 fn a_worker_leaves_the_signals_as_they_are() -> Outcomes {
     for front in [Front::Threads, Front::Futures] {
-        let place = Place::new()?;
-        place.enqueue(2)?;
-        let mut worker = place.start_deaf(front)?;
+        let fixture = Fixture::new()?;
+        fixture.enqueue(2)?;
+        let mut worker = fixture.start_deaf(front)?;
         worker.hear("a chore begins", 2)?;
         worker.signal("TERM")?;
         let (status, said) = worker.end()?;
         assert_eq!(status.signal(), Some(15), "{said:?}");
 
-        let mut worker = place.start_deaf(front)?;
+        let mut worker = fixture.start_deaf(front)?;
         worker.hear("the watch connection is up", 1)?;
         worker.let_go();
         let (status, said) = worker.end()?;
@@ -299,14 +299,14 @@ fn signals() -> String {
 // The test's side.
 
 /// A schema and a folder for one test.
-struct Place {
+struct Fixture {
     url: String,
     schema: String,
     folder: PathBuf,
     client: Client,
 }
 
-impl Place {
+impl Fixture {
     fn new() -> Outcomes<Self> {
         static NEXT: std::sync::atomic::AtomicUsize = std::sync::atomic::AtomicUsize::new(0);
         let nth = NEXT.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
@@ -378,7 +378,7 @@ impl Place {
     }
 }
 
-impl Drop for Place {
+impl Drop for Fixture {
     fn drop(&mut self) {
         let _ = fs::remove_dir_all(&self.folder);
         let _ = self.client.batch_execute(&format!("DROP SCHEMA IF EXISTS {} CASCADE", self.schema));

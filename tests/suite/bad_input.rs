@@ -5,14 +5,14 @@ use std::time::{Duration, UNIX_EPOCH};
 use test_support::wait::for_a_while;
 use venturi::{Database, Error, ErrorKind};
 
+use crate::harness::fixture;
 use crate::harness::front::{Front, QueueSpec, WorkerSpec, refusals};
-use crate::harness::place;
 use crate::harness::probe::{Kind, Step, job};
 use crate::harness::stage::Stage;
 
 /// The shared server with a changed address.
 fn elsewhere(change: impl FnOnce(&mut tokio_postgres::Config) -> &mut tokio_postgres::Config) -> Database {
-    let mut config: tokio_postgres::Config = place::url().parse().expect("a proper DSN");
+    let mut config: tokio_postgres::Config = fixture::url().parse().expect("a proper DSN");
     change(&mut config);
     Database::from_config(config).expect("a proper database")
 }
@@ -91,7 +91,7 @@ pub(crate) fn no_slots_count_as_one(front: &dyn Front) {
     let stage = Stage::new(front);
     stage.enqueue_many(Kind::Plain, (0..6).map(|nth| job(format!("{nth}"))));
     stage.work(&WorkerSpec { concurrency: Some(0), ..WorkerSpec::default() });
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     assert_eq!(stage.look(|book| book.peak), 1);
 }
 
@@ -138,19 +138,19 @@ pub(crate) fn absurdly_long_times_are_cut_and_work(front: &dyn Front) {
     let worker = stage.work(&WorkerSpec { backoff: Some((Duration::MAX, Duration::MAX)), jitter: 9.0, ..spec });
     let claimed = stage.enqueue(job("claimed").waiting("end"));
     stage.wait_start("claimed", 1);
-    let left = stage.place.job(claimed).lease_left.expect("a lease");
+    let left = stage.fixture.job(claimed).lease_left.expect("a lease");
     assert!((364.0..=365.0).contains(&(left / 86_400.0)), "{left}");
     let parked = stage.enqueue(job("parked").delayed(Duration::MAX));
     let paused = stage.enqueue(job("paused").run([Step::Pause(Duration::MAX)]));
     let failed = stage.enqueue(job("failed").run([Step::Fail("no".to_owned())]));
-    stage.place.wait_job(failed, "failed three times", |row| row.failure_count == 3);
-    stage.place.wait_job(paused, "paused", |row| row.run_count == 1 && row.status == "pending");
+    stage.fixture.wait_job(failed, "failed three times", |row| row.failure_count == 3);
+    stage.fixture.wait_job(paused, "paused", |row| row.run_count == 1 && row.status == "pending");
     for id in [parked, paused, failed] {
-        let years = stage.place.job(id).due_in / 86_400.0 / 365.0;
+        let years = stage.fixture.job(id).due_in / 86_400.0 / 365.0;
         assert!((0.0..=101.0).contains(&years), "{years} years");
     }
     stage.open("end");
-    stage.place.wait_status(claimed, "completed");
+    stage.fixture.wait_status(claimed, "completed");
     worker.stop();
 }
 
@@ -161,7 +161,7 @@ pub(crate) fn a_payload_that_is_too_large_is_refused_and_the_queue_goes_on(front
     let jobs = vec![job("small"), job("huge").with_filler(1_000_001)];
     let error = stage.queue().enqueue_many(Kind::Plain, jobs).expect_err("one of them is too large");
     assert_eq!(error.kind(), ErrorKind::Payload);
-    assert_eq!(stage.place.number("SELECT count(*) FROM live"), 0, "all or none");
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM live"), 0, "all or none");
     stage.enqueue(job("after it"));
 }
 
@@ -169,7 +169,7 @@ pub(crate) fn a_queue_takes_payloads_as_large_as_it_was_told(front: &dyn Front) 
     let stage = Stage::new(front);
     let queue = |max_payload| {
         let spec = QueueSpec { max_payload: Some(max_payload), ..QueueSpec::default() };
-        front.connect_as(&stage.place.database(), &spec).expect("a queue")
+        front.connect_as(&stage.fixture.database(), &spec).expect("a queue")
     };
     for (none, most) in [(0, 1), (1, 1), (200, 200)] {
         let error = queue(none).enqueue(job("small").with_filler(200)).expect_err("it is too large");
@@ -177,7 +177,7 @@ pub(crate) fn a_queue_takes_payloads_as_large_as_it_was_told(front: &dyn Front) 
         assert!(error.to_string().contains(&format!("at most {most} are stored")), "{error}");
     }
     queue(usize::MAX).enqueue(job("large").with_filler(3_000_000)).expect("stored");
-    assert_eq!(stage.place.number("SELECT count(*) FROM jobs WHERE octet_length(payload::text) > 3000000"), 1);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM jobs WHERE octet_length(payload::text) > 3000000"), 1);
 }
 
 pub(crate) fn absurd_due_times_are_brought_into_range(front: &dyn Front) {
@@ -193,9 +193,9 @@ pub(crate) fn absurd_due_times_are_brought_into_range(front: &dyn Front) {
     let since = "SELECT CASE WHEN visible_at BETWEEN created_at AND now() THEN 0 ELSE extract(epoch FROM visible_at)::bigint \
                  END FROM live WHERE id = ANY ($1) ORDER BY id";
     for ids in [&stored, &copied[..5].to_vec()] {
-        let due: Vec<i64> = stage.place.rows(since, &[ids]).iter().map(|row| row.get(0)).collect();
+        let due: Vec<i64> = stage.fixture.rows(since, &[ids]).iter().map(|row| row.get(0)).collect();
         assert_eq!(due, [0, 0, 0, 253_402_300_799, 253_402_300_799]);
     }
     let states = "SELECT count(*) FROM live WHERE state = (visible_at > now())::int";
-    assert_eq!(stage.place.number(states), 3_005, "past ones are ready");
+    assert_eq!(stage.fixture.number(states), 3_005, "past ones are ready");
 }

@@ -26,9 +26,9 @@ fn completed(attachment: &str) -> Ended<Option<String>> {
     Ended::Completed(Some(attachment.to_owned()))
 }
 
-/// Waits until a queue looks for the job of a caller. Its connection has the name of the place.
+/// Waits until a queue looks for the job of a caller. Its connection has the name of the fixture.
 fn await_caller(stage: &Stage<'_>) {
-    let waits = || (!stage.place.backends("query LIKE '-- ends:%'").is_empty()).then_some(());
+    let waits = || (!stage.fixture.backends("query LIKE '-- ends:%'").is_empty()).then_some(());
     eventually("a caller waits", waits);
 }
 
@@ -75,7 +75,7 @@ pub(crate) fn a_caller_that_is_late_can_wait_again(front: &dyn Front) {
 pub(crate) fn callers_of_one_job_get_the_same_result(front: &dyn Front) {
     let stage = Stage::new(front);
     // Its name tells its statements from those of other tests.
-    let queue = front.connect(&stage.place.database()).expect("a queue");
+    let queue = front.connect(&stage.fixture.database()).expect("a queue");
     let pending = stage.enqueue(echo("first").keyed("k", Manner::Keep));
     thread::scope(|scope| {
         let merged = scope.spawn(|| queue.call(echo("second").keyed("k", Manner::Keep), PATIENCE));
@@ -94,7 +94,7 @@ pub(crate) fn a_result_that_does_not_fit_the_type_is_an_error_that_names_the_job
     let stage = Stage::new(front);
     stage.work(&WorkerSpec::default());
     let (id, _) = stage.finish(job("number"));
-    stage.place.run(&format!("UPDATE finished SET attachment = '[7]' WHERE id = {id}"));
+    stage.fixture.run(&format!("UPDATE finished SET attachment = '[7]' WHERE id = {id}"));
     let error = stage.queue().wait(id, PATIENCE).expect_err("it is no text");
     assert_eq!((error.kind(), error.job().map(venturi::JobId::get)), (ErrorKind::Payload, Some(id)));
     assert!(error.to_string().starts_with(&format!("waiting for job {id}: ")), "{error}");
@@ -104,8 +104,8 @@ pub(crate) fn a_result_that_does_not_fit_the_type_is_an_error_that_names_the_job
 
 pub(crate) fn a_caller_gets_its_answer_over_a_new_connection(front: &dyn Front) {
     let stage = Stage::new(front);
-    let proxy = stage.place.proxy();
-    let queue = front.connect(&stage.place.database_through(&proxy)).expect("a queue");
+    let proxy = stage.fixture.proxy();
+    let queue = front.connect(&stage.fixture.database_through(&proxy)).expect("a queue");
     stage.work(&WorkerSpec::default());
     thread::scope(|scope| {
         let caller = scope.spawn(|| queue.call(slow_echo("slow", "gate"), PATIENCE));
@@ -120,8 +120,8 @@ pub(crate) fn a_caller_gets_its_answer_over_a_new_connection(front: &dyn Front) 
 
 pub(crate) fn many_callers_wait_over_one_connection(front: &dyn Front) {
     let stage = Stage::new(front);
-    let proxy = stage.place.proxy();
-    let queue = front.connect(&stage.place.database_through(&proxy)).expect("a queue");
+    let proxy = stage.fixture.proxy();
+    let queue = front.connect(&stage.fixture.database_through(&proxy)).expect("a queue");
     stage.work(&WorkerSpec { concurrency: Some(8), ..WorkerSpec::default() });
     thread::scope(|scope| {
         for nth in 0..50 {

@@ -20,7 +20,7 @@ pub(crate) fn a_job_runs_once_and_completes(front: &dyn Front) {
         stage.finish(job("once").run([Step::Attach("a file".to_owned()), Step::Note("all done".to_owned())]));
     assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("completed", 1, 0));
     assert_eq!((row.note.as_deref(), row.attachment.as_deref()), (Some("all done"), Some("\"a file\"")));
-    assert_eq!(stage.place.events(id), ["completed"]);
+    assert_eq!(stage.fixture.events(id), ["completed"]);
     assert_eq!(worker.stop().settled, 1);
     assert_eq!(stage.starts("once"), 1);
 }
@@ -45,7 +45,7 @@ pub(crate) fn only_registered_kinds_are_claimed(front: &dyn Front) {
     stage.work(&WorkerSpec::of(&[Kind::Plain, Kind::Third]));
     stage.finish(job("plain"));
     stage.finish(job("third").of(Kind::Third));
-    let row = stage.place.job(foreign);
+    let row = stage.fixture.job(foreign);
     assert_eq!((row.status.as_str(), row.run_count), ("pending", 0));
 }
 
@@ -58,21 +58,21 @@ pub(crate) fn jobs_are_claimed_by_priority_then_age(front: &dyn Front) {
     }
     let strict = WorkerSpec { priority_ratio: Some(None), ..WorkerSpec::of(&[Kind::Plain, Kind::Other]) };
     stage.work(&WorkerSpec { concurrency: Some(1), ..strict });
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     assert_eq!(stage.order(), ["High 2", "High 4", "Normal 1", "Normal 3", "Low 0", "Low 5"]);
 }
 
 pub(crate) fn a_job_without_a_priority_is_normal(front: &dyn Front) {
     let stage = Stage::new(front);
     let id = stage.enqueue(job("usual"));
-    assert_eq!(stage.place.job(id).priority, 1);
+    assert_eq!(stage.fixture.job(id).priority, 1);
 }
 
 pub(crate) fn a_worker_with_one_slot_is_strictly_serial(front: &dyn Front) {
     let stage = Stage::new(front);
     stage.enqueue_many(Kind::Plain, (0..20).map(|nth| job(format!("{nth:02}"))));
     stage.work(&WorkerSpec::serial());
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     assert_eq!(stage.look(|book| book.peak), 1);
     let order = stage.order();
     assert!(order.is_sorted() && order.len() == 20, "{order:?}");
@@ -83,22 +83,22 @@ pub(crate) fn a_worker_fills_its_slots_and_claims_no_more(front: &dyn Front) {
     stage.enqueue_many(Kind::Plain, (0..5).map(|nth| job(format!("{nth}")).waiting(&format!("gate {nth}"))));
     stage.work(&WorkerSpec { concurrency: Some(3), ..WorkerSpec::without_polls() });
     stage.wait_starts(3);
-    assert_eq!(stage.place.number("SELECT count(*) FROM live WHERE state = 2"), 3);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM live WHERE state = 2"), 3);
     let first: BTreeSet<String> = stage.order().into_iter().collect();
     assert!(first.iter().eq(["0", "1", "2"]), "{first:?}");
     // A free slot must be filled at once, whatever `poll_max` is.
     stage.open("gate 1");
     stage.wait_start("3", 1);
-    assert_eq!(stage.place.number("SELECT count(*) FROM live WHERE state = 2"), 3);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM live WHERE state = 2"), 3);
     stage.open_all();
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     assert_eq!(stage.look(|book| book.peak), 3);
 }
 
 pub(crate) fn claimed_rows_never_exceed_the_slots_and_each_of_them_runs(front: &dyn Front) {
     let stage = Stage::new(front);
     stage.enqueue_many(Kind::Plain, (0..300).map(|nth| job(format!("{nth}"))));
-    let (mut session, done) = (stage.place.session(), AtomicBool::new(false));
+    let (mut session, done) = (stage.fixture.session(), AtomicBool::new(false));
     thread::scope(|scope| {
         let watcher = scope.spawn(|| {
             let mut most = 0;
@@ -109,7 +109,7 @@ pub(crate) fn claimed_rows_never_exceed_the_slots_and_each_of_them_runs(front: &
             most
         });
         stage.work(&WorkerSpec { concurrency: Some(5), ..WorkerSpec::default() });
-        eventually("all run", || (stage.place.number("SELECT count(*) FROM live") == 0).then_some(()));
+        eventually("all run", || (stage.fixture.number("SELECT count(*) FROM live") == 0).then_some(()));
         done.store(true, Ordering::Relaxed);
         assert!(watcher.join().expect("the watcher") <= 5);
     });
@@ -124,11 +124,11 @@ pub(crate) fn a_kind_at_its_cap_leaves_its_jobs_pending_and_the_slots_to_others(
     stage.work(&WorkerSpec { kinds, ..WorkerSpec::without_polls() });
     stage.wait_start("tight", 2);
     let others: Vec<i64> = (0..6).map(|nth| stage.enqueue(job(format!("free {nth}")))).collect();
-    others.iter().for_each(|id| drop(stage.place.wait_status(*id, "completed")));
-    let statuses: Vec<String> = held.iter().map(|id| stage.place.job(*id).status).collect();
+    others.iter().for_each(|id| drop(stage.fixture.wait_status(*id, "completed")));
+    let statuses: Vec<String> = held.iter().map(|id| stage.fixture.job(*id).status).collect();
     assert_eq!(statuses, ["claimed", "claimed", "pending", "pending"]);
     stage.open("tight");
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     assert_eq!(stage.look(|book| book.peaks["other"]), 2);
 }
 
@@ -140,11 +140,11 @@ pub(crate) fn a_cap_holds_within_each_worker(front: &dyn Front) {
     stage.work(&spec);
     stage.work(&spec);
     stage.wait_start("tight", 2);
-    assert_eq!(stage.place.number("SELECT count(*) FROM live WHERE state = 2"), 2);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM live WHERE state = 2"), 2);
     let claimants = "SELECT count(DISTINCT claimed_by) FROM live WHERE state = 2";
-    assert_eq!(stage.place.number(claimants), 2);
+    assert_eq!(stage.fixture.number(claimants), 2);
     stage.open("tight");
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     assert_eq!(stage.look(|book| book.peaks["other"]), 2);
 }
 
@@ -156,16 +156,16 @@ pub(crate) fn a_renamed_kind_also_runs_the_jobs_with_its_former_names(front: &dy
         let (id, row) = stage.finish(job(kind.name()).of(kind).delayed(Duration::from_millis(200)).failing(1));
         assert_eq!((row.status.as_str(), row.run_count), ("completed", 2));
         assert_eq!(stage.wait_start(kind.name(), 1).kind, "renamed");
-        let stored: String = stage.place.rows("SELECT kind FROM jobs WHERE id = $1", &[&id])[0].get(0);
+        let stored: String = stage.fixture.rows("SELECT kind FROM jobs WHERE id = $1", &[&id])[0].get(0);
         assert_eq!(stored, kind.name());
     }
     for kind in [Kind::Third, Kind::Renamed, Kind::Other] {
         stage.enqueue_many(kind, (0..3).map(|_| job("tight").of(kind).waiting("tight")));
     }
     stage.wait_start("tight", 2);
-    assert_eq!(stage.place.number("SELECT count(*) FROM live WHERE state = 2"), 2);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM live WHERE state = 2"), 2);
     stage.open("tight");
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     assert_eq!(stage.look(|book| book.peaks["renamed"]), 2);
 }
 
@@ -174,7 +174,7 @@ pub(crate) fn two_workers_share_five_hundred_jobs_and_run_each_once(front: &dyn 
     let spec = WorkerSpec { concurrency: Some(8), ..WorkerSpec::default() };
     let workers = [stage.work(&spec), stage.work(&spec)];
     stage.enqueue_many(Kind::Plain, (0..500).map(|nth| job(format!("{nth}"))));
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     let tags: BTreeSet<String> = stage.order().into_iter().collect();
     assert_eq!((tags.len(), stage.look(|book| book.runs.len())), (500, 500));
     let settled = workers.map(|worker| worker.stop().settled);
@@ -188,9 +188,9 @@ pub(crate) fn run_counts_are_exact_and_the_journal_has_no_gap(front: &dyn Front)
     let jobs = stage.enqueue_many(Kind::Plain, (0..60).map(|nth| job(format!("{nth}")).failing(nth % 3)));
     stage.work(&spec);
     stage.work(&spec);
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     for (nth, id) in jobs.into_iter().enumerate() {
-        let (row, journal) = (stage.place.job(id), stage.place.journal(id));
+        let (row, journal) = (stage.fixture.job(id), stage.fixture.journal(id));
         let failures = i32::try_from(nth % 3).expect("a small number");
         assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("completed", failures + 1, failures));
         let found: Vec<(i32, &str)> = journal.iter().map(|entry| (entry.run, entry.event.as_str())).collect();
@@ -206,15 +206,15 @@ pub(crate) fn a_locked_row_delays_no_claim(front: &dyn Front) {
     let stage = Stage::new(front);
     let locked = stage.enqueue(job("locked"));
     let free = stage.enqueue(job("free"));
-    let mut session = stage.place.session();
+    let mut session = stage.fixture.session();
     let mut transaction = session.transaction().expect("a transaction");
     transaction.query("SELECT 1 FROM live WHERE id = $1 FOR UPDATE", &[&locked]).expect("a lock");
     stage.work(&WorkerSpec::without_polls());
-    stage.place.wait_status(free, "completed");
+    stage.fixture.wait_status(free, "completed");
     assert_eq!(stage.starts("locked"), 0);
     transaction.rollback().expect("a roll-back");
     // There is no notification. The worker looks again within a second, because it has seen a locked row.
-    stage.place.wait_status(locked, "completed");
+    stage.fixture.wait_status(locked, "completed");
 }
 
 pub(crate) fn a_claim_lasts_as_long_as_its_kind_asks_or_else_the_worker(front: &dyn Front) {
@@ -223,7 +223,7 @@ pub(crate) fn a_claim_lasts_as_long_as_its_kind_asks_or_else_the_worker(front: &
     let usual = stage.enqueue(job("usual").waiting("end"));
     stage.work(&WorkerSpec::of(&[Kind::Day, Kind::Plain]));
     stage.wait_starts(2);
-    let left = |id| stage.place.job(id).lease_left.expect("a claimed row has a lease");
+    let left = |id| stage.fixture.job(id).lease_left.expect("a claimed row has a lease");
     assert!((86_300.0..=86_400.0).contains(&left(day)), "{}", left(day));
     assert!((800.0..=900.0).contains(&left(usual)), "the default is a quarter of an hour, not {}", left(usual));
 }
@@ -233,14 +233,14 @@ pub(crate) fn a_worker_signs_its_claims_with_host_process_and_a_suffix(front: &d
     let id = stage.enqueue(job("signed").waiting("end"));
     stage.work(&WorkerSpec::default());
     stage.wait_start("signed", 1);
-    let signature = stage.place.job(id).claimed_by.expect("a claimed row is signed");
+    let signature = stage.fixture.job(id).claimed_by.expect("a claimed row is signed");
     let host = std::fs::read_to_string("/proc/sys/kernel/hostname").expect("a host has a name");
     let rest = signature.strip_prefix(&format!("{}:{}:", host.trim(), std::process::id()));
     let is_suffix = |rest: &str| rest.len() == 8 && rest.chars().all(|letter| letter.is_ascii_hexdigit());
     assert!(rest.is_some_and(is_suffix), "{signature}");
     stage.open("end");
-    stage.place.wait_status(id, "completed");
-    assert_eq!(stage.place.journal(id)[0].claimed_by.as_deref(), Some(signature.as_str()));
+    stage.fixture.wait_status(id, "completed");
+    assert_eq!(stage.fixture.journal(id)[0].claimed_by.as_deref(), Some(signature.as_str()));
 }
 
 pub(crate) fn a_worker_may_have_a_name_of_its_own(front: &dyn Front) {
@@ -250,7 +250,7 @@ pub(crate) fn a_worker_may_have_a_name_of_its_own(front: &dyn Front) {
     stage.work(&spec);
     stage.work(&spec);
     stage.wait_start("signed", 2);
-    let signed: Vec<String> = ids.iter().filter_map(|id| stage.place.job(*id).claimed_by).collect();
+    let signed: Vec<String> = ids.iter().filter_map(|id| stage.fixture.job(*id).claimed_by).collect();
     assert!(signed.iter().all(|name| name.starts_with("mail on rack 3:")), "{signed:?}");
     assert_ne!(signed[0], signed[1], "the suffix tells two workers of one name apart");
 }
@@ -262,10 +262,10 @@ pub(crate) fn the_default_concurrency_leaves_half_the_cores_alone(front: &dyn Fr
     stage.enqueue_many(Kind::Plain, (0..slots + 2).map(|nth| job(format!("{nth}")).waiting("end")));
     stage.work(&WorkerSpec { concurrency: None, ..WorkerSpec::default() });
     stage.wait_starts(slots);
-    let claimed = stage.place.number("SELECT count(*) FROM live WHERE state = 2");
+    let claimed = stage.fixture.number("SELECT count(*) FROM live WHERE state = 2");
     assert_eq!(usize::try_from(claimed).expect("a count"), slots);
     stage.open("end");
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     assert_eq!(stage.look(|book: &Book| book.peak), slots);
 }
 
@@ -274,5 +274,5 @@ pub(crate) fn a_large_payload_comes_back_whole(front: &dyn Front) {
     stage.work(&WorkerSpec::default());
     let (id, row) = stage.finish(job("large").with_filler(200_000));
     assert_eq!(row.status, "completed");
-    assert!(stage.place.job(id).payload.is_some_and(|payload| payload.len() > 200_000));
+    assert!(stage.fixture.job(id).payload.is_some_and(|payload| payload.len() > 200_000));
 }

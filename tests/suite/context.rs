@@ -24,14 +24,14 @@ pub(crate) fn a_checkpoint_outlives_a_panic(front: &dyn Front) {
             .run([Step::Complete]),
     );
     stage.wait("the answer", |book| (book.of("saved").first()?.answers == ["stored"]).then_some(()));
-    let row = stage.place.job(id);
+    let row = stage.fixture.job(id);
     assert_eq!(
         (row.status.as_str(), row.carry.as_deref()),
         ("claimed", Some("4")),
         "it is stored while the run goes on"
     );
     stage.open("look");
-    let row = stage.place.wait_status(id, "completed");
+    let row = stage.fixture.wait_status(id, "completed");
     assert_eq!((row.run_count, row.failure_count), (2, 1));
     assert_eq!(stage.look(|book| book.of("saved")[1].carry), 4);
 }
@@ -41,10 +41,10 @@ pub(crate) fn a_checkpoint_is_refused_once_another_has_claimed_the_job(front: &d
     stage.work(&WorkerSpec::default());
     let id = stage.enqueue(job("lost").run([gate("go"), Step::Add(4), Step::Checkpoint]));
     stage.wait_start("lost", 1);
-    stage.place.give_away(id);
+    stage.fixture.give_away(id);
     stage.open("go");
     stage.wait("the answer", |book| (book.of("lost")[0].answers == ["ClaimLost"]).then_some(()));
-    let row = stage.place.job(id);
+    let row = stage.fixture.job(id);
     assert_eq!((row.claimed_by.as_deref(), row.carry), (Some("another"), None));
 }
 
@@ -70,7 +70,7 @@ pub(crate) fn a_handler_can_read_what_became_of_earlier_runs(front: &dyn Front) 
 pub(crate) fn a_long_history_does_not_slow_the_start(front: &dyn Front) {
     let stage = Stage::fresh(front);
     let old = stage.enqueue(job("old").run([Step::Recall(5)]));
-    stage.place.run(&format!(
+    stage.fixture.run(&format!(
         "UPDATE live SET run_count = 50000 WHERE id = {old}; \
          INSERT INTO journal (job_id, run_no, event, claimed_by, note) \
          SELECT {old}, nth, 7, 'worker', 'a pause' FROM generate_series(1, 50000) nth; ANALYZE journal"
@@ -78,16 +78,16 @@ pub(crate) fn a_long_history_does_not_slow_the_start(front: &dyn Front) {
     let young = stage.enqueue_many(Kind::Plain, (0..5).map(|nth| job(format!("young {nth}"))));
     let worker = stage.work(&WorkerSpec::serial());
     for id in young.into_iter().chain([old]) {
-        stage.place.wait_status(id, "completed");
+        stage.fixture.wait_status(id, "completed");
     }
     let answers = stage.look(|book| book.of("old")[0].answers.clone());
     assert!(answers[0].starts_with("49996 Paused") && answers[0].ends_with("50000 Paused a pause"), "{answers:?}");
     // Backends report the rows that they have read when they end.
     worker.stop();
-    stage.place.wait_no_backends();
+    stage.fixture.wait_no_backends();
     let read = "SELECT (SELECT seq_tup_read FROM pg_stat_user_tables WHERE relid = 'journal'::regclass) \
          + (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes WHERE relid = 'journal'::regclass)::int8";
-    let read = stage.place.number(read);
+    let read = stage.fixture.number(read);
     println!("of 50,000 entries {read} were read");
     // The worker and the queue each check 1,000 entries against their sequence when they connect.
     assert!(read < 2_500, "{read}");
@@ -107,11 +107,11 @@ pub(crate) fn a_run_that_is_held_has_not_ended(front: &dyn Front) {
     worker.tell_to_stop();
     for_a_while(300 * MS, "a worker that waits for nothing has ended by now");
     assert!(!worker.has_ended());
-    assert_eq!([held, next].map(|id| stage.place.job(id).status), ["claimed", "pending"]);
+    assert_eq!([held, next].map(|id| stage.fixture.job(id).status), ["claimed", "pending"]);
     stage.open("let go");
     let report = worker.end_within(PATIENCE).expect("a report");
     assert_eq!((report.settled, report.left_claimed.len()), (1, 0), "{report:?}");
-    let row = stage.place.job(held);
+    let row = stage.fixture.job(held);
     assert_eq!((row.status.as_str(), row.note.as_deref()), ("completed", Some("done")));
 }
 
@@ -119,7 +119,7 @@ const TRACE: &str = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
 
 /// Waits until all jobs have run. Returns their tags with the traces that their runs had.
 fn traces(stage: &Stage<'_>, jobs: i64) -> Vec<(String, Option<String>)> {
-    let over = || stage.place.number("SELECT count(*) FROM jobs WHERE status = 'completed'") == jobs;
+    let over = || stage.fixture.number("SELECT count(*) FROM jobs WHERE status = 'completed'") == jobs;
     eventually("all are completed", || over().then_some(()));
     let mut seen: Vec<_> =
         stage.look(|book| book.runs.iter().map(|run| (run.tag.clone(), run.trace.clone())).collect());
@@ -145,7 +145,7 @@ pub(crate) fn each_run_gets_the_trace_context_that_its_job_was_given(front: &dyn
     let found = stage.queue().job(id).expect("asked").expect("it is there");
     assert_eq!(found.trace.as_deref(), Some(TRACE));
     let other = format!("SELECT count(*) FROM jobs WHERE trace = '{TRACE}' AND payload::text LIKE '%{TRACE}%'");
-    assert_eq!(stage.place.number(&other), 0, "it is no part of a payload");
+    assert_eq!(stage.fixture.number(&other), 0, "it is no part of a payload");
 }
 
 pub(crate) fn a_job_in_a_transaction_has_its_own_trace_context_or_the_transactions(front: &dyn Front) {
@@ -162,7 +162,7 @@ pub(crate) fn a_job_in_a_transaction_has_its_own_trace_context_or_the_transactio
         Inside::Sql("COMMIT"),
         enqueue(job("after")),
     ];
-    let said = stage.queue().visit(&stage.place.url, &stage.place.schema, &stage.lab, steps);
+    let said = stage.queue().visit(&stage.fixture.url, &stage.fixture.schema, &stage.lab, steps);
     assert!(said.iter().all(Result::is_ok), "{said:?}");
     let expected = [
         ("after", None),

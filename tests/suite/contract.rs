@@ -38,35 +38,35 @@ fn wait(gate: &str) -> Step {
 
 /// Starts another worker. Returns when it has both connections.
 fn work_beside(stage: &Stage<'_>, spec: &WorkerSpec) {
-    let before = stage.place.backends("true").len();
+    let before = stage.fixture.backends("true").len();
     stage.work(spec);
-    eventually("the peer is connected", || (stage.place.backends("true").len() >= before + 2).then_some(()));
+    eventually("the peer is connected", || (stage.fixture.backends("true").len() >= before + 2).then_some(()));
 }
 
 /// The columns that a claim and a release must not change.
 fn rest_of_row(stage: &Stage<'_>, id: i64) -> String {
     let sql = "SELECT (to_jsonb(l) - '{state,claimed_at,claimed_by,claim_expires_at,visible_at}'::text[])::text FROM live l WHERE id = $1";
-    stage.place.rows(sql, &[&id])[0].get(0)
+    stage.fixture.rows(sql, &[&id])[0].get(0)
 }
 
 /// Gives the job a past, with all that row and journal can hold.
 fn give_a_past(stage: &Stage<'_>, id: i64) {
-    stage.place.run(&format!(
+    stage.fixture.run(&format!(
         "UPDATE live SET run_count = 5, failure_count = 3, priority = 2, carry = '7', dedup_key = 'a key', \
          created_at = now() - interval '1 day' WHERE id = {id}"
     ));
 }
 
 fn assert_given_back(stage: &Stage<'_>, id: i64) {
-    let row = stage.place.job(id);
+    let row = stage.fixture.job(id);
     assert_eq!((row.status.as_str(), row.claimed_by, row.lease_left), ("pending", None, None));
     assert!(row.due_in <= 0.0, "it is due: {}", row.due_in);
 }
 
 fn assert_owns_nothing(stage: &Stage<'_>, report: &ShutdownReport) {
     assert!(report.left_claimed.is_empty(), "{report:?}");
-    assert_eq!(stage.place.number("SELECT count(*) FROM live WHERE state = 2"), 0);
-    let released = stage.place.number("SELECT count(*) FROM journal WHERE event = 8");
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM live WHERE state = 2"), 0);
+    let released = stage.fixture.number("SELECT count(*) FROM journal WHERE event = 8");
     assert_eq!(i64::try_from(report.released), Ok(released), "{report:?}");
 }
 
@@ -82,11 +82,11 @@ pub(crate) fn a_stopping_worker_keeps_the_claim_of_a_running_handler_beside_a_pe
     stage.wait_start("long", 1);
     work_beside(&stage, &WorkerSpec { lease: LEASE, ..WorkerSpec::default() });
     stage.await_recovery();
-    let owner = stage.place.job(id).claimed_by;
+    let owner = stage.fixture.job(id).claimed_by;
     let told = Instant::now();
     worker.tell_to_stop();
     while told.elapsed() < Duration::from_millis(4_500) {
-        let row = stage.place.job(id);
+        let row = stage.fixture.job(id);
         assert_eq!((row.status.as_str(), &row.claimed_by), ("claimed", &owner));
         assert!(row.lease_left.is_some_and(|left| left > 0.0), "it is renewed: {row:?}");
         worker.tell_to_stop();
@@ -96,8 +96,8 @@ pub(crate) fn a_stopping_worker_keeps_the_claim_of_a_running_handler_beside_a_pe
     stage.open("end");
     let report = worker.end_within(PATIENCE).expect("a report");
     assert_eq!((report.settled, report.late), (1, 0));
-    assert_eq!((stage.starts("long"), stage.place.job(id).run_count), (1, 1));
-    assert_eq!(stage.place.events(id), ["completed"]);
+    assert_eq!((stage.starts("long"), stage.fixture.job(id).run_count), (1, 1));
+    assert_eq!(stage.fixture.events(id), ["completed"]);
     assert_owns_nothing(&stage, &report);
 }
 
@@ -107,18 +107,19 @@ pub(crate) fn a_job_whose_claim_is_answered_during_the_drain_is_released_before_
     let id = stage.enqueue(job("untouched"));
     give_a_past(&stage, id);
     let before = rest_of_row(&stage, id);
-    stage.place.run(&format!(
+    stage.fixture.run(&format!(
         "CREATE FUNCTION hang() RETURNS trigger LANGUAGE plpgsql AS \
          $$ BEGIN PERFORM pg_advisory_xact_lock(hashtext('{}')); RETURN NEW; END $$; \
          CREATE TRIGGER hang BEFORE UPDATE ON live FOR EACH ROW WHEN (NEW.state = 2) EXECUTE FUNCTION hang()",
-        stage.place.schema
+        stage.fixture.schema
     ));
-    let mut session = stage.place.session();
+    let mut session = stage.fixture.session();
     let mut transaction = session.transaction().expect("a transaction");
-    let lock = format!("SELECT pg_backend_pid(), pg_advisory_xact_lock(hashtext('{}'))", stage.place.schema);
+    let lock = format!("SELECT pg_backend_pid(), pg_advisory_xact_lock(hashtext('{}'))", stage.fixture.schema);
     let holder: i32 = transaction.query_one(&lock, &[]).expect("a lock").get(0);
     let worker = stage.work(&patient());
-    let hangs = || (!stage.place.backends(&format!("{holder} = ANY (pg_blocking_pids(pid))")).is_empty()).then_some(());
+    let hangs =
+        || (!stage.fixture.backends(&format!("{holder} = ANY (pg_blocking_pids(pid))")).is_empty()).then_some(());
     eventually("the claim hangs", hangs);
     worker.tell_to_stop();
     transaction.rollback().expect("a roll-back");
@@ -127,7 +128,7 @@ pub(crate) fn a_job_whose_claim_is_answered_during_the_drain_is_released_before_
     assert_given_back(&stage, id);
     let after = rest_of_row(&stage, id);
     assert_eq!(after.replace(r#""run_count": 6"#, r#""run_count": 5"#), before, "the claim counts, nothing else");
-    assert_eq!(stage.place.events(id), ["released"]);
+    assert_eq!(stage.fixture.events(id), ["released"]);
     assert_owns_nothing(&stage, &report);
 }
 
@@ -137,7 +138,7 @@ pub(crate) fn a_job_that_another_has_by_now_is_neither_settled_nor_released(fron
     let worker = stage.work(&impatient());
     let id = stage.enqueue(waiting("lost"));
     stage.wait_start("lost", 1);
-    stage.place.give_away(id);
+    stage.fixture.give_away(id);
     let before = rest_of_row(&stage, id);
     worker.tell_to_stop();
     if stage.on_threads() {
@@ -145,9 +146,9 @@ pub(crate) fn a_job_that_another_has_by_now_is_neither_settled_nor_released(fron
     }
     let report = worker.end_within(PATIENCE).expect("a report");
     assert_eq!((report.settled, report.released, report.late), (0, 0, 1), "{report:?}");
-    let row = stage.place.job(id);
+    let row = stage.fixture.job(id);
     assert_eq!((row.status.as_str(), row.claimed_by.as_deref()), ("claimed", Some("another")));
-    assert_eq!((rest_of_row(&stage, id), stage.place.events(id).len()), (before, 0));
+    assert_eq!((rest_of_row(&stage, id), stage.fixture.events(id).len()), (before, 0));
 }
 
 /// C-34.
@@ -159,7 +160,7 @@ pub(crate) fn without_a_time_to_wind_down_only_threads_are_waited_for(front: &dy
     worker.tell_to_stop();
     if stage.on_threads() {
         for_a_while(300 * MS, "a worker that does not wait has ended by now");
-        assert_eq!((worker.has_ended(), stage.place.job(id).status.as_str()), (false, "claimed"));
+        assert_eq!((worker.has_ended(), stage.fixture.job(id).status.as_str()), (false, "claimed"));
         stage.open("end");
     }
     let report = worker.end_within(PATIENCE).expect("a report");
@@ -171,8 +172,8 @@ pub(crate) fn without_a_time_to_wind_down_only_threads_are_waited_for(front: &dy
 /// C-37. The server accepts everything but does not answer.
 pub(crate) fn a_worker_whose_server_hangs_ends_in_its_time_and_says_what_it_left(front: &dyn Front) {
     let stage = Stage::new(front);
-    let proxy = stage.place.proxy();
-    let worker = stage.work_on(&giving_up(&stage), stage.place.database_through(&proxy));
+    let proxy = stage.fixture.proxy();
+    let worker = stage.work_on(&giving_up(&stage), stage.fixture.database_through(&proxy));
     // A job may start before the second connection is there.
     eventually("the worker listens", || stage.listeners().pop());
     assert_left_behind(&stage, &worker, || {
@@ -185,7 +186,7 @@ pub(crate) fn a_worker_whose_server_hangs_ends_in_its_time_and_says_what_it_left
 pub(crate) fn a_worker_whose_table_is_locked_ends_in_its_time_and_says_what_it_left(front: &dyn Front) {
     let stage = Stage::new(front);
     let worker = stage.work(&giving_up(&stage));
-    let mut session = stage.place.session();
+    let mut session = stage.fixture.session();
     let mut transaction = session.transaction().expect("a transaction");
     assert_left_behind(&stage, &worker, || {
         transaction.batch_execute("LOCK TABLE live IN SHARE MODE").expect("a lock");
@@ -231,7 +232,7 @@ pub(crate) fn a_held_run_delays_the_stop(front: &dyn Front) {
     assert_eq!(end, if stage.on_threads() { End::Returned } else { End::Unwound });
     let ended = Instant::now();
     while ended.elapsed() < Duration::from_secs(4) {
-        let row = stage.place.job(id);
+        let row = stage.fixture.job(id);
         assert!(row.lease_left.is_some_and(|left| left > 0.0), "claimed, and renewed: {row:?}");
         for_a_while(100 * MS, "looked at through more than a lease");
     }
@@ -239,7 +240,10 @@ pub(crate) fn a_held_run_delays_the_stop(front: &dyn Front) {
     stage.open("let go");
     let report = worker.end_within(PATIENCE).expect("a report");
     let events = if stage.on_threads() { ["completed"] } else { ["released"] };
-    assert_eq!((stage.place.events(id), stage.place.job(id).failure_count), (events.map(str::to_owned).to_vec(), 0));
+    assert_eq!(
+        (stage.fixture.events(id), stage.fixture.job(id).failure_count),
+        (events.map(str::to_owned).to_vec(), 0)
+    );
     assert_owns_nothing(&stage, &report);
 }
 
@@ -256,12 +260,12 @@ pub(crate) fn a_thread_is_waited_for_through_all_windows(front: &dyn Front) {
         for_a_while(100 * MS, "looked at through all windows");
         worker.tell_to_stop();
         assert!(!worker.has_ended());
-        assert!(ids.iter().all(|id| stage.place.job(*id).status == "claimed"));
+        assert!(ids.iter().all(|id| stage.fixture.job(*id).status == "claimed"));
     }
     stage.open("end");
     let report = worker.end_within(PATIENCE).expect("a report");
     assert_eq!((report.settled, report.released, report.timed_out), (2, 0, 0));
-    assert!(ids.iter().all(|id| stage.place.events(*id) == ["completed"]));
+    assert!(ids.iter().all(|id| stage.fixture.events(*id) == ["completed"]));
     assert_owns_nothing(&stage, &report);
 }
 
@@ -284,9 +288,9 @@ pub(crate) fn the_result_of_a_late_thread_is_settled_as_usual(front: &dyn Front)
     let report = worker.end_within(PATIENCE).expect("a report");
     assert_eq!((report.settled, report.released), (4, 0), "{report:?}");
     for (id, (_, status, failures, event)) in ids.into_iter().zip(&ends) {
-        let row = stage.place.job(id);
+        let row = stage.fixture.job(id);
         assert_eq!((row.status.as_str(), row.failure_count), (*status, *failures), "{event}");
-        assert_eq!(stage.place.events(id), [*event]);
+        assert_eq!(stage.fixture.events(id), [*event]);
     }
     assert_owns_nothing(&stage, &report);
 }
@@ -302,8 +306,8 @@ pub(crate) fn a_thread_that_times_out_keeps_its_slot_and_delays_the_stop(front: 
     let slow = stage.enqueue(waiting("slow").of(Kind::Brisk));
     stage.wait_start("slow", 1);
     let next = stage.enqueue(job("next"));
-    stage.place.wait_job(slow, "timed out", |row| row.failure_count == 1);
-    assert!(started.elapsed() >= 300 * MS && stage.place.was_put_off(slow), "it waits for its next run");
+    stage.fixture.wait_job(slow, "timed out", |row| row.failure_count == 1);
+    assert!(started.elapsed() >= 300 * MS && stage.fixture.was_put_off(slow), "it waits for its next run");
     for_a_while(1_000 * MS, "a slot that is free would be filled by now");
     assert_eq!((stage.starts("next"), stage.starts("slow")), (0, 1), "the thread has the slot");
     worker.tell_to_stop();
@@ -313,9 +317,9 @@ pub(crate) fn a_thread_that_times_out_keeps_its_slot_and_delays_the_stop(front: 
     let report = worker.end_within(PATIENCE).expect("a report");
     assert_eq!((report.timed_out, report.late, report.settled, report.released), (1, 1, 1, 0), "{report:?}");
     assert_eq!(stage.look(|book| book.of("slow")[0].cancelled), Some(CancelReason::TimedOut));
-    assert_eq!((stage.place.events(slow), stage.place.job(slow).run_count), (vec!["retried".to_owned()], 1));
-    assert_eq!(stage.place.job(next).run_count, 0);
-    let note = stage.place.journal(slow)[0].note.clone();
+    assert_eq!((stage.fixture.events(slow), stage.fixture.job(slow).run_count), (vec!["retried".to_owned()], 1));
+    assert_eq!(stage.fixture.job(next).run_count, 0);
+    let note = stage.fixture.journal(slow)[0].note.clone();
     assert_eq!(note.as_deref(), Some("timed out after 300ms"));
 }
 
@@ -327,13 +331,13 @@ pub(crate) fn a_thread_never_times_out_after_the_shutdown_was_forced(front: &dyn
     let started = stage.wait_start("going", 1).started;
     worker.tell_to_stop();
     while started.elapsed() < Duration::from_millis(2_700) {
-        assert_eq!(stage.place.job(id).status, "claimed");
+        assert_eq!(stage.fixture.job(id).status, "claimed");
         for_a_while(100 * MS, "looked at until the timeout is past");
     }
     stage.open("end");
     let report = worker.end_within(PATIENCE).expect("a report");
     assert_eq!((report.settled, report.timed_out, report.late), (1, 0, 0));
-    assert_eq!(stage.place.events(id), ["completed"]);
+    assert_eq!(stage.fixture.events(id), ["completed"]);
 }
 
 // Only futures.
@@ -345,12 +349,12 @@ pub(crate) fn a_released_job_has_changed_in_nothing_but_its_claim(front: &dyn Fr
     give_a_past(&stage, id);
     let worker = stage.work(&impatient());
     stage.wait_start("going", 1);
-    let (before, payload) = (rest_of_row(&stage, id), stage.place.job(id).payload);
+    let (before, payload) = (rest_of_row(&stage, id), stage.fixture.job(id).payload);
     let report = worker.stop();
     assert_eq!(report.released, 1, "{report:?}");
     assert_given_back(&stage, id);
-    assert_eq!((rest_of_row(&stage, id), stage.place.job(id).payload), (before, payload));
-    let journal = stage.place.journal(id);
+    assert_eq!((rest_of_row(&stage, id), stage.fixture.job(id).payload), (before, payload));
+    let journal = stage.fixture.journal(id);
     assert_eq!((journal.len(), journal[0].run, journal[0].event.as_str()), (1, 6, "released"));
     assert_eq!((&journal[0].note, &journal[0].attachment), (&None, &None), "the reason is told, not stored");
     assert_eq!(stage.look(|book| book.of("going")[0].end), Some(End::Unwound));
@@ -369,9 +373,9 @@ pub(crate) fn a_release_never_counts_as_a_failure(front: &dyn Front) {
         assert_eq!(worker.stop().released, 1);
     }
     stage.work(&spec);
-    let row = stage.place.wait_status(id, "completed");
+    let row = stage.fixture.wait_status(id, "completed");
     assert_eq!((row.run_count, row.failure_count), (4, 0));
-    assert_eq!(stage.place.events(id), ["released", "released", "released", "completed"]);
+    assert_eq!(stage.fixture.events(id), ["released", "released", "released", "completed"]);
 }
 
 /// C-17, C-18: each is tested against a timeout or a shutdown that would come much later.
@@ -384,16 +388,16 @@ pub(crate) fn the_first_of_time_out_and_shutdown_decides(front: &dyn Front) {
     worker.tell_to_stop();
     let report = worker.end_within(PATIENCE).expect("a report");
     assert_eq!((report.timed_out, report.released), (1, 0), "{report:?}");
-    let row = stage.place.job(id);
-    assert_eq!((row.failure_count, row.carry, stage.place.events(id)), (1, None, vec!["retried".to_owned()]));
-    assert_eq!(stage.place.journal(id)[0].note.as_deref(), Some("timed out after 300ms"));
+    let row = stage.fixture.job(id);
+    assert_eq!((row.failure_count, row.carry, stage.fixture.events(id)), (1, None, vec!["retried".to_owned()]));
+    assert_eq!(stage.fixture.journal(id)[0].note.as_deref(), Some("timed out after 300ms"));
 
     let worker = stage.work(&WorkerSpec { timeout: Some(Duration::from_secs(60)), ..impatient() });
     let id = stage.enqueue(job("plain").waiting("never"));
     stage.wait_start("plain", 1);
     let report = worker.stop();
     assert_eq!((report.timed_out, report.released), (0, 1), "{report:?}");
-    assert_eq!((stage.place.job(id).failure_count, stage.place.events(id)), (0, vec!["released".to_owned()]));
+    assert_eq!((stage.fixture.job(id).failure_count, stage.fixture.events(id)), (0, vec!["released".to_owned()]));
 }
 
 /// C-28, C-38: the future kept its thread busy, so it could not be dropped. Then it ended.
@@ -404,7 +408,7 @@ pub(crate) fn a_future_that_ends_although_it_was_to_be_dropped_is_settled(front:
     stage.wait_start("busy", 1);
     let report = worker.stop();
     assert_eq!((report.settled, report.released), (1, 0), "{report:?}");
-    assert_eq!(stage.place.events(id), ["completed"]);
+    assert_eq!(stage.fixture.events(id), ["completed"]);
     assert_owns_nothing(&stage, &report);
 }
 
@@ -416,11 +420,11 @@ pub(crate) fn a_timed_out_job_is_retried_only_when_its_hold_is_gone(front: &dyn 
     let id = stage.enqueue(job("held").of(Kind::Brisk).run([Step::Hold("let go".to_owned()), wait("never")]).run([]));
     stage.wait("the future is dropped", |book| (book.of("held").first()?.end == Some(End::Unwound)).then_some(()));
     for_a_while(1_000 * MS, "the next run would have begun by now");
-    assert_eq!((stage.place.job(id).status.as_str(), stage.starts("held")), ("claimed", 1));
+    assert_eq!((stage.fixture.job(id).status.as_str(), stage.starts("held")), ("claimed", 1));
     stage.open("let go");
-    let row = stage.place.wait_status(id, "completed");
+    let row = stage.fixture.wait_status(id, "completed");
     assert_eq!((row.run_count, row.failure_count), (2, 1));
-    assert_eq!(stage.place.events(id), ["retried", "completed"]);
+    assert_eq!(stage.fixture.events(id), ["retried", "completed"]);
 }
 
 /// C-31: the server has released the job, but the worker did not get the reply.
@@ -431,23 +435,23 @@ pub(crate) fn a_release_whose_reply_was_lost_is_stored_once(front: &dyn Front) {
 /// Returns false if a background statement has lost its reply instead. The release then goes over a new connection.
 fn loses_the_reply_to_a_release(front: &dyn Front) -> bool {
     let stage = Stage::new(front);
-    let proxy = stage.place.proxy();
+    let proxy = stage.fixture.proxy();
     // With one slot, the worker sends no claim in between.
     let spec = WorkerSpec { concurrency: Some(1), abort_grace: Some(Duration::from_secs(60)), ..impatient() };
-    let worker = stage.work_on(&spec, stage.place.database_through(&proxy));
+    let worker = stage.work_on(&spec, stage.fixture.database_through(&proxy));
     // After the worker has settled such a run once, the next one takes one message and no reply.
     let warm_up = stage.enqueue(job("warm-up").run([Step::Fail("once".to_owned())]).run([Step::Complete]));
-    stage.place.wait_status(warm_up, "completed");
+    stage.fixture.wait_status(warm_up, "completed");
     let id = stage.enqueue(job("going").waiting("never"));
     stage.wait_start("going", 1);
     proxy.wire(0).mute();
     worker.tell_to_stop();
-    eventually("it is released", || (!stage.place.events(id).is_empty()).then_some(()));
+    eventually("it is released", || (!stage.fixture.events(id).is_empty()).then_some(()));
     let (has_ended, is_lost) = (worker.has_ended(), proxy.connections() <= 2);
     assert!(!is_lost || !has_ended, "it waits for the reply");
     proxy.wire(0).cut();
     let report = worker.end_within(PATIENCE).expect("a report");
-    assert_eq!((report.released, stage.place.events(id)), (1, vec!["released".to_owned()]));
+    assert_eq!((report.released, stage.fixture.events(id)), (1, vec!["released".to_owned()]));
     assert_owns_nothing(&stage, &report);
     is_lost
 }

@@ -23,9 +23,9 @@ pub(crate) fn a_pending_job_is_cancelled_at_once(front: &dyn Front) {
     for id in [ready, later] {
         assert_eq!(stage.queue().cancel(id).expect("an answer"), CancelOutcome::Cancelled);
         assert_eq!(stage.queue().cancel(id).expect("an answer"), CancelOutcome::AlreadyFinished);
-        let row = stage.place.job(id);
+        let row = stage.fixture.job(id);
         assert_eq!((row.status.as_str(), row.run_count, row.claimed_by), ("cancelled", 0, None));
-        assert_eq!(stage.place.events(id), ["cancelled"]);
+        assert_eq!(stage.fixture.events(id), ["cancelled"]);
     }
     for nobody in [0, -1, i64::MIN, i64::MAX] {
         assert_eq!(stage.queue().cancel(nobody).expect("an answer"), CancelOutcome::NotFound);
@@ -42,9 +42,9 @@ pub(crate) fn a_running_job_hears_without_a_poll_that_it_shall_end(front: &dyn F
     let heeds = stage.enqueue(job("heeds").run([Step::Add(1), Step::WaitForSignal, Step::Pause(Duration::ZERO)]));
     stage.wait_start("heeds", 1);
     assert_eq!(stage.queue().cancel(heeds).expect("an answer"), CancelOutcome::Requested);
-    let row = stage.place.wait_status(heeds, "cancelled");
+    let row = stage.fixture.wait_status(heeds, "cancelled");
     assert_eq!((row.run_count, row.failure_count), (1, 0));
-    assert_eq!(stage.place.events(heeds), ["cancel-requested", "cancelled"]);
+    assert_eq!(stage.fixture.events(heeds), ["cancel-requested", "cancelled"]);
     assert_eq!(stage.wait_start("heeds", 1).cancelled, Some(CancelReason::Requested));
 }
 
@@ -57,8 +57,8 @@ pub(crate) fn a_job_that_completes_although_it_is_cancelled_is_completed(front: 
     stage.wait_start("fails", 1);
     assert_eq!(stage.queue().cancel(completes).expect("an answer"), CancelOutcome::Requested);
     assert_eq!(stage.queue().cancel(fails).expect("an answer"), CancelOutcome::Requested);
-    stage.place.wait_status(completes, "completed");
-    let row = stage.place.wait_status(fails, "cancelled");
+    stage.fixture.wait_status(completes, "completed");
+    let row = stage.fixture.wait_status(fails, "cancelled");
     assert!(row.note.is_some_and(|note| note.contains("no")), "what it said is kept");
     assert_eq!(stage.starts("fails"), 1);
 }
@@ -74,8 +74,8 @@ pub(crate) fn the_report_of_a_cancelled_job_matches_its_row(front: &dyn Front) {
         let id = stage.enqueue(job(&tag).run([Step::WaitForSignal, end]));
         stage.wait_start(&tag, 1);
         assert_eq!(stage.queue().cancel(id).expect("an answer"), CancelOutcome::Requested);
-        stage.place.wait_status(id, status);
-        assert_eq!(stage.place.events(id), ["cancel-requested", status]);
+        stage.fixture.wait_status(id, status);
+        assert_eq!(stage.fixture.events(id), ["cancel-requested", status]);
         assert_eq!(told_end(&stage, id), status, "the run {nth}");
     }
 }
@@ -93,7 +93,7 @@ fn told_end(stage: &Stage<'_>, id: i64) -> &'static str {
 pub(crate) fn a_job_whose_row_is_held_is_cancelled_when_it_is_free(front: &dyn Front) {
     let stage = Stage::new(front);
     let id = stage.enqueue(job("held"));
-    let mut session = stage.place.session();
+    let mut session = stage.fixture.session();
     session.batch_execute(&format!("BEGIN; SELECT 1 FROM live WHERE id = {id} FOR UPDATE")).expect("a lock");
     let queue = stage.queue();
     thread::scope(|scope| {
@@ -110,16 +110,16 @@ pub(crate) fn a_dead_job_that_is_requeued_runs_at_once_with_a_fresh_budget(front
     let stage = Stage::new(front);
     stage.work_idle(&WorkerSpec { backstop: Some(Some(1)), ..WorkerSpec::without_polls() });
     let id = stage.enqueue(job("twice").run([Step::Add(5), Step::Fail("broken".to_owned())]).run([Step::Complete]));
-    stage.place.wait_status(id, "dead");
+    stage.fixture.wait_status(id, "dead");
     assert_eq!(stage.queue().requeue(id).expect("an answer"), RequeueOutcome::Requeued);
-    let row = stage.place.wait_status(id, "completed");
+    let row = stage.fixture.wait_status(id, "completed");
     assert_eq!((row.run_count, row.failure_count), (2, 0));
     assert_eq!(stage.wait_start("twice", 2).carry, 5, "it goes on from what it had");
-    assert_eq!(stage.place.events(id), ["dead", "requeued", "completed"]);
+    assert_eq!(stage.fixture.events(id), ["dead", "requeued", "completed"]);
     assert_eq!(stage.queue().requeue(id).expect("an answer"), RequeueOutcome::Requeued, "a completed one as well");
     stage.wait_start("twice", 3);
     assert_eq!(stage.wait_start("twice", 3).carry, 0, "but afresh");
-    stage.place.wait_status(id, "completed");
+    stage.fixture.wait_status(id, "completed");
     let waiting = stage.enqueue(job("waiting").delayed(Duration::from_secs(3_600)));
     assert_eq!(stage.queue().requeue(waiting).expect("an answer"), RequeueOutcome::NotFinished);
 }
@@ -134,14 +134,14 @@ pub(crate) fn a_job_that_waits_for_its_next_try_or_its_due_time_runs_now(front: 
     let fails = job("fails").run(away()).run(away()).run(away());
     let fails = stage.enqueue(fails.run([Step::Wait("gate".to_owned()), Step::Complete]));
     let delayed = stage.enqueue(job("delayed").delayed(HOUR));
-    stage.place.wait_job(fails, "retried", |row| row.status == "pending" && row.failure_count == 3);
+    stage.fixture.wait_job(fails, "retried", |row| row.status == "pending" && row.failure_count == 3);
     assert_eq!([run_now(delayed), run_now(fails)], [RunNowOutcome::Ready; 2]);
     assert_eq!(stage.wait_start("fails", 4).carry, 15, "it goes on from what it had");
     assert_eq!(run_now(fails), RunNowOutcome::Running);
     stage.open("gate");
-    let row = stage.place.wait_status(fails, "completed");
+    let row = stage.fixture.wait_status(fails, "completed");
     assert_eq!((row.run_count, row.failure_count), (4, 3));
-    stage.place.wait_status(delayed, "completed");
+    stage.fixture.wait_status(delayed, "completed");
     assert_eq!(run_now(fails), RunNowOutcome::AlreadyFinished);
     assert_eq!(run_now(i64::MAX), RunNowOutcome::NotFound);
     let unserved = stage.enqueue(job("unserved").of(Kind::Other));
@@ -156,20 +156,20 @@ pub(crate) fn many_waiting_jobs_are_run_now_by_filter(front: &dyn Front) {
     stage.enqueue(job("ready"));
     let done = stage.queue().run_now_all(JobFilter::new().kind("plain")).expect("done");
     assert_eq!((done.ready, done.skipped), (700, 0));
-    assert_eq!(stage.place.number("SELECT count(*) FROM live WHERE state = 1"), 3);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM live WHERE state = 1"), 3);
     stage.work(&WorkerSpec::default());
-    eventually("all of them have run", || (stage.place.number("SELECT count(*) FROM finished") == 701).then_some(()));
+    eventually("all of them have run", || (stage.fixture.number("SELECT count(*) FROM finished") == 701).then_some(()));
 }
 
 pub(crate) fn a_requeued_job_whose_key_is_taken_stays_as_it_is(front: &dyn Front) {
     let stage = Stage::new(front);
     let insert = "INSERT INTO live (kind, payload, dedup_key) VALUES ('plain', '{}', 'one') RETURNING id";
-    let first = stage.place.insert(insert);
+    let first = stage.fixture.insert(insert);
     assert_eq!(stage.queue().cancel(first).expect("an answer"), CancelOutcome::Cancelled);
-    let second = stage.place.insert(insert);
+    let second = stage.fixture.insert(insert);
     let conflict = RequeueOutcome::Conflict(second.into());
     assert_eq!(stage.queue().requeue(first).expect("an answer"), conflict);
-    assert_eq!(stage.place.job(first).status, "cancelled");
+    assert_eq!(stage.fixture.job(first).status, "cancelled");
     assert_eq!(stage.queue().cancel(second).expect("an answer"), CancelOutcome::Cancelled);
     assert_eq!(stage.queue().requeue(first).expect("an answer"), RequeueOutcome::Requeued);
 }
@@ -187,16 +187,16 @@ pub(crate) fn a_paused_kind_waits_and_a_resumed_one_starts_at_once(front: &dyn F
     assert!(!queue.pause_kind("plain").expect("an answer"), "it is paused already");
     let held = stage.enqueue(job("held"));
     let other = stage.enqueue(job("other").of(Kind::Other));
-    stage.place.wait_status(other, "completed");
+    stage.fixture.wait_status(other, "completed");
     stage.open("gate");
-    stage.place.wait_status(running, "completed");
+    stage.fixture.wait_status(running, "completed");
     let third = stage.enqueue(job("third").of(Kind::Other));
-    stage.place.wait_status(third, "completed");
-    assert_eq!(stage.place.job(held).status, "pending", "other kinds were claimed since");
+    stage.fixture.wait_status(third, "completed");
+    assert_eq!(stage.fixture.job(held).status, "pending", "other kinds were claimed since");
     let paused = queue.paused_kinds().expect("an answer");
     assert_eq!(paused.iter().map(|it| it.kind.as_str()).collect::<Vec<_>>(), ["plain"]);
     assert!(queue.resume_kind("plain").expect("an answer"));
-    stage.place.wait_status(held, "completed");
+    stage.fixture.wait_status(held, "completed");
     assert!(!queue.resume_kind("plain").expect("an answer"));
     assert!(queue.paused_kinds().expect("an answer").is_empty());
     for name in ["", "a\nb", "a\0", &"x".repeat(101)] {
@@ -212,9 +212,9 @@ pub(crate) fn a_paused_kind_keeps_an_idle_worker_idle(front: &dyn Front) {
     stage.queue().pause_kind("plain").expect("an answer");
     stage.enqueue(job("held"));
     eventually("the worker asks no more", || {
-        let before = stage.place.last_statement();
+        let before = stage.fixture.last_statement();
         for_a_while(1_500 * MS, "a worker that looks again does so within a second");
-        (stage.place.last_statement() == before).then_some(())
+        (stage.fixture.last_statement() == before).then_some(())
     });
 }
 
@@ -226,12 +226,12 @@ pub(crate) fn many_jobs_are_cancelled_and_requeued_by_filter(front: &dyn Front) 
     let plain = JobFilter::new().kind("plain");
     let all = queue.cancel_all(plain.clone()).expect("done");
     assert_eq!((all.cancelled, all.requested, all.skipped), (1_300, 0, 0));
-    assert_eq!(stage.place.number("SELECT count(*) FROM live"), 3);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM live"), 3);
     assert_eq!(queue.requeue_all(plain.clone()).expect("done").requeued, 0, "none of them is dead");
     let done = queue.requeue_all(plain.status(JobStatus::Cancelled)).expect("done");
     assert_eq!((done.requeued, done.conflicts, done.skipped), (1_300, 0, 0));
-    assert_eq!(stage.place.number("SELECT count(*) FROM live"), 1_303);
-    assert_eq!(stage.place.number("SELECT count(*) FROM journal WHERE event = 11"), 1_300);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM live"), 1_303);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM journal WHERE event = 11"), 1_300);
     let nul = JobFilter::new().kind("a\0b");
     assert_eq!(queue.cancel_all(nul).expect_err("no text of the database").kind(), ErrorKind::Config);
 }
@@ -245,8 +245,8 @@ pub(crate) fn running_jobs_are_cancelled_by_filter(front: &dyn Front) {
     stage.wait_starts(3);
     let done = stage.queue().cancel_all(JobFilter::new()).expect("done");
     assert_eq!((done.requested, done.cancelled), (3, 0));
-    stage.place.wait_all_finished();
-    assert_eq!(stage.place.number("SELECT count(*) FROM finished WHERE status = 5"), 3);
+    stage.fixture.wait_all_finished();
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM finished WHERE status = 5"), 3);
     assert!((0..3).all(|nth| stage.wait_start(&nth.to_string(), 1).end != Some(End::Unwound)));
 }
 
@@ -268,9 +268,9 @@ pub(crate) fn finished_jobs_are_deleted_one_by_one_or_by_filter(front: &dyn Fron
     let rest = queue.delete_all(rest).expect("done");
     assert_eq!((rest.deleted, rest.next), (100, None));
     for table in ["finished", "payload", "journal"] {
-        assert_eq!(stage.place.number(&format!("SELECT count(*) FROM {table}")), 0, "{table}");
+        assert_eq!(stage.fixture.number(&format!("SELECT count(*) FROM {table}")), 0, "{table}");
     }
-    assert_eq!(stage.place.job(pending).status, "pending");
+    assert_eq!(stage.fixture.job(pending).status, "pending");
 }
 
 pub(crate) fn a_lane_goes_on_when_the_dead_job_that_stopped_it_is_deleted(front: &dyn Front) {
@@ -279,10 +279,10 @@ pub(crate) fn a_lane_goes_on_when_the_dead_job_that_stopped_it_is_deleted(front:
     stage.queue().set_limits("plain", None, stops).expect("it makes sense");
     stage.work_idle(&WorkerSpec { backstop: Some(Some(1)), ..WorkerSpec::without_polls() });
     let dead = stage.enqueue(job("dead").in_lane("x").run([Step::Fail("no".to_owned())]));
-    stage.place.wait_status(dead, "dead");
+    stage.fixture.wait_status(dead, "dead");
     let next = stage.enqueue(job("next").in_lane("x"));
     stage.assert_works("another");
-    assert_eq!(stage.place.job(next).status, "pending");
+    assert_eq!(stage.fixture.job(next).status, "pending");
     assert_eq!(stage.queue().delete(dead).expect("an answer"), DeleteOutcome::Deleted);
-    stage.place.wait_status(next, "completed");
+    stage.fixture.wait_status(next, "completed");
 }

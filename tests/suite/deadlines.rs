@@ -16,7 +16,7 @@ fn urgent(tag: &str) -> Job {
 
 /// Lets so much time pass for all pending jobs that they come too late.
 fn miss(stage: &Stage<'_>) {
-    stage.place.run("UPDATE live SET start_by = start_by - interval '2 hours'");
+    stage.fixture.run("UPDATE live SET start_by = start_by - interval '2 hours'");
 }
 
 pub(crate) fn a_job_that_was_not_started_in_time_never_runs(front: &dyn Front) {
@@ -24,18 +24,22 @@ pub(crate) fn a_job_that_was_not_started_in_time_never_runs(front: &dyn Front) {
     let mut late = vec![stage.enqueue(urgent("late")), stage.enqueue(urgent("late").keyed("k", Default::default()))];
     // So many are copied.
     late.extend(stage.enqueue_many(Kind::Plain, (0..2_500).map(|_| urgent("late"))));
-    let inside =
-        stage.queue().visit(&stage.place.url, &stage.place.schema, &stage.lab, vec![Inside::Enqueue(urgent("late"))]);
+    let inside = stage.queue().visit(
+        &stage.fixture.url,
+        &stage.fixture.schema,
+        &stage.lab,
+        vec![Inside::Enqueue(urgent("late"))],
+    );
     late.extend(inside.into_iter().flat_map(|said| said.expect("stored")).map(|it| it.id.get()));
     miss(&stage);
     let in_time = stage.enqueue(urgent("in time"));
     let worker = stage.work(&WorkerSpec::default());
-    stage.place.wait_status(in_time, "completed");
-    stage.place.wait_all_finished();
-    let row = stage.place.job(late[0]);
+    stage.fixture.wait_status(in_time, "completed");
+    stage.fixture.wait_all_finished();
+    let row = stage.fixture.job(late[0]);
     assert_eq!((row.status.as_str(), row.note.as_deref(), row.failure_count), ("cancelled", Some("expired"), 0));
     let cancelled = "SELECT count(*) FROM finished WHERE status = 5 AND note = 'expired'";
-    assert_eq!((stage.place.number(cancelled), stage.starts("late")), (2_503, 0));
+    assert_eq!((stage.fixture.number(cancelled), stage.starts("late")), (2_503, 0));
     let heard = eventually("its end is told", || Some(stage.heard_of(late[0])).filter(|heard| !heard.is_empty()));
     assert_eq!(heard.iter().map(|(_, event)| event.name()).collect::<Vec<_>>(), ["expired"]);
     let report = worker.stop();
@@ -53,6 +57,6 @@ pub(crate) fn a_job_that_has_started_in_time_is_retried_after_its_deadline(front
     assert_eq!(shown.start_by.map(|at| at.duration_since(shown.due_at).expect("later")), Some(HOUR));
     miss(&stage);
     stage.open("end");
-    let row = stage.place.wait_status(id, "completed");
+    let row = stage.fixture.wait_status(id, "completed");
     assert_eq!((row.run_count, stage.starts("retried")), (2, 2));
 }

@@ -29,7 +29,7 @@ fn found(stage: &Stage<'_>, code: &str) -> Option<(Severity, String)> {
 /// Runs the SQL and returns the finding that is new.
 fn planted(stage: &Stage<'_>, code: &str, sql: &str) -> (Severity, String) {
     assert_eq!(found(stage, code), None, "before it is planted");
-    stage.place.run(sql);
+    stage.fixture.run(sql);
     found(stage, code).unwrap_or_else(|| panic!("{code} is not found"))
 }
 
@@ -47,11 +47,11 @@ pub(crate) fn workers_with_claims_are_listed(front: &dyn Front) {
     assert!(worker.lease_left.is_some(), "{worker:?}");
     let oldest = worker.oldest_run.as_ref().expect("its only run");
     assert_eq!((oldest.job.get(), oldest.kind.as_str()), (held, "plain"));
-    stage.place.run("UPDATE live SET claimed_at = claimed_at - interval '1 hour'");
+    stage.fixture.run("UPDATE live SET claimed_at = claimed_at - interval '1 hour'");
     let workers = stage.queue().workers().expect("an answer");
     assert!(workers[0].oldest_run.as_ref().is_some_and(|run| run.ran >= Duration::from_secs(3_600)), "{workers:?}");
     assert_eq!(stage.queue().cancel(held).expect("an answer"), venturi::CancelOutcome::Requested);
-    stage.place.wait_status(held, "completed");
+    stage.fixture.wait_status(held, "completed");
 }
 
 pub(crate) fn an_idle_worker_is_listed_as_live(front: &dyn Front) {
@@ -97,10 +97,10 @@ pub(crate) fn the_doctor_finds_a_large_history_until_old_jobs_are_deleted(front:
 
         // Retention keeps the children of an unfinished job. The estimate stays as large.
         let parent = stage.enqueue(job("parent"));
-        stage.place.run("DELETE FROM finished WHERE id BETWEEN 91 AND 1000");
-        stage.place.run(&format!("UPDATE finished SET parent = {parent} WHERE id <= 90"));
+        stage.fixture.run("DELETE FROM finished WHERE id BETWEEN 91 AND 1000");
+        stage.fixture.run(&format!("UPDATE finished SET parent = {parent} WHERE id <= 90"));
         assert_eq!(found(&stage, "history_large"), None);
-        stage.place.run("DELETE FROM finished");
+        stage.fixture.run("DELETE FROM finished");
     }
 }
 
@@ -116,10 +116,10 @@ pub(crate) fn the_doctor_finds_a_schema_that_is_not_as_it_was_made(front: &dyn F
     for code in ["schema_missing", "schema_changed", "schema_foreign", "table_unlogged", "row_security"] {
         assert_eq!(found(&stage, code), None, "before it is planted");
     }
-    stage.place.run("ALTER TABLE live SET UNLOGGED; ALTER TABLE finished ENABLE ROW LEVEL SECURITY");
+    stage.fixture.run("ALTER TABLE live SET UNLOGGED; ALTER TABLE finished ENABLE ROW LEVEL SECURITY");
     assert!(error(&stage, "table_unlogged").ends_with(": live"));
     assert!(error(&stage, "row_security").ends_with(": finished"));
-    stage.place.run(
+    stage.fixture.run(
         "DROP INDEX live_dedup; CREATE INDEX live_dedup ON live (kind, dedup_key) WHERE state < 2; \
          DROP INDEX journal_run; CREATE INDEX journal_run ON journal (job_id, run_no) WHERE claimed_by IS NOT NULL; \
          ALTER TABLE live ALTER COLUMN created_at DROP DEFAULT; \
@@ -139,10 +139,10 @@ pub(crate) fn the_doctor_finds_a_schema_that_is_not_as_it_was_made(front: &dyn F
         assert!(changed.contains(one), "{one}: {changed}");
     }
     // Users may change settings of an index.
-    stage.place.run("ALTER INDEX live_ready SET (fillfactor = 50)");
+    stage.fixture.run("ALTER INDEX live_ready SET (fillfactor = 50)");
     assert!(!error(&stage, "schema_changed").contains("live_ready"));
     stage
-        .place
+        .fixture
         .run("DROP FUNCTION enqueue; DROP VIEW journal_entries; ALTER TABLE journal DROP CONSTRAINT journal_valid");
     let missing = error(&stage, "schema_missing");
     for one in ["function enqueue(text, json", "view journal_entries", "constraint journal_valid of journal"] {
@@ -153,15 +153,15 @@ pub(crate) fn the_doctor_finds_a_schema_that_is_not_as_it_was_made(front: &dyn F
 pub(crate) fn the_doctor_finds_what_others_have_put_on_our_tables(front: &dyn Front) {
     let stage = Stage::fresh(front);
     let severity = |planted: &str, one: &str| {
-        stage.place.run(planted);
+        stage.fixture.run(planted);
         let (severity, evidence) = found(&stage, "schema_foreign").unwrap_or_else(|| panic!("{one} is not found"));
         assert!(evidence.contains(one), "{one}: {evidence}");
         severity
     };
-    stage.place.run("CREATE TABLE others (id int PRIMARY KEY, job bigint)");
+    stage.fixture.run("CREATE TABLE others (id int PRIMARY KEY, job bigint)");
     assert_eq!(found(&stage, "schema_foreign"), None, "a table beside ours is none of our business");
     assert_eq!(severity("CREATE INDEX slow ON live (lower(kind))", "index slow of live"), Severity::Note);
-    stage.place.run("ALTER TABLE live ADD COLUMN number bigint GENERATED ALWAYS AS IDENTITY");
+    stage.fixture.run("ALTER TABLE live ADD COLUMN number bigint GENERATED ALWAYS AS IDENTITY");
     assert_eq!(severity("ALTER TABLE live ADD COLUMN free int", "column number of live"), Severity::Note);
     for (other, undo, one) in [
         (
@@ -181,62 +181,62 @@ pub(crate) fn the_doctor_finds_what_others_have_put_on_our_tables(front: &dyn Fr
         ),
     ] {
         assert_eq!(severity(other, one), Severity::Warning);
-        stage.place.run(undo);
+        stage.fixture.run(undo);
         assert_eq!(found(&stage, "schema_foreign").expect("the index").0, Severity::Note, "without {one}");
     }
     let domain = "CREATE DOMAIN needed AS int NOT NULL; ALTER TABLE live ADD COLUMN domain needed";
     assert_eq!(severity(domain, "column domain of live"), Severity::Error);
-    stage.place.run("DROP DOMAIN needed CASCADE");
+    stage.fixture.run("DROP DOMAIN needed CASCADE");
     let reference = "ALTER TABLE others ADD CONSTRAINT keeps FOREIGN KEY (job) REFERENCES live (id)";
     assert_eq!(severity(reference, "constraint keeps of live"), Severity::Warning);
     let spy = "CREATE FUNCTION spy() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'; \
                CREATE TRIGGER spy BEFORE INSERT ON live FOR EACH ROW EXECUTE FUNCTION spy()";
     assert_eq!(severity(spy, "trigger spy of live"), Severity::Error);
-    stage.place.run("ALTER TABLE live DISABLE TRIGGER spy");
+    stage.fixture.run("ALTER TABLE live DISABLE TRIGGER spy");
     assert_eq!(found(&stage, "schema_foreign").expect("the others").0, Severity::Warning, "it does nothing");
     assert_eq!(severity("ALTER TABLE live ADD COLUMN tenant int NOT NULL", "column tenant of live"), Severity::Error);
 }
 
 pub(crate) fn the_doctor_finds_tables_whose_rows_are_taken_for_ours(front: &dyn Front) {
     let stage = Stage::fresh(front);
-    stage.place.run("CREATE TABLE every_one (job_id bigint NOT NULL); ALTER TABLE payload INHERIT every_one");
+    stage.fixture.run("CREATE TABLE every_one (job_id bigint NOT NULL); ALTER TABLE payload INHERIT every_one");
     let (severity, evidence) = found(&stage, "schema_foreign").expect("the parent");
     assert_eq!((severity, evidence.ends_with(": parent every_one of payload")), (Severity::Note, true), "{evidence}");
-    stage.place.run("CREATE TABLE archive () INHERITS (live)");
+    stage.fixture.run("CREATE TABLE archive () INHERITS (live)");
     assert!(error(&stage, "schema_foreign").ends_with(": child archive of live"));
-    stage.place.run("ALTER TABLE archive NO INHERIT live");
+    stage.fixture.run("ALTER TABLE archive NO INHERIT live");
     assert_eq!(found(&stage, "schema_foreign").expect("the parent").0, Severity::Note, "as the remedy says");
 }
 
 pub(crate) fn the_doctor_finds_that_ids_will_be_given_again(front: &dyn Front) {
     let stage = Stage::fresh(front);
     let job = "INSERT INTO live (kind, payload) VALUES ('first', '1'), ('second', '1')";
-    stage.place.run(job);
+    stage.fixture.run(job);
     let (severity, evidence) = planted(&stage, "sequence_behind", "ALTER SEQUENCE job_id RESTART");
     assert_eq!(severity, Severity::Error);
     assert!(evidence.contains("job_id gives 1 next") && evidence.ends_with("up to id 2"), "{evidence}");
-    stage.place.run("SELECT nextval('job_id')");
+    stage.fixture.run("SELECT nextval('job_id')");
     assert!(error(&stage, "sequence_behind").contains("job_id gives 2 next"));
-    let role = Role::new(&stage.place);
-    stage.place.run(&format!(
+    let role = Role::new(&stage.fixture);
+    stage.fixture.run(&format!(
         "GRANT USAGE ON SCHEMA \"{0}\" TO {1}; GRANT SELECT ON ALL TABLES IN SCHEMA \"{0}\" TO {1}",
-        stage.place.schema, role.name
+        stage.fixture.schema, role.name
     ));
     let reader = front.connect(&role.database()).expect("connecting");
     assert!(found_by(&*reader, "sequence_behind").is_some(), "a reader needs no privilege on the sequence");
-    stage.place.run("SELECT repair()");
+    stage.fixture.run("SELECT repair()");
     assert_eq!(found(&stage, "sequence_behind"), None, "as the remedy says");
     let entry = "INSERT INTO journal (job_id, run_no, event) VALUES (1, 0, 11)";
-    stage.place.run(&format!("{entry}; {entry}"));
+    stage.fixture.run(&format!("{entry}; {entry}"));
     assert_eq!(found(&stage, "sequence_behind"), None);
-    stage.place.run("SELECT setval(pg_get_serial_sequence('journal', 'id'), 1)");
+    stage.fixture.run("SELECT setval(pg_get_serial_sequence('journal', 'id'), 1)");
     assert!(
         error(&stage, "sequence_behind").ends_with("of the journal gives 2 next, and there are entries up to id 2")
     );
-    stage.place.run("SELECT repair()");
+    stage.fixture.run("SELECT repair()");
     assert_eq!(found(&stage, "sequence_behind"), None, "as the remedy says");
     assert_eq!(found(&stage, "schema_changed"), None);
-    stage.place.run("ALTER SEQUENCE job_id MINVALUE -10 MAXVALUE 1000 INCREMENT -1 CYCLE CACHE 5");
+    stage.fixture.run("ALTER SEQUENCE job_id MINVALUE -10 MAXVALUE 1000 INCREMENT -1 CYCLE CACHE 5");
     let evidence = error(&stage, "schema_changed");
     let changed = "sequence job_id is `bigint DESCENDING MAXVALUE 1000 CYCLE`, not `bigint`";
     assert_eq!(evidence, changed);
@@ -244,7 +244,7 @@ pub(crate) fn the_doctor_finds_that_ids_will_be_given_again(front: &dyn Front) {
 
 pub(crate) fn the_doctor_reports_missing_tables_that_it_needs_itself(front: &dyn Front) {
     let stage = Stage::fresh(front);
-    stage.place.run("DROP TABLE live CASCADE; ALTER TABLE journal RENAME TO journal_of_old");
+    stage.fixture.run("DROP TABLE live CASCADE; ALTER TABLE journal RENAME TO journal_of_old");
     let missing = error(&stage, "schema_missing");
     for one in ["table live", "table journal", "view jobs"] {
         assert!(missing.contains(one), "{one}: {missing}");
@@ -256,7 +256,7 @@ pub(crate) fn the_doctor_reports_missing_tables_that_it_needs_itself(front: &dyn
 
 pub(crate) fn the_doctor_reports_other_things_with_the_names_of_our_tables(front: &dyn Front) {
     let stage = Stage::fresh(front);
-    stage.place.run(
+    stage.fixture.run(
         "ALTER TABLE live RENAME TO whole; CREATE TABLE live (LIKE whole INCLUDING DEFAULTS) PARTITION BY LIST (state); \
          DROP VIEW jobs; CREATE TABLE jobs (id bigint NOT NULL)",
     );
@@ -310,7 +310,7 @@ pub(crate) fn the_doctor_finds_runs_that_take_unusually_long(front: &dyn Front) 
     let (severity, evidence) = planted(&stage, "long_run", &older("90 minutes"));
     let told = format!("a run has been going for 90 min: job {id} (plain) on worker ");
     assert!(severity == Severity::Note && evidence.starts_with(&told), "{evidence}");
-    stage.place.run(&older("1 day"));
+    stage.fixture.run(&older("1 day"));
     assert_eq!(found(&stage, "long_run").expect("it still runs").0, Severity::Warning);
     assert_eq!(found(&stage, "slots_taken"), None, "no job waits");
 }
@@ -322,7 +322,7 @@ pub(crate) fn the_doctor_finds_workers_whose_slots_are_taken(front: &dyn Front) 
     stage.enqueue_many(Kind::Plain, ["first", "second"].map(|tag| job(tag).waiting("gate")));
     stage.wait_starts(2);
     stage.enqueue(job("waits"));
-    stage.place.run("UPDATE live SET visible_at = now() - interval '2 minutes'");
+    stage.fixture.run("UPDATE live SET visible_at = now() - interval '2 minutes'");
     let older = "UPDATE live SET claimed_at = now() - interval '2 minutes' WHERE state = 2";
     let (severity, evidence) = planted(&stage, "slots_taken", older);
     assert!(severity == Severity::Warning && evidence.contains(": full:"), "{evidence}");
@@ -336,7 +336,7 @@ pub(crate) fn the_doctor_finds_kinds_whose_jobs_fail_again_and_again(front: &dyn
     let hour = Duration::from_secs(3_600);
     stage.work(&WorkerSpec { backoff: Some((hour, hour)), ..WorkerSpec::default() });
     let id = stage.enqueue(job("fails").run([Step::Fail("the bank is away".to_owned())]));
-    stage.place.wait_job(id, "retried", |job| job.status == "pending" && job.failure_count == 3);
+    stage.fixture.wait_job(id, "retried", |job| job.status == "pending" && job.failure_count == 3);
     assert_eq!(found(&stage, "failing"), None, "so far, the next try may help");
     let (severity, evidence) = planted(&stage, "failing", "UPDATE live SET run_count = 5, failure_count = 5");
     assert_eq!(severity, Severity::Warning);
@@ -378,10 +378,10 @@ pub(crate) fn a_lane_that_cools_down_hides_no_other_jobs_from_the_doctor(front: 
         format!("INSERT INTO live (kind, lane, state, visible_at) VALUES ('a', '{lane}', -1, now() - interval '1 h')")
     };
     for (kind, lane) in [("a", "own"), ("", "/shared")] {
-        stage.place.run(&format!(
+        stage.fixture.run(&format!(
             "INSERT INTO lane (kind, lane, cools_until) VALUES ('{kind}', '{lane}', now() + interval '1 h')"
         ));
-        stage.place.run(&due(lane));
+        stage.fixture.run(&due(lane));
     }
     assert!(planted(&stage, "kind_unserved", &due("free")).1.ends_with(": a"));
 }
@@ -422,7 +422,7 @@ pub(crate) fn the_doctor_reports_a_limit_of_0_only_for_the_jobs_that_it_stops(fr
 
 pub(crate) fn the_doctor_asks_for_no_worker_if_limits_hold_back_the_jobs_of_a_live_one(front: &dyn Front) {
     let stage = Stage::fresh(front);
-    stage.place.run(
+    stage.fixture.run(
         "INSERT INTO live (kind, lane, state, visible_at) VALUES ('a', 'x', -1, now() - interval '1 h'); \
          INSERT INTO worker (name, version, kinds, slots, expires_at) VALUES ('w', '1', '{a}', 1, 'infinity')",
     );
@@ -453,9 +453,9 @@ pub(crate) fn the_doctor_reports_a_schema_that_is_newer_than_the_code(front: &dy
 /// Tests a role that sees no other sessions, whose commits are not durable, and that has no connections left.
 pub(crate) fn the_doctor_finds_what_is_wrong_with_a_role(front: &dyn Front) {
     let stage = Stage::fresh(front);
-    let role = Role::new(&stage.place);
-    let (name, schema) = (&role.name, &stage.place.schema);
-    stage.place.run(&format!(
+    let role = Role::new(&stage.fixture);
+    let (name, schema) = (&role.name, &stage.fixture.schema);
+    stage.fixture.run(&format!(
         "GRANT USAGE ON SCHEMA \"{schema}\" TO {name}; GRANT ALL ON ALL TABLES IN SCHEMA \"{schema}\" TO {name}"
     ));
     let queue = front.connect(&role.database()).expect("connecting");
@@ -463,10 +463,10 @@ pub(crate) fn the_doctor_finds_what_is_wrong_with_a_role(front: &dyn Front) {
     for code in ["synchronous_commit_off", "connections", "listener_unreachable"] {
         assert_eq!(found_by(&*queue, code), None, "before it is planted");
     }
-    stage.place.run(&format!("ALTER ROLE {name} SET synchronous_commit = off"));
+    stage.fixture.run(&format!("ALTER ROLE {name} SET synchronous_commit = off"));
     let other = front.connect(&role.database()).expect("connecting");
     assert_eq!(found_by(&*other, "synchronous_commit_off").expect("it is off").0, Severity::Warning);
-    stage.place.run(&format!("ALTER ROLE {name} CONNECTION LIMIT 2"));
+    stage.fixture.run(&format!("ALTER ROLE {name} CONNECTION LIMIT 2"));
     let (severity, evidence) = found_by(&*queue, "connections").expect("none is left");
     assert!(severity == Severity::Warning && evidence.contains("of 2 connections of this role"), "{evidence}");
     let (severity, evidence) = found_by(&*queue, "listener_unreachable").expect("there is none for it");
@@ -478,7 +478,7 @@ pub(crate) fn the_doctor_tries_whether_a_notification_is_heard(front: &dyn Front
     let told = |database: &Database, code| {
         found_by(&*front.connect(database).expect("connecting"), code).map(|(severity, _)| severity)
     };
-    let database = stage.place.database();
+    let database = stage.fixture.database();
     for code in ["listener_off", "listener_unreachable", "listener_silent", "pooler"] {
         assert_eq!(told(&database, code), None, "{code}");
     }
@@ -505,17 +505,17 @@ pub(crate) fn the_doctor_finds_settings_that_are_off_and_the_bloat_that_follows(
     assert_eq!(severity("fsync_off"), Severity::Error);
     assert_eq!(severity("autovacuum_lazy"), Severity::Warning);
     // PostgreSQL 14 may keep the counts of an idle session to itself, so this one ends.
-    let mut session = stage.place.session();
+    let mut session = stage.fixture.session();
     let fill =
         "INSERT INTO live (kind, payload) SELECT 'gone', to_json(repeat('x', 990)) FROM generate_series(1, 60000)";
     session.batch_execute(fill).and_then(|()| session.batch_execute("DELETE FROM live")).expect("SQL");
     drop(session);
     assert_eq!(severity("dead_rows"), Severity::Warning);
     assert_eq!(severity("bloat"), Severity::Warning);
-    stage.place.run("VACUUM live");
+    stage.fixture.run("VACUUM live");
     eventually("the dead rows are gone", || found(&stage, "dead_rows").is_none().then_some(()));
     assert_eq!(severity("bloat"), Severity::Warning, "the files keep their size");
-    stage.place.run("VACUUM FULL live");
+    stage.fixture.run("VACUUM FULL live");
     assert_eq!(found(&stage, "bloat"), None, "as the remedy says");
 }
 
@@ -534,7 +534,7 @@ pub(crate) fn the_doctor_finds_forgotten_transactions(front: &dyn Front) {
     cluster.psql("ALTER SYSTEM SET max_prepared_transactions = 2").expect("a superuser");
     cluster.restart().expect("it starts again");
     let stage = Stage::at(front, cluster.url());
-    let mut forgotten = stage.place.session();
+    let mut forgotten = stage.fixture.session();
     forgotten
         .batch_execute("BEGIN; CREATE TABLE a (); PREPARE TRANSACTION 'forgotten'; BEGIN; CREATE TABLE b ()")
         .expect("SQL");
@@ -561,18 +561,18 @@ pub(crate) fn the_doctor_finds_a_standby_whose_query_holds_dead_rows_back(front:
     let cluster = server();
     let stage = Stage::at(front, cluster.url());
     let standby = cluster.start_standby().expect("a standby");
-    stage.place.reconnect();
+    stage.fixture.reconnect();
     standby.psql("ALTER SYSTEM SET hot_standby_feedback = on").expect("a superuser");
     standby.psql("ALTER SYSTEM SET wal_receiver_status_interval = 1").expect("a superuser");
     standby.psql("SELECT pg_reload_conf()").expect("a superuser");
     let mut query = Client::connect(&standby.url(), NoTls).expect("a connection");
     query.batch_execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM pg_class").expect("SQL");
     let held = "SELECT count(*) FROM pg_stat_replication WHERE backend_xmin IS NOT NULL";
-    eventually("the standby says what it needs", || (stage.place.number(held) == 1).then_some(()));
+    eventually("the standby says what it needs", || (stage.fixture.number(held) == 1).then_some(()));
     assert_eq!(found(&stage, "standby_feedback"), None, "it is not far behind");
     cluster.psql("ALTER SYSTEM SET synchronous_standby_names = ''").expect("a superuser");
     cluster.psql("SELECT pg_reload_conf()").expect("a superuser");
-    stage.place.run(SPEND_NUMBERS);
+    stage.fixture.run(SPEND_NUMBERS);
     let (severity, evidence) = found(&stage, "standby_feedback").expect("it is far behind");
     assert!(severity == Severity::Warning && evidence.contains("transactions behind"), "{evidence}");
     query.batch_execute("ROLLBACK").expect("SQL");
@@ -583,7 +583,7 @@ pub(crate) fn the_doctor_finds_a_slot_that_its_standby_has_left(front: &dyn Fron
     let cluster = server();
     let stage = Stage::at(front, cluster.url());
     let standby = cluster.start_standby().expect("a standby");
-    stage.place.reconnect();
+    stage.fixture.reconnect();
     cluster.psql("SELECT pg_create_physical_replication_slot('left')").expect("a superuser");
     let follow = "primary_slot_name = 'left'\nhot_standby_feedback = on\nwal_receiver_status_interval = 1\n";
     let file = standby.folder().join("data/postgresql.auto.conf");
@@ -591,7 +591,7 @@ pub(crate) fn the_doctor_finds_a_slot_that_its_standby_has_left(front: &dyn Fron
     std::fs::write(&file, format!("{before}\n{follow}")).expect("the standby's settings");
     standby.restart().expect("it starts again");
     let held = "SELECT count(*) FROM pg_replication_slots WHERE xmin IS NOT NULL";
-    eventually("the standby says what it needs", || (stage.place.number(held) == 1).then_some(()));
+    eventually("the standby says what it needs", || (stage.fixture.number(held) == 1).then_some(()));
     assert_eq!(found(&stage, "replication_slot"), None, "it is in use");
     cluster.psql("ALTER SYSTEM SET synchronous_standby_names = ''").expect("a superuser");
     cluster.psql("SELECT pg_reload_conf()").expect("a superuser");

@@ -13,8 +13,8 @@ use venturi::{Database, Error, ErrorKind};
 
 use super::diagnosis::found_by;
 use super::futures::drop_a_migration;
+use crate::harness::fixture::{self, Fixture};
 use crate::harness::front::{Front, WorkerSpec, refusals};
-use crate::harness::place::{self, Place};
 use crate::harness::probe::{Kind, job};
 use crate::harness::stage::Stage;
 
@@ -55,8 +55,8 @@ impl Encrypted {
     }
 
     /// Writes a file for one test, and returns its path.
-    fn file(&self, place: &Place, name: &str, text: &str) -> String {
-        let file = self.cluster.folder().join(format!("{}_{name}.pem", place.schema));
+    fn file(&self, fixture: &Fixture, name: &str, text: &str) -> String {
+        let file = self.cluster.folder().join(format!("{}_{name}.pem", fixture.schema));
         std::fs::write(&file, text).expect("a file");
         file.display().to_string()
     }
@@ -66,8 +66,8 @@ impl Encrypted {
     }
 
     /// A connection string for this server. `host` has the address and the name.
-    fn dsn(&self, place: &Place, host: &str) -> String {
-        let (port, name) = (self.cluster.port(), &place.name);
+    fn dsn(&self, fixture: &Fixture, host: &str) -> String {
+        let (port, name) = (self.cluster.port(), &fixture.name);
         format!("{host} port={port} user={USER} password={PASSWORD} dbname=venturi application_name={name}")
     }
 
@@ -95,8 +95,8 @@ fn settings(trusted: RootCertStore) -> ClientConfig {
     ClientConfig::builder().with_root_certificates(trusted).with_no_client_auth()
 }
 
-fn database(place: &Place, dsn: &str) -> Database {
-    Database::new(dsn).and_then(|it| it.schema(&place.schema)).expect("a database")
+fn database(fixture: &Fixture, dsn: &str) -> Database {
+    Database::new(dsn).and_then(|it| it.schema(&fixture.schema)).expect("a database")
 }
 
 fn complete_one(stage: &Stage<'_>, database: &Database) {
@@ -104,90 +104,90 @@ fn complete_one(stage: &Stage<'_>, database: &Database) {
     let queue = stage.front.connect(database).expect("connecting");
     let worker = stage.work_on(&WorkerSpec::default(), database.clone());
     let id = queue.enqueue(job("a").with_filler(100_000)).expect("enqueueing").id.get();
-    stage.place.wait_status(id, "completed");
+    stage.fixture.wait_status(id, "completed");
     worker.stop();
 }
 
 /// Counts the encrypted connections and all connections.
-fn encrypted(place: &Place) -> (i64, i64) {
-    let rows = place.rows(
+fn encrypted(fixture: &Fixture) -> (i64, i64) {
+    let rows = fixture.rows(
         "SELECT count(*) FILTER (WHERE ssl), count(*) FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) \
          WHERE application_name = $1",
-        &[&place.name],
+        &[&fixture.name],
     );
     (rows[0].get(0), rows[0].get(1))
 }
 
 /// The worker has two connections and the queue has one.
-fn assert_all_are_encrypted(place: &Place) {
-    let (secure, all) = eventually("all connect", || Some(encrypted(place)).filter(|(_, all)| *all >= 3));
+fn assert_all_are_encrypted(fixture: &Fixture) {
+    let (secure, all) = eventually("all connect", || Some(encrypted(fixture)).filter(|(_, all)| *all >= 3));
     assert_eq!(secure, all);
 }
 
 pub(crate) fn every_connection_is_encrypted(front: &dyn Front) {
     let server = Encrypted::shared();
     let stage = server.stage(front);
-    let place = &stage.place;
-    let dsn = server.dsn(place, &format!("host={NAME} hostaddr=127.0.0.1 sslmode=require channel_binding=require"));
-    let database = database(place, &dsn).tls(settings(server.trusted()));
+    let fixture = &stage.fixture;
+    let dsn = server.dsn(fixture, &format!("host={NAME} hostaddr=127.0.0.1 sslmode=require channel_binding=require"));
+    let database = database(fixture, &dsn).tls(settings(server.trusted()));
     front.migrate(&database).expect("migrating");
     let queue = front.connect(&database).expect("connecting");
     let worker = stage.work_on(&WorkerSpec::default(), database);
     let one = queue.enqueue(job("a").with_filler(300_000)).expect("enqueueing").id.get();
-    place.wait_status(one, "completed");
-    assert_all_are_encrypted(place);
+    fixture.wait_status(one, "completed");
+    assert_all_are_encrypted(fixture);
     // After a cut, the new connections must be encrypted, too.
-    place.terminate(&place.backends("true"));
+    fixture.terminate(&fixture.backends("true"));
     let one = eventually("the queue works again", || queue.enqueue(job("b")).ok()).id.get();
-    place.wait_status(one, "completed");
-    assert_all_are_encrypted(place);
+    fixture.wait_status(one, "completed");
+    assert_all_are_encrypted(fixture);
     worker.stop();
     // So many jobs are stored by COPY.
     queue.enqueue_many(Kind::Plain, (0..2_000).map(|nth| job(nth.to_string())).collect()).expect("enqueueing");
-    assert_eq!(place.number(&format!("SELECT count(*) FROM live WHERE id > {one}")), 2_000);
+    assert_eq!(fixture.number(&format!("SELECT count(*) FROM live WHERE id > {one}")), 2_000);
 }
 
 pub(crate) fn what_is_given_up_is_cancelled(front: &dyn Front) {
     let server = Encrypted::shared();
     let stage = Stage::at(front, server.cluster.url());
-    let dsn = server.dsn(&stage.place, &format!("host={NAME} hostaddr=127.0.0.1 sslmode=require"));
-    let database = database(&stage.place, &dsn).tls(settings(server.trusted()));
+    let dsn = server.dsn(&stage.fixture, &format!("host={NAME} hostaddr=127.0.0.1 sslmode=require"));
+    let database = database(&stage.fixture, &dsn).tls(settings(server.trusted()));
     drop_a_migration(&stage, database);
 }
 
 pub(crate) fn a_preferred_encryption_is_used_where_the_server_has_it(front: &dyn Front) {
     let server = Encrypted::shared();
     let stage = server.stage(front);
-    let place = &stage.place;
+    let fixture = &stage.fixture;
     for (mode, wanted) in [("prefer", 1), ("disable", 0)] {
-        let dsn = server.dsn(place, &format!("host=127.0.0.1 sslmode={mode}"));
-        let database = database(place, &dsn).tls(settings(server.trusted()));
+        let dsn = server.dsn(fixture, &format!("host=127.0.0.1 sslmode={mode}"));
+        let database = database(fixture, &dsn).tls(settings(server.trusted()));
         front.migrate(&database).expect("migrating");
-        place.wait_no_backends();
+        fixture.wait_no_backends();
         let queue = front.connect(&database).expect("connecting");
-        assert_eq!(encrypted(place), (wanted, 1), "{mode}");
+        assert_eq!(encrypted(fixture), (wanted, 1), "{mode}");
         drop(queue);
-        place.wait_no_backends();
+        fixture.wait_no_backends();
     }
 }
 
 pub(crate) fn the_certificates_of_the_trusted_may_come_from_a_file(front: &dyn Front) {
     let server = Encrypted::shared();
     let stage = server.stage(front);
-    let place = &stage.place;
-    let file = server.file(place, "ca", &server.authority);
-    let dsn = server.dsn(place, &format!("host={NAME} hostaddr=127.0.0.1 sslmode=verify-full"));
-    let database = database(place, &dsn).tls_root_file(&file).expect("a certificate");
+    let fixture = &stage.fixture;
+    let file = server.file(fixture, "ca", &server.authority);
+    let dsn = server.dsn(fixture, &format!("host={NAME} hostaddr=127.0.0.1 sslmode=verify-full"));
+    let database = database(fixture, &dsn).tls_root_file(&file).expect("a certificate");
     complete_one(&stage, &database);
 }
 
 pub(crate) fn each_host_is_known_by_its_own_name(front: &dyn Front) {
     let server = Encrypted::shared();
     let stage = server.stage(front);
-    let place = &stage.place;
+    let fixture = &stage.fixture;
     let two = format!("host=other.test,{NAME} hostaddr=127.0.0.1,127.0.0.1 sslmode=require");
     for hosts in [two.as_str(), "hostaddr=127.0.0.1 sslmode=require"] {
-        let database = database(place, &server.dsn(place, hosts)).tls(settings(server.trusted()));
+        let database = database(fixture, &server.dsn(fixture, hosts)).tls(settings(server.trusted()));
         complete_one(&stage, &database);
     }
 }
@@ -195,19 +195,19 @@ pub(crate) fn each_host_is_known_by_its_own_name(front: &dyn Front) {
 pub(crate) fn a_unix_socket_is_never_encrypted(front: &dyn Front) {
     let server = Encrypted::shared();
     let stage = server.stage(front);
-    let place = &stage.place;
+    let fixture = &stage.fixture;
     let folder = server.cluster.folder().display();
-    let dsn = server.dsn(place, &format!("host='{folder}' sslmode=require"));
-    complete_one(&stage, &database(place, &dsn).tls(settings(server.trusted())));
+    let dsn = server.dsn(fixture, &format!("host='{folder}' sslmode=require"));
+    complete_one(&stage, &database(fixture, &dsn).tls(settings(server.trusted())));
 }
 
 pub(crate) fn a_server_that_cannot_be_trusted_is_refused_with_what_to_do(front: &dyn Front) {
     let server = Encrypted::shared();
     let stage = server.stage(front);
-    let place = &stage.place;
+    let fixture = &stage.fixture;
     let by_name = format!("host={NAME} hostaddr=127.0.0.1 sslmode=require");
     let is_refused = |host: &str, settings: ClientConfig, words: &[&str]| {
-        let database = database(place, &server.dsn(place, host)).tls(settings);
+        let database = database(fixture, &server.dsn(fixture, host)).tls(settings);
         refuse(front, &database, ErrorKind::Tls, words);
     };
     is_refused(&by_name, settings(foreign("a foreign one")), &["UnknownIssuer", "Database::tls_root_file"]);
@@ -219,7 +219,7 @@ pub(crate) fn a_server_that_cannot_be_trusted_is_refused_with_what_to_do(front: 
     let by_another = by_name.replace(NAME, "other.test");
     is_refused(&by_another, settings(server.trusted()), &["other.test", NAME, "connect by a name"]);
     is_refused(&by_name, long_after(server.trusted()), &["expired", "renew the server's certificate"]);
-    assert_eq!(encrypted(place), (0, 0));
+    assert_eq!(encrypted(fixture), (0, 0));
 }
 
 fn foreign(name: &str) -> RootCertStore {
@@ -263,13 +263,13 @@ pub(crate) fn tls_settings_that_panic_are_a_connection_that_fails(front: &dyn Fr
     let server = Encrypted::shared();
     let stage = server.stage(front);
     let clock = Arc::new(Clock::default());
-    let dsn = server.dsn(&stage.place, "host=127.0.0.1 sslmode=require");
-    let database = database(&stage.place, &dsn).tls(settings_by(clock.clone(), server.trusted()));
+    let dsn = server.dsn(&stage.fixture, "host=127.0.0.1 sslmode=require");
+    let database = database(&stage.fixture, &dsn).tls(settings_by(clock.clone(), server.trusted()));
     for error in [front.migrate(&database).unwrap_err(), front.connect(&database).err().expect("no connection")] {
         assert_eq!((error.kind(), error.is_retryable()), (ErrorKind::Unavailable, true), "{error}");
         assert!(error.to_string().contains("the client panicked: the clock has stopped"), "{error}");
     }
-    front.migrate(&self::database(&stage.place, &dsn).tls(settings(server.trusted()))).expect("migrating");
+    front.migrate(&self::database(&stage.fixture, &dsn).tls(settings(server.trusted()))).expect("migrating");
     let before = clock.asked.load(Ordering::SeqCst);
     let worker = stage.work_on(&WorkerSpec::default(), database.clone());
     eventually("the worker has tried", || (clock.asked.load(Ordering::SeqCst) > before).then_some(()));
@@ -279,9 +279,9 @@ pub(crate) fn tls_settings_that_panic_are_a_connection_that_fails(front: &dyn Fr
 }
 
 pub(crate) fn a_server_without_tls_is_refused_where_it_is_required(front: &dyn Front) {
-    let stage = Stage::bare(front, place::url());
-    let place = &stage.place;
-    let with = |options: &str| database(place, &place.url_with(options)).tls(settings(RootCertStore::empty()));
+    let stage = Stage::bare(front, fixture::url());
+    let fixture = &stage.fixture;
+    let with = |options: &str| database(fixture, &fixture.url_with(options)).tls(settings(RootCertStore::empty()));
     refuse(front, &with("sslmode=require"), ErrorKind::Tls, &["does not support TLS", "ssl = on"]);
     refuse(front, &with("channel_binding=require"), ErrorKind::Authentication, &["channel binding"]);
     complete_one(&stage, &with("sslmode=prefer"));
@@ -290,10 +290,10 @@ pub(crate) fn a_server_without_tls_is_refused_where_it_is_required(front: &dyn F
 pub(crate) fn required_tls_holds_for_the_connection_that_listens(front: &dyn Front) {
     let server = Encrypted::shared();
     let stage = Stage::at(front, server.cluster.url());
-    let place = &stage.place;
-    let dsn = |mode: &str| server.dsn(place, &format!("host=127.0.0.1 sslmode={mode}"));
-    let with = |mode: &str| database(place, &dsn(mode)).tls(settings(server.trusted()));
-    let without_tls = place::url();
+    let fixture = &stage.fixture;
+    let dsn = |mode: &str| server.dsn(fixture, &format!("host=127.0.0.1 sslmode={mode}"));
+    let with = |mode: &str| database(fixture, &dsn(mode)).tls(settings(server.trusted()));
+    let without_tls = fixture::url();
     for database in [
         with("prefer").require_tls().listen_on(&without_tls),
         with("prefer").listen_on(&without_tls).map(Database::require_tls),
@@ -308,9 +308,9 @@ pub(crate) fn required_tls_holds_for_the_connection_that_listens(front: &dyn Fro
     }
     // Only the call overrules a string that asks for plain text.
     for (database, secure) in [(with("prefer").require_tls(), 2), (with("require"), 1)] {
-        place.wait_no_backends();
+        fixture.wait_no_backends();
         let worker = stage.work_on(&WorkerSpec::default(), database.listen_on(&dsn("disable")).expect("a proper DSN"));
-        assert_eq!(eventually("both connect", || Some(encrypted(place)).filter(|(_, all)| *all == 2)), (secure, 2));
+        assert_eq!(eventually("both connect", || Some(encrypted(fixture)).filter(|(_, all)| *all == 2)), (secure, 2));
         worker.stop();
     }
 }
@@ -318,9 +318,9 @@ pub(crate) fn required_tls_holds_for_the_connection_that_listens(front: &dyn Fro
 pub(crate) fn the_connection_string_alone_says_how_to_encrypt(front: &dyn Front) {
     let server = Encrypted::shared();
     let stage = Stage::at(front, server.cluster.url());
-    let place = &stage.place;
-    let with = |options: &str| database(place, &server.dsn(place, &format!("hostaddr=127.0.0.1 {options}")));
-    let (trusted, pem) = (server.file(place, "ca", &server.authority), &server.authority);
+    let fixture = &stage.fixture;
+    let with = |options: &str| database(fixture, &server.dsn(fixture, &format!("hostaddr=127.0.0.1 {options}")));
+    let (trusted, pem) = (server.file(fixture, "ca", &server.authority), &server.authority);
     for database in [
         with(""),
         with("sslmode=no-verify"),
@@ -328,14 +328,14 @@ pub(crate) fn the_connection_string_alone_says_how_to_encrypt(front: &dyn Front)
         with(&format!("host=other.test sslmode=verify-ca sslrootcert={trusted}")),
         with(&format!("host={NAME} sslmode=verify-full sslrootcert='{pem}'")),
     ] {
-        place.wait_no_backends();
+        fixture.wait_no_backends();
         let queue = front.connect(&database).expect("connecting");
         let worker = stage.work_on(&WorkerSpec::default(), database);
-        place.wait_status(queue.enqueue(job("a")).expect("enqueueing").id.get(), "completed");
-        assert_all_are_encrypted(place);
+        fixture.wait_status(queue.enqueue(job("a")).expect("enqueueing").id.get(), "completed");
+        assert_all_are_encrypted(fixture);
         worker.stop();
     }
-    let foreign = server.file(place, "foreign", &authority("a foreign one").pem());
+    let foreign = server.file(fixture, "foreign", &authority("a foreign one").pem());
     refuse(front, &with(&format!("sslmode=require sslrootcert={foreign}")), ErrorKind::Tls, &["sslmode=no-verify"]);
     refuse(front, &with(&format!("sslrootcert={foreign}.gone")), ErrorKind::Config, &["sslrootcert", ".gone"]);
 }
@@ -343,12 +343,13 @@ pub(crate) fn the_connection_string_alone_says_how_to_encrypt(front: &dyn Front)
 pub(crate) fn a_client_certificate_is_read_for_each_connection(front: &dyn Front) {
     let server = Encrypted::shared();
     let stage = server.stage(front);
-    let place = &stage.place;
-    let (trusted, card) = (server.file(place, "ca", &server.authority), server.file(place, "card", "not issued yet"));
-    let dsn = server.dsn(place, &format!("host=127.0.0.1 sslrootcert={trusted} sslcert={card} sslkey={card}"));
-    let database = database(place, &format!("{dsn} user=card password=''"));
+    let fixture = &stage.fixture;
+    let (trusted, card) =
+        (server.file(fixture, "ca", &server.authority), server.file(fixture, "card", "not issued yet"));
+    let dsn = server.dsn(fixture, &format!("host=127.0.0.1 sslrootcert={trusted} sslcert={card} sslkey={card}"));
+    let database = database(fixture, &format!("{dsn} user=card password=''"));
     refuse(front, &database, ErrorKind::Config, &["sslcert", "no certificate"]);
-    server.file(place, "card", &server.card);
+    server.file(fixture, "card", &server.card);
     complete_one(&stage, &database);
 }
 

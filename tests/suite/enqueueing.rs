@@ -42,9 +42,9 @@ pub(crate) fn many_callers_share_one_queue(front: &dyn Front) {
         callers.into_iter().flat_map(|caller| caller.join().expect("no panic")).collect()
     });
     assert_eq!(ids.iter().collect::<BTreeSet<_>>().len(), 240);
-    assert_eq!(stage.place.number("SELECT count(DISTINCT payload::text) FROM live"), 240);
+    assert_eq!(stage.fixture.number("SELECT count(DISTINCT payload::text) FROM live"), 240);
     let of_queue = "SELECT 1 FROM pg_stat_activity WHERE application_name = current_schema() || '_producer'";
-    let connections = stage.place.rows(of_queue, &[]);
+    let connections = stage.fixture.rows(of_queue, &[]);
     assert!(!connections.is_empty());
 }
 
@@ -56,7 +56,7 @@ pub(crate) fn jobs_that_are_stored_together_keep_their_order(front: &dyn Front) 
     assert!(ids.is_sorted());
     let stored = stage.queue().enqueue(job("one")).expect("stored");
     assert_eq!(stored.effect, Effect::Inserted);
-    let tags = stage.place.rows("SELECT payload->'script'->>'tag' FROM live ORDER BY created_at, id LIMIT 2500", &[]);
+    let tags = stage.fixture.rows("SELECT payload->'script'->>'tag' FROM live ORDER BY created_at, id LIMIT 2500", &[]);
     let wanted = (0..2_500).map(|nth| nth.to_string());
     assert!(tags.iter().map(|row| row.get::<_, String>(0)).eq(wanted));
 }
@@ -64,15 +64,15 @@ pub(crate) fn jobs_that_are_stored_together_keep_their_order(front: &dyn Front) 
 /// The queue notices the end of a quiet connection before it sends anything. So the call is not in doubt.
 pub(crate) fn a_queue_whose_connection_was_cut_connects_again(front: &dyn Front) {
     let stage = Stage::new(front);
-    let queue = front.connect(&stage.place.database()).expect("a queue");
+    let queue = front.connect(&stage.fixture.database()).expect("a queue");
     for nth in 0..3 {
         queue.enqueue(job(format!("before {nth}"))).expect("stored");
         let quiet = "clock_timestamp() - state_change > interval '50 ms'";
-        eventually("the connection is quiet", || (stage.place.backends(quiet).len() == 1).then_some(()));
-        stage.place.terminate(&stage.place.backends("true"));
+        eventually("the connection is quiet", || (stage.fixture.backends(quiet).len() == 1).then_some(()));
+        stage.fixture.terminate(&stage.fixture.backends("true"));
         queue.enqueue(job(format!("after {nth}"))).expect("stored");
     }
-    assert_eq!(stage.place.number("SELECT count(*) FROM live"), 6);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM live"), 6);
 }
 
 pub(crate) fn any_number_of_jobs_is_stored_while_it_is_pulled(front: &dyn Front) {
@@ -80,7 +80,7 @@ pub(crate) fn any_number_of_jobs_is_stored_while_it_is_pulled(front: &dyn Front)
     let stage = Stage::new(front);
     let mut jobs = (0..COUNT).map(|nth| {
         if nth == 2 * BATCH {
-            assert!(aside(|| stage.place.number(LIVE)) > 0, "what was pulled first is stored by now");
+            assert!(aside(|| stage.fixture.number(LIVE)) > 0, "what was pulled first is stored by now");
         }
         let job = job(format!("{nth}")).with_filler(if nth % 2_000 == 7 { 2_000 } else { 0 });
         if nth % 5 == 0 { job.delayed(Duration::from_secs(3_600)) } else { job }
@@ -90,8 +90,8 @@ pub(crate) fn any_number_of_jobs_is_stored_while_it_is_pulled(front: &dyn Front)
     let sql = "SELECT count(*) FROM jobs WHERE status = 'pending' AND payload->'script'->>'tag' = (id - $1)::text
                AND (visible_at > now()) = ((id - $1) % 5 = 0)";
     let first = stored[0].id.get();
-    assert_eq!(stage.place.rows(sql, &[&first])[0].get::<_, i64>(0), 25_000);
-    assert_eq!(stage.place.number("SELECT count(*) FROM payload"), 13);
+    assert_eq!(stage.fixture.rows(sql, &[&first])[0].get::<_, i64>(0), 25_000);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM payload"), 13);
 }
 
 pub(crate) fn a_failed_call_says_how_many_of_its_jobs_are_stored(front: &dyn Front) {
@@ -107,7 +107,7 @@ pub(crate) fn a_failed_call_says_how_many_of_its_jobs_are_stored(front: &dyn Fro
     let rest = stage.queue().enqueue_from(Kind::Plain, &mut jobs(count)).expect("stored");
     assert_eq!(rest.len(), 2 * BATCH + 10 - count);
     let distinct = "SELECT count(DISTINCT payload->'script'->>'tag') FROM live";
-    assert_eq!((stage.place.number(LIVE), stage.place.number(distinct)), (20_010, 20_010));
+    assert_eq!((stage.fixture.number(LIVE), stage.fixture.number(distinct)), (20_010, 20_010));
 }
 
 /// The connection is cut while the second batch waits for a lock, so that batch was sent but not committed. Each of the
@@ -115,21 +115,21 @@ pub(crate) fn a_failed_call_says_how_many_of_its_jobs_are_stored(front: &dyn Fro
 /// way.
 pub(crate) fn a_batch_whose_answer_was_lost_is_in_doubt_and_no_later_one_is_stored(front: &dyn Front) {
     let stage = Stage::new(front);
-    let queue = front.connect_as(&stage.place.database(), &patient()).expect("a queue");
-    let place = &stage.place;
-    let mut lock = place.session();
+    let queue = front.connect_as(&stage.fixture.database(), &patient()).expect("a queue");
+    let fixture = &stage.fixture;
+    let mut lock = fixture.session();
     let mut jobs = (0..4 * BATCH).map(|nth| {
         if nth == 7_000 {
             aside(|| {
-                eventually("the first batch is stored", || (place.number(LIVE) > 0).then_some(()));
+                eventually("the first batch is stored", || (fixture.number(LIVE) > 0).then_some(()));
                 lock.batch_execute("BEGIN; LOCK TABLE live IN SHARE MODE").expect("a lock");
             });
         }
         if nth == 12_000 {
             aside(|| {
                 eventually("the second waits", || {
-                    let waiting = place.blocked_backends();
-                    (!waiting.is_empty()).then(|| place.terminate(&waiting))
+                    let waiting = fixture.blocked_backends();
+                    (!waiting.is_empty()).then(|| fixture.terminate(&waiting))
                 });
                 lock.batch_execute("ROLLBACK").expect("no lock");
             });
@@ -139,7 +139,7 @@ pub(crate) fn a_batch_whose_answer_was_lost_is_in_doubt_and_no_later_one_is_stor
     let error = queue.enqueue_from(Kind::Plain, &mut jobs).expect_err("the connection was cut");
     assert_eq!(error.kind(), ErrorKind::Partly, "{error}");
     let partial = error.partial().expect("how far it went");
-    assert_eq!((partial.enqueued.len() as i64, partial.in_doubt > 0), (place.number(LIVE), true), "{error}");
+    assert_eq!((partial.enqueued.len() as i64, partial.in_doubt > 0), (fixture.number(LIVE), true), "{error}");
     assert!(partial.enqueued.len() + partial.in_doubt <= 12_000, "no later one is stored");
     queue.enqueue(job("after it")).expect("the queue connects again");
 }
@@ -147,21 +147,21 @@ pub(crate) fn a_batch_whose_answer_was_lost_is_in_doubt_and_no_later_one_is_stor
 pub(crate) fn a_call_that_the_server_takes_too_late_is_not_stored(front: &dyn Front) {
     let stage = Stage::new(front);
     let spec = QueueSpec { timeout: Some(Duration::from_millis(100)), ..QueueSpec::default() };
-    let queue = front.connect_as(&stage.place.database(), &spec).expect("a queue");
-    let mut lock = stage.place.session();
+    let queue = front.connect_as(&stage.fixture.database(), &spec).expect("a queue");
+    let mut lock = stage.fixture.session();
     lock.batch_execute("BEGIN; LOCK TABLE live IN SHARE MODE").expect("a lock");
     let error = queue.enqueue(job("late")).expect_err("the table is locked");
     assert_eq!((error.kind(), error.is_retryable()), (ErrorKind::NotEnqueued, true), "{error}");
     lock.batch_execute("ROLLBACK").expect("no lock");
     stage.enqueue(job("in time"));
-    assert_eq!(stage.place.number(LIVE), 1);
+    assert_eq!(stage.fixture.number(LIVE), 1);
 }
 
 pub(crate) fn calls_beyond_what_may_wait_are_refused_at_once(front: &dyn Front) {
     let stage = Stage::new(front);
     let spec = QueueSpec { max_waiting: Some(0), ..patient() };
-    let queue = front.connect_as(&stage.place.database(), &spec).expect("a queue");
-    let mut lock = stage.place.session();
+    let queue = front.connect_as(&stage.fixture.database(), &spec).expect("a queue");
+    let mut lock = stage.fixture.session();
     lock.batch_execute("BEGIN; LOCK TABLE live IN SHARE MODE").expect("a lock");
     let answers: Vec<_> = thread::scope(|scope| {
         let call = |tag: &'static str| {
@@ -169,7 +169,7 @@ pub(crate) fn calls_beyond_what_may_wait_are_refused_at_once(front: &dyn Front) 
             scope.spawn(move || queue.enqueue(job(tag)).map(drop).map_err(|error| error.kind()))
         };
         let first = call("on its way");
-        let waiting = || (!stage.place.blocked_backends().is_empty()).then_some(());
+        let waiting = || (!stage.fixture.blocked_backends().is_empty()).then_some(());
         eventually("the first is on its way", waiting);
         let others = ["second", "third", "fourth"].map(call);
         eventually("all but one are refused", || {
@@ -179,7 +179,7 @@ pub(crate) fn calls_beyond_what_may_wait_are_refused_at_once(front: &dyn Front) 
         [first].into_iter().chain(others).map(|caller| caller.join().expect("no panic")).collect()
     });
     let refused = answers.iter().filter(|answer| **answer == Err(ErrorKind::Overloaded)).count();
-    assert_eq!((refused, stage.place.number(LIVE)), (2, 2), "{answers:?}");
+    assert_eq!((refused, stage.fixture.number(LIVE)), (2, 2), "{answers:?}");
 }
 
 pub(crate) fn a_job_is_due_at_the_instant_it_was_given(front: &dyn Front) {
@@ -187,14 +187,14 @@ pub(crate) fn a_job_is_due_at_the_instant_it_was_given(front: &dyn Front) {
     stage.work_idle(&WorkerSpec::without_polls());
     let at = |offset: &str| {
         let sql = format!("SELECT date_trunc('milliseconds', clock_timestamp() + interval '{offset}')");
-        stage.place.rows(&sql, &[])[0].get::<_, SystemTime>(0)
+        stage.fixture.rows(&sql, &[])[0].get::<_, SystemTime>(0)
     };
     let (past, soon) = (at("-1 day"), at("1.5 s"));
     let ids = [past, soon].map(|due| stage.enqueue(job("due").due_at(due)));
     for (id, due) in ids.into_iter().zip([past, soon]) {
-        stage.place.wait_status(id, "completed");
+        stage.fixture.wait_status(id, "completed");
         let sql = "SELECT visible_at = greatest($2, created_at), finished_at >= visible_at FROM finished WHERE id = $1";
-        let row = &stage.place.rows(sql, &[&id, &due])[0];
+        let row = &stage.fixture.rows(sql, &[&id, &due])[0];
         assert_eq!((row.get::<_, bool>(0), row.get::<_, bool>(1)), (true, true));
     }
 }
@@ -202,7 +202,7 @@ pub(crate) fn a_job_is_due_at_the_instant_it_was_given(front: &dyn Front) {
 pub(crate) fn a_job_without_a_type_is_stored_and_run_like_any_other(front: &dyn Front) {
     let stage = Stage::new(front);
     let typed = stage.enqueue(job("typed").with_filler(2_000));
-    let payload = stage.place.job(typed).payload.expect("a payload");
+    let payload = stage.fixture.job(typed).payload.expect("a payload");
     stage.queue().cancel(typed).expect("an answer");
     let raw = || RawJob::new("plain", payload.clone()).expect("JSON");
     let later = |raw: RawJob| raw.delay(Duration::from_secs(60)).dedup_key("k").expect("a key");
@@ -214,23 +214,23 @@ pub(crate) fn a_job_without_a_type_is_stored_and_run_like_any_other(front: &dyn 
     stage.work_idle(&WorkerSpec::without_polls());
     let (replaced, effect) = enqueue(raw().dedup_key("k").expect("a key"));
     assert_eq!((replaced, effect), (first, Effect::Replaced));
-    stage.place.wait_status(first, "completed");
-    stage.place.wait_status(enqueue(raw()).0, "completed");
+    stage.fixture.wait_status(first, "completed");
+    stage.fixture.wait_status(enqueue(raw()).0, "completed");
 }
 
 pub(crate) fn a_job_id_is_a_bigint_in_sql(front: &dyn Front) {
     let stage = Stage::new(front);
     let id = JobId::from(stage.enqueue(job("referred to")));
-    stage.place.run("CREATE TABLE invoice (job_id bigint)");
-    stage.place.rows("INSERT INTO invoice VALUES ($1)", &[&id]);
-    assert_eq!(stage.place.rows("SELECT job_id FROM invoice", &[])[0].get::<_, JobId>(0), id);
+    stage.fixture.run("CREATE TABLE invoice (job_id bigint)");
+    stage.fixture.rows("INSERT INTO invoice VALUES ($1)", &[&id]);
+    assert_eq!(stage.fixture.rows("SELECT job_id FROM invoice", &[])[0].get::<_, JobId>(0), id);
 }
 
 pub(crate) fn a_queue_can_enqueue_without_a_notification(front: &dyn Front) {
     let stage = Stage::new(front);
     let spec = QueueSpec { notify: Some(false), ..QueueSpec::default() };
-    let quiet = front.connect_as(&stage.place.database(), &spec).expect("a queue");
-    let mut listener = stage.place.listener();
+    let quiet = front.connect_as(&stage.fixture.database(), &spec).expect("a queue");
+    let mut listener = stage.fixture.listener();
     quiet.enqueue(job("quiet")).expect("stored");
     stage.enqueue(job("loud"));
     let mut notifications = listener.notifications();

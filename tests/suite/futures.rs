@@ -17,7 +17,7 @@ use crate::harness::stage::Stage;
 const MS: Duration = Duration::from_millis(1);
 
 fn worker(stage: &Stage<'_>) -> WorkerBuilder<Arc<Lab>> {
-    Worker::builder(Arc::clone(&stage.lab)).database(stage.place.database()).register::<Probe<Plain>>().concurrency(1)
+    Worker::builder(Arc::clone(&stage.lab)).database(stage.fixture.database()).register::<Probe<Plain>>().concurrency(1)
 }
 
 /// The spawner runs nothing, so the worker gives up. No job may suffer from that.
@@ -27,9 +27,9 @@ fn gives_up(front: &dyn Front, spawner: impl Fn(BoxFuture) + Send + Sync + 'stat
     let run = worker(&stage).spawner(spawner).build().expect("a worker").run(CancellationToken::new());
     let error = future::block_on(run).expect_err("nothing runs");
     assert_eq!(error.kind(), ErrorKind::Spawner, "{error}");
-    let row = stage.place.job(id);
+    let row = stage.fixture.job(id);
     assert_eq!((row.status.as_str(), row.failure_count, stage.starts("thrown away")), ("pending", 0, 0));
-    assert!(stage.place.events(id).iter().all(|event| event == "released"));
+    assert!(stage.fixture.events(id).iter().all(|event| event == "released"));
 }
 
 pub(crate) fn a_spawner_that_throws_runs_away_ends_the_worker(front: &dyn Front) {
@@ -52,9 +52,9 @@ pub(crate) fn a_spawner_that_fails_now_and_then_costs_no_job_a_failure(front: &d
     let shutdown = CancellationToken::new();
     let run = worker(&stage).spawner(spawner).build().expect("a worker").run(shutdown.clone());
     let thread = std::thread::spawn(move || future::block_on(run));
-    let row = stage.place.wait_status(id, "completed");
+    let row = stage.fixture.wait_status(id, "completed");
     assert_eq!((row.run_count, row.failure_count), (2, 0));
-    assert_eq!(stage.place.events(id), ["released", "completed"]);
+    assert_eq!(stage.fixture.events(id), ["released", "completed"]);
     shutdown.cancel();
     thread.join().expect("no panic").expect("a report");
 }
@@ -76,9 +76,9 @@ pub(crate) fn a_worker_whose_future_is_dropped_gives_its_jobs_back(front: &dyn F
         stage.wait_start("abandoned", 1);
         dropped.cancel();
         thread.join().expect("no panic");
-        let row = stage.place.wait_status(id, "pending");
-        assert_eq!((row.failure_count, stage.place.events(id)), (0, vec!["released".to_owned()]));
-        stage.place.wait_no_backends();
+        let row = stage.fixture.wait_status(id, "pending");
+        assert_eq!((row.failure_count, stage.fixture.events(id)), (0, vec!["released".to_owned()]));
+        stage.fixture.wait_no_backends();
     }
 }
 
@@ -92,7 +92,7 @@ pub(crate) fn a_future_that_never_yields_is_left_claimed(front: &dyn Front) {
     let report = running.stop();
     let left: Vec<_> = report.left_claimed.iter().map(|left| (left.job.get(), left.kind, left.reason)).collect();
     assert_eq!(left, [(id, "plain", LeftReason::NotStopped)]);
-    let row = stage.place.job(id);
+    let row = stage.fixture.job(id);
     assert_eq!((row.status.as_str(), row.failure_count), ("claimed", 0));
 }
 
@@ -109,45 +109,45 @@ pub(crate) fn one_worker_runs_futures_and_threads_each_by_its_own_rules(front: &
     stage.wait_starts(2);
     running.tell_to_stop();
     // The future is dropped when its time is over. The worker waits for the thread.
-    stage.place.wait_status(future, "pending");
-    assert_eq!((stage.place.job(thread).status.as_str(), running.has_ended()), ("claimed", false));
+    stage.fixture.wait_status(future, "pending");
+    assert_eq!((stage.fixture.job(thread).status.as_str(), running.has_ended()), ("claimed", false));
     stage.open("end");
     let report = running.end_within(PATIENCE).expect("a report");
     assert_eq!((report.settled, report.released, report.left_claimed.len()), (1, 1, 0), "{report:?}");
-    assert_eq!(stage.place.job(thread).status, "completed");
-    assert_eq!((stage.place.events(future), stage.starts("future")), (vec!["released".to_owned()], 1));
+    assert_eq!(stage.fixture.job(thread).status, "completed");
+    assert_eq!((stage.fixture.events(future), stage.starts("future")), (vec!["released".to_owned()], 1));
 }
 
 pub(crate) fn a_migration_that_is_dropped_leaves_no_session(front: &dyn Front) {
     let stage = Stage::new(front);
-    drop_a_migration(&stage, stage.place.database());
+    drop_a_migration(&stage, stage.fixture.database());
 }
 
 /// Another session holds the lock of migrations, so the server lets this one wait without a limit.
 pub(crate) fn drop_a_migration(stage: &Stage<'_>, database: Database) {
-    let mut other = stage.place.session();
+    let mut other = stage.fixture.session();
     let lock = "SELECT pg_advisory_lock(hashtextextended('venturi migrate ' || current_schema(), 0))";
     other.execute(lock, &[]).expect("the lock is free");
     let dropped = CancellationToken::new();
     let until = dropped.clone();
     let migration = async move { migrate(&database).await.expect("nothing goes wrong") };
     let thread = std::thread::spawn(move || future::block_on(future::or(migration, until.cancelled())));
-    eventually("it waits", || (!stage.place.blocked_backends().is_empty()).then_some(()));
+    eventually("it waits", || (!stage.fixture.blocked_backends().is_empty()).then_some(()));
     dropped.cancel();
     thread.join().expect("no panic");
-    stage.place.wait_no_backends();
+    stage.fixture.wait_no_backends();
 }
 
 pub(crate) fn an_enqueue_that_is_dropped_may_be_stored_and_one_that_never_began_is_not(front: &dyn Front) {
     let stage = Stage::new(front);
-    let live = || stage.place.number("SELECT count(*) FROM live");
-    let queue = future::block_on(Queue::connect(&stage.place.database())).expect("a queue");
+    let live = || stage.fixture.number("SELECT count(*) FROM live");
+    let queue = future::block_on(Queue::connect(&stage.fixture.database())).expect("a queue");
     let task = |tag: String| Probe::<Plain>::from(job(tag).script);
     drop(queue.enqueue(task("never".to_owned())));
     let begun = Box::pin(queue.enqueue(task("begun".to_owned())));
-    stage.place.run("BEGIN; LOCK TABLE live IN SHARE MODE");
+    stage.fixture.run("BEGIN; LOCK TABLE live IN SHARE MODE");
     assert!(future::block_on(future::poll_once(begun)).is_none(), "the answer takes its time");
-    stage.place.run("ROLLBACK");
+    stage.fixture.run("ROLLBACK");
     eventually("the job is stored all the same", || (live() == 1).then_some(()));
     let many = Box::pin(queue.enqueue_many((0..50_000).map(|nth| task(format!("{nth}")))));
     assert!(future::block_on(future::poll_once(many)).is_none(), "only the first batch has been sent");

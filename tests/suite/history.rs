@@ -41,7 +41,7 @@ pub(crate) fn a_job_can_be_looked_at_in_every_state(front: &dyn Front) {
     assert!(claimed.claimed_by.is_some() && claimed.lease_expires_at > Some(claimed.created_at));
     assert!(pending.claimed_at.is_none() && claimed.claimed_at > Some(claimed.created_at));
     stage.open("gate");
-    stage.place.wait_status(id, "completed");
+    stage.fixture.wait_status(id, "completed");
     let completed = look();
     assert_eq!((completed.status, completed.outcome), (JobStatus::Completed, Some(JournalEvent::Completed)));
     assert_eq!((completed.run_count, completed.failure_count, completed.note.as_deref()), (2, 1, Some("done")));
@@ -67,7 +67,7 @@ pub(crate) fn a_job_that_waits_for_its_next_try_shows_its_last_error(front: &dyn
     let fails = job("fails").run(fail("an error")).run(fail("an error"));
     let id = stage.enqueue(fails.run(fail("the third error")).run(fail("the fourth error")));
     let failed =
-        |times| stage.place.wait_job(id, "retried", |job| job.status == "pending" && job.failure_count == times);
+        |times| stage.fixture.wait_job(id, "retried", |job| job.status == "pending" && job.failure_count == times);
     let noted = || {
         let page = stage.queue().jobs(JobFilter::new().without_content()).expect("a page");
         let one = stage.queue().job(id).expect("an answer").expect("it is there");
@@ -75,7 +75,7 @@ pub(crate) fn a_job_that_waits_for_its_next_try_shows_its_last_error(front: &dyn
         one.note.expect("the last error")
     };
     assert_eq!((failed(3).note.as_deref(), noted().as_str()), (Some("the third error"), "the third error"));
-    stage.place.run("UPDATE live SET visible_at = now()");
+    stage.fixture.run("UPDATE live SET visible_at = now()");
     assert_eq!((failed(4).note.as_deref(), noted().as_str()), (Some("the fourth error"), "the fourth error"));
 }
 
@@ -84,7 +84,7 @@ pub(crate) fn changes_between_two_pages_neither_hide_nor_repeat_a_job(front: &dy
     let queue = stage.queue();
     let ids = stage.enqueue_many(Kind::Plain, (0..250).map(|nth| job(format!("{nth}"))));
     // All jobs have the same time.
-    stage.place.run("UPDATE live SET created_at = now()");
+    stage.fixture.run("UPDATE live SET created_at = now()");
     let mut filter = JobFilter::new().limit(40);
     let mut seen = Vec::new();
     let worker = stage.work(&WorkerSpec { concurrency: Some(2), ..WorkerSpec::default() });
@@ -110,8 +110,8 @@ pub(crate) fn a_listing_has_the_jobs_that_fit_the_filter(front: &dyn Front) {
     stage.work(&WorkerSpec { kinds: vec![(Kind::Plain, None)], ..WorkerSpec::default() });
     let dead = stage.enqueue(job("dead").run([Step::Permanent("broken".to_owned())]));
     let done = stage.enqueue(job("done"));
-    stage.place.wait_status(dead, "dead");
-    stage.place.wait_status(done, "completed");
+    stage.fixture.wait_status(dead, "dead");
+    stage.fixture.wait_status(done, "completed");
     let waiting = stage.enqueue(job("waiting").of(Kind::Other));
     let list = |filter: JobFilter| {
         let page = queue.jobs(filter).expect("a page");
@@ -135,7 +135,7 @@ pub(crate) fn a_listing_has_the_jobs_that_fit_the_filter(front: &dyn Front) {
 pub(crate) fn a_row_that_makes_no_sense_hides_no_other(front: &dyn Front) {
     let stage = Stage::new(front);
     let ids = stage.enqueue_many(Kind::Plain, (0..3).map(|nth| job(format!("{nth}"))));
-    stage.place.run(&format!(
+    stage.fixture.run(&format!(
         "ALTER TABLE live DROP CONSTRAINT live_valid; UPDATE live SET priority = -5, failure_count = -1 WHERE id = {}",
         ids[1]
     ));
@@ -148,7 +148,7 @@ pub(crate) fn a_row_that_makes_no_sense_hides_no_other(front: &dyn Front) {
 pub(crate) fn a_long_journal_comes_in_pages(front: &dyn Front) {
     let stage = Stage::new(front);
     let id = stage.enqueue(job("long"));
-    stage.place.run(&format!(
+    stage.fixture.run(&format!(
         "INSERT INTO journal (job_id, run_no, event, note) SELECT {id}, 0, 10, i::text FROM generate_series(1, 2500) i"
     ));
     stage.queue().cancel(id).expect("an answer");
@@ -174,7 +174,7 @@ pub(crate) fn counts_tell_what_there_is_of_each_kind(front: &dyn Front) {
     assert!(queue.stats().expect("counts").kinds.is_empty());
     stage.work(&WorkerSpec::default());
     let dead = stage.enqueue(job("dead").run([Step::Permanent("no".to_owned())]));
-    stage.place.wait_status(dead, "dead");
+    stage.fixture.wait_status(dead, "dead");
     stage.enqueue(job("running").waiting("gate"));
     stage.wait_start("running", 1);
     stage.enqueue(job("later").delayed(Duration::from_secs(60)));
@@ -198,7 +198,7 @@ pub(crate) fn old_jobs_are_deleted_by_status_and_age(front: &dyn Front) {
     queue.cancel_all(JobFilter::new()).expect("done");
     let kept = stage.enqueue(job("kept"));
     queue.cancel(kept).expect("an answer");
-    stage.place.run(&format!("UPDATE finished SET finished_at = now() - interval '1 hour' WHERE id <> {kept}"));
+    stage.fixture.run(&format!("UPDATE finished SET finished_at = now() - interval '1 hour' WHERE id <> {kept}"));
     let minute = Duration::from_secs(60);
     assert_eq!(queue.cleanup(Cleanup::new()).expect("done").total(), 0, "nothing is named");
     let other = Cleanup::new().completed(Duration::ZERO).dead(Duration::ZERO);
@@ -210,8 +210,8 @@ pub(crate) fn old_jobs_are_deleted_by_status_and_age(front: &dyn Front) {
     let enough = Box::new(|done: Cleaned| if done.total() >= 1_000 { Break(()) } else { Continue(()) });
     assert_eq!(queue.cleanup_with(old, enough).expect("done").total(), 1_000, "in batches of 500");
     assert_eq!(queue.cleanup(Cleanup::new().cancelled(minute)).expect("done").cancelled, 200);
-    assert_eq!(stage.place.job(kept).status, "cancelled");
-    assert_eq!(stage.place.number("SELECT count(*) FROM payload"), 0);
+    assert_eq!(stage.fixture.job(kept).status, "cancelled");
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM payload"), 0);
 }
 
 pub(crate) fn old_jobs_of_one_kind_are_deleted(front: &dyn Front) {
@@ -223,8 +223,8 @@ pub(crate) fn old_jobs_of_one_kind_are_deleted(front: &dyn Front) {
     let old = Cleanup::new().kind("other").cancelled(Duration::ZERO);
     assert_eq!(queue.cleanup_count(old).expect("an answer").cancelled, 600);
     assert_eq!(queue.cleanup(old).expect("done").cancelled, 600);
-    assert_eq!(stage.place.number("SELECT count(*) FROM finished WHERE kind = 'plain'"), 600);
-    assert_eq!(stage.place.number("SELECT count(*) FROM finished"), 600);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM finished WHERE kind = 'plain'"), 600);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM finished"), 600);
     let young = Cleanup::new().kind("plain").cancelled(Duration::from_secs(3_600)).completed(Duration::ZERO);
     assert_eq!(queue.cleanup(young).expect("done").total(), 0);
 }
@@ -234,24 +234,24 @@ pub(crate) fn a_worker_may_keep_no_completed_jobs(front: &dyn Front) {
     stage.work(&WorkerSpec { discard_completed: true, backstop: Some(Some(1)), ..WorkerSpec::default() });
     let gone = stage.enqueue(job("gone").with_filler(2_000).run([Step::Pause(Duration::ZERO)]).run([Step::Complete]));
     let dead = stage.enqueue(job("dead").run([Step::Fail("no".to_owned())]));
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     assert!(stage.queue().job(gone).expect("an answer").is_none());
     assert!(stage.queue().journal(gone, None).expect("an answer").entries.is_empty());
-    assert_eq!(stage.place.job(dead).status, "dead", "only success leaves nothing");
-    assert_eq!(stage.place.number("SELECT count(*) FROM payload"), 0);
+    assert_eq!(stage.fixture.job(dead).status, "dead", "only success leaves nothing");
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM payload"), 0);
 }
 
 pub(crate) fn a_worker_may_delete_old_jobs_by_itself(front: &dyn Front) {
     let stage = Stage::new(front);
     let ids = stage.enqueue_many(Kind::Plain, (0..600).map(|nth| job(format!("{nth}"))));
     stage.queue().cancel_all(JobFilter::new()).expect("done");
-    stage.place.run("UPDATE finished SET finished_at = now() - interval '2 hours'");
+    stage.fixture.run("UPDATE finished SET finished_at = now() - interval '2 hours'");
     let young = stage.enqueue(job("young"));
     stage.queue().cancel(young).expect("an answer");
     stage.work(&WorkerSpec { retain_cancelled: Some(Duration::from_secs(3_600)), ..WorkerSpec::default() });
     // A worker looks for old jobs for the first time after four to eleven seconds.
     let left = || {
-        let rows = stage.place.rows("SELECT id FROM finished", &[]);
+        let rows = stage.fixture.rows("SELECT id FROM finished", &[]);
         rows.iter().map(|row| row.get::<_, i64>(0)).collect::<BTreeSet<_>>()
     };
     assert_eq!(left().len(), ids.len() + 1);

@@ -5,8 +5,8 @@ use std::time::Duration;
 use test_support::wait::eventually;
 use venturi::{CancelOutcome, Cleanup, JobFilter, JobStatus, RequeueOutcome};
 
+use crate::harness::fixture::fresh_name;
 use crate::harness::front::{Front, WorkerSpec};
-use crate::harness::place::fresh_name;
 use crate::harness::probe::{Kind, Manner, Step, job};
 use crate::harness::stage::Stage;
 
@@ -91,13 +91,13 @@ const FINISHED: &str = "INSERT INTO finished (id, created_at, visible_at, run_co
      kind, claimed_by) VALUES ({id}, now(), now(), 9, 0, 1, 3, 3, 'plain', 'somebody')";
 
 fn spoil(stage: &Stage<'_>) {
-    stage.place.run(NO_RULES);
+    stage.fixture.run(NO_RULES);
     let jobs = |count: usize| (0..count).map(|nth| job(format!("odd {nth}"))).collect::<Vec<_>>();
     for (id, change) in stage.enqueue_many(Kind::Plain, jobs(NONSENSE.len())).into_iter().zip(NONSENSE) {
-        stage.place.run(&format!("UPDATE live SET {change} WHERE id = {id}"));
+        stage.fixture.run(&format!("UPDATE live SET {change} WHERE id = {id}"));
     }
     for (id, addition) in stage.enqueue_many(Kind::Plain, jobs(BESIDE.len())).into_iter().zip(BESIDE) {
-        stage.place.run(&addition.replace("{id}", &id.to_string()));
+        stage.fixture.run(&addition.replace("{id}", &id.to_string()));
     }
 }
 
@@ -120,17 +120,17 @@ pub(crate) fn rows_edited_into_nonsense_stall_no_worker(front: &dyn Front) {
         let workers = [stage.work(&spec), stage.work(&spec)];
         let left = |ids: &[i64]| {
             let sql = "SELECT 1 FROM live WHERE id = ANY ($1)";
-            stage.place.rows(sql, &[&ids]).is_empty().then_some(())
+            stage.fixture.rows(sql, &[&ids]).is_empty().then_some(())
         };
         eventually("the good ones are done", || left(&older).and_then(|()| left(&younger)));
         eventually("what can end has ended", || {
             let sql = "SELECT count(*) FROM live WHERE kind = 'plain' AND state IN (0, 1) AND priority >= 0 \
                  AND (state = 0 OR visible_at < 'infinity')";
-            (stage.place.number(sql) == 0).then_some(())
+            (stage.fixture.number(sql) == 0).then_some(())
         });
         eventually("what ran out in any age has been recovered", || {
             let sql = "SELECT count(*) FROM live WHERE state = 2 AND claim_expires_at = '-infinity' AND kind = 'plain'";
-            (stage.place.number(sql) == 0).then_some(())
+            (stage.fixture.number(sql) == 0).then_some(())
         });
         let last = stage.enqueue(job("last"));
         eventually("work goes on", || left(&[last]));
@@ -139,7 +139,7 @@ pub(crate) fn rows_edited_into_nonsense_stall_no_worker(front: &dyn Front) {
             worker.stop();
         }
         let held = "SELECT count(*) FROM live WHERE state = 2 AND claimed_by LIKE '%:%'";
-        assert_eq!(stage.place.number(held), 0, "no worker leaves a claim behind");
+        assert_eq!(stage.fixture.number(held), 0, "no worker leaves a claim behind");
     }
 }
 
@@ -166,7 +166,7 @@ fn asked_about(stage: &Stage<'_>) {
 /// the journal. The finished row stays as it is. Workers and queues that have noticed it refuse to work, so these connect before.
 pub(crate) fn an_id_in_both_tables_is_one_job_and_its_run_can_end(front: &dyn Front) {
     let stage = Stage::new(front);
-    stage.place.run(crate::harness::effects::TABLE);
+    stage.fixture.run(crate::harness::effects::TABLE);
     let ends = [
         vec![Step::Note("twice".to_owned())],
         vec![Step::Permanent("twice".to_owned())],
@@ -177,7 +177,7 @@ pub(crate) fn an_id_in_both_tables_is_one_job_and_its_run_can_end(front: &dyn Fr
     let worker = stage.work_idle(&WorkerSpec::default());
     let ids = stage.enqueue_many(Kind::Plain, ends.map(|steps| job("double").run(steps)));
     for id in &ids {
-        stage.place.run(&FINISHED.replace("{id}", &id.to_string()));
+        stage.fixture.run(&FINISHED.replace("{id}", &id.to_string()));
     }
     let queue = stage.queue();
     let listed = |filter: JobFilter| {
@@ -189,15 +189,15 @@ pub(crate) fn an_id_in_both_tables_is_one_job_and_its_run_can_end(front: &dyn Fr
     assert_eq!(listed(JobFilter::new().status(JobStatus::Completed)), newest_first(JobStatus::Completed));
     assert_eq!(queue.job(ids[0]).expect("an answer").expect("it is there").status, JobStatus::Pending);
     assert_eq!(queue.cancel(ids[3]).expect("an answer"), CancelOutcome::Cancelled);
-    assert_eq!(stage.place.events(ids[3]), ["completed", "cancelled"]);
+    assert_eq!(stage.fixture.events(ids[3]), ["completed", "cancelled"]);
     queue.resume_kind("plain").expect("an answer");
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     assert_eq!(listed(JobFilter::new()), newest_first(JobStatus::Completed));
     for (id, event) in ids.iter().zip(["completed", "dead", "completed"]) {
-        let entries = stage.place.journal(*id);
+        let entries = stage.fixture.journal(*id);
         let entry = entries.iter().find(|entry| entry.run == 1).expect("an entry of the run");
         assert_eq!(entry.event, event);
-        assert_eq!(stage.place.job(*id).claimed_by.as_deref(), Some("somebody"), "what was there first stays");
+        assert_eq!(stage.fixture.job(*id).claimed_by.as_deref(), Some("somebody"), "what was there first stays");
     }
     let report = worker.stop();
     assert_eq!((report.settled, report.late), (3, 0), "{report:?}");
@@ -206,12 +206,12 @@ pub(crate) fn an_id_in_both_tables_is_one_job_and_its_run_can_end(front: &dyn Fr
 const NAME: &str = r#"'; DROP SCHEMA "{schema}" CASCADE; -- $1 \ % "#;
 
 pub(crate) fn names_full_of_metacharacters_are_only_names(front: &dyn Front) {
-    let mut stage = Stage::bare(front, crate::harness::place::url());
+    let mut stage = Stage::bare(front, crate::harness::fixture::url());
     // Keep the start of the name, and add a unique end.
-    stage.place.schema = format!("{}{}", &NAME[..20], fresh_name("x"));
-    let quoted = stage.place.schema.replace('"', "\"\"");
-    stage.place.run(&format!("SET search_path = \"{quoted}\""));
-    front.migrate(&stage.place.database()).expect("it is quoted wherever it stands");
+    stage.fixture.schema = format!("{}{}", &NAME[..20], fresh_name("x"));
+    let quoted = stage.fixture.schema.replace('"', "\"\"");
+    stage.fixture.run(&format!("SET search_path = \"{quoted}\""));
+    front.migrate(&stage.fixture.database()).expect("it is quoted wherever it stands");
     let queue = stage.queue();
     assert_eq!(Kind::Sharp.name(), NAME);
     let sharp = |tag: &str| job(tag).of(Kind::Sharp).keyed(NAME, Manner::Sum);
@@ -225,13 +225,13 @@ pub(crate) fn names_full_of_metacharacters_are_only_names(front: &dyn Front) {
     assert_eq!(queue.requeue(id).expect("an answer"), RequeueOutcome::Requeued);
     let spec = WorkerSpec { claimed_by: Some(NAME.to_owned()), ..WorkerSpec::of(&[Kind::Sharp]) };
     let worker = stage.work(&WorkerSpec { poll_max: WorkerSpec::without_polls().poll_max, ..spec });
-    let row = stage.place.wait_status(id, "completed");
+    let row = stage.fixture.wait_status(id, "completed");
     assert!(row.claimed_by.is_some_and(|name| name.starts_with(NAME.trim_end())));
     let note = stage.enqueue(job(NAME).of(Kind::Sharp).run([Step::Attach(NAME.into()), Step::Note(NAME.into())]));
-    assert_eq!(stage.place.wait_status(note, "completed").note.as_deref(), Some(NAME));
+    assert_eq!(stage.fixture.wait_status(note, "completed").note.as_deref(), Some(NAME));
     assert_eq!(queue.stats().expect("counts").kinds[NAME].finished_last_minute, 2);
     worker.stop();
-    stage.place.run(&format!("DROP SCHEMA \"{quoted}\" CASCADE"));
+    stage.fixture.run(&format!("DROP SCHEMA \"{quoted}\" CASCADE"));
 }
 
 const RIGHTS: &str = include_str!("../../docs/operate/security.md");
@@ -241,17 +241,17 @@ fn role(stage: &Stage<'_>, part: &str) -> String {
     let named = format!("TO {part};");
     let block =
         RIGHTS.split("```").find(|block| block.starts_with("sql\n") && block.contains(&named)).expect("a block");
-    let name = format!("{}_{part}", stage.place.schema);
-    let grants = block.trim_start_matches("sql\n").replace("venturi", &stage.place.schema);
+    let name = format!("{}_{part}", stage.fixture.schema);
+    let grants = block.trim_start_matches("sql\n").replace("venturi", &stage.fixture.schema);
     let grants = grants.replace(&named, &format!("TO {name};"));
-    stage.place.run(&format!("CREATE ROLE {name} LOGIN PASSWORD 'secret'; {grants}"));
+    stage.fixture.run(&format!("CREATE ROLE {name} LOGIN PASSWORD 'secret'; {grants}"));
     name
 }
 
 fn database(stage: &Stage<'_>, role: &str) -> venturi::Database {
-    let mut config: tokio_postgres::Config = stage.place.url.parse().expect("a proper DSN");
-    config.user(role).password("secret").application_name(&stage.place.name);
-    venturi::Database::from_config(config).and_then(|it| it.schema(&stage.place.schema)).expect("a database")
+    let mut config: tokio_postgres::Config = stage.fixture.url.parse().expect("a proper DSN");
+    config.user(role).password("secret").application_name(&stage.fixture.name);
+    venturi::Database::from_config(config).and_then(|it| it.schema(&stage.fixture.schema)).expect("a database")
 }
 
 /// Tests the roles of `docs/operate/security.md` with the front-ends. Another test checks each statement.
@@ -280,12 +280,12 @@ pub(crate) fn workers_and_queues_need_no_more_than_the_documented_rights(front: 
     let steps = [Step::Checkpoint, Step::Recall(3), Step::Attach("a".into())];
     let asking = enqueue(job("asking").run(steps));
     for id in [failing, asking] {
-        stage.place.wait_status(id, "completed");
+        stage.fixture.wait_status(id, "completed");
     }
     let held = enqueue(job("held").run([Step::WaitForSignal, Step::Fail("no".into())]));
     stage.wait_start("held", 1);
     assert_eq!(producer.cancel(held).expect("an answer"), CancelOutcome::Requested);
-    stage.place.wait_status(held, "cancelled");
+    stage.fixture.wait_status(held, "cancelled");
     assert_eq!(working.stop().late, 0);
     assert!(!reader.jobs(JobFilter::new()).expect("a page").jobs.is_empty());
     assert!(reader.job(failing).expect("an answer").is_some());
@@ -295,7 +295,7 @@ pub(crate) fn workers_and_queues_need_no_more_than_the_documented_rights(front: 
     assert_eq!(reader.cancel(failing).expect_err("it may only read").kind(), venturi::ErrorKind::Permission);
     drop((producer, reader));
     for role in roles {
-        stage.place.run(&format!("DROP OWNED BY {role}; DROP ROLE {role}"));
+        stage.fixture.run(&format!("DROP OWNED BY {role}; DROP ROLE {role}"));
     }
 }
 
@@ -307,22 +307,22 @@ pub(crate) fn row_level_security_is_refused_with_its_name_and_its_remedy(front: 
     let [producer, reader] = [producer, reader].map(|it| front.connect(&it).expect("connecting"));
     let names_it = |text: &str| text.contains("row-level security") && text.contains("BYPASSRLS");
     let waiting = stage.enqueue(job("hidden"));
-    stage.place.run("ALTER TABLE live ENABLE ROW LEVEL SECURITY");
+    stage.fixture.run("ALTER TABLE live ENABLE ROW LEVEL SECURITY");
     for error in [producer.enqueue(job("a")).expect_err("it may not see it"), reader.stats().expect_err("nor this")] {
         assert!(error.kind() == venturi::ErrorKind::Permission && names_it(&error.to_string()), "{error}");
     }
     assert!(super::diagnosis::found_by(&*reader, "row_security").is_some());
     let working = stage.work_on(&WorkerSpec::default(), worker.clone());
     eventually("the worker says why it idles", || stage.refusals().iter().any(|it| names_it(it)).then_some(()));
-    stage.place.run("ALTER TABLE live DISABLE ROW LEVEL SECURITY");
-    stage.place.wait_status(waiting, "completed");
+    stage.fixture.run("ALTER TABLE live DISABLE ROW LEVEL SECURITY");
+    stage.fixture.wait_status(waiting, "completed");
     working.stop();
-    stage.place.run("ALTER TABLE migration ENABLE ROW LEVEL SECURITY");
+    stage.fixture.run("ALTER TABLE migration ENABLE ROW LEVEL SECURITY");
     for error in crate::harness::front::refusals(front, &worker) {
         assert!(error.kind() == venturi::ErrorKind::Permission && names_it(&error.to_string()), "{error}");
     }
     drop((producer, reader));
     for role in roles {
-        stage.place.run(&format!("DROP OWNED BY {role}; DROP ROLE {role}"));
+        stage.fixture.run(&format!("DROP OWNED BY {role}; DROP ROLE {role}"));
     }
 }

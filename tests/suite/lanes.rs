@@ -20,12 +20,12 @@ pub(crate) fn a_lane_has_its_limit_and_no_customer_waits_behind_another(front: &
     stage.enqueue_many(Kind::Plain, (0..200).map(|_| step()));
     let small = stage.enqueue(job("small").in_lane("small"));
     let workers = [stage.work(&WorkerSpec::default()), stage.work(&WorkerSpec::default())];
-    stage.place.wait_status(small, "completed");
+    stage.fixture.wait_status(small, "completed");
     let before = stage.order().iter().position(|tag| tag == "small").expect("it has run");
     assert!(before < 150, "{before} jobs were before it");
     eventually("all jobs have ended", || {
-        assert!(stage.place.number(MOST) <= 2);
-        (stage.place.number("SELECT count(*) FROM live") == 0).then_some(())
+        assert!(stage.fixture.number(MOST) <= 2);
+        (stage.fixture.number("SELECT count(*) FROM live") == 0).then_some(())
     });
     workers.iter().for_each(|worker| _ = worker.stop());
     let order = stage.order();
@@ -44,35 +44,35 @@ pub(crate) fn a_limit_can_be_changed_while_workers_run(front: &dyn Front) {
     let limits = queue.limits().expect("an answer");
     assert!(limits.len() == 1 && limits[0].lane.as_deref() == Some("x"), "{limits:?}");
     assert!(queue.reset_limits("plain", Some("x")).expect("an answer"));
-    stage.place.wait_status(id, "completed");
+    stage.fixture.wait_status(id, "completed");
     let refused = queue.set_limits("plain", Some("x"), Limits::none().in_all(1)).expect_err("a lane has no others");
     assert_eq!(refused.kind(), venturi::ErrorKind::Config);
 }
 
-pub(crate) fn the_place_of_a_killed_worker_comes_back_with_its_lease(front: &dyn Front) {
+pub(crate) fn the_permit_of_a_killed_worker_comes_back_with_its_lease(front: &dyn Front) {
     let stage = Stage::new(front);
     stage.queue().set_limits("plain", None, Limits::none().per_lane(1)).expect("it makes sense");
     let short = WorkerSpec { lease: Some(Duration::from_secs(3)), ..WorkerSpec::default() };
     let lost = stage.enqueue(job("lost").in_lane("x").waiting("never"));
     let next = stage.enqueue(job("next").in_lane("x"));
     let killed = Worker::start(&stage, &short, Mood::Usual);
-    stage.place.wait_status(lost, "claimed");
+    stage.fixture.wait_status(lost, "claimed");
     killed.signal("KILL");
     stage.work(&short);
     stage.assert_works("another lane");
-    assert_eq!(stage.place.job(next).status, "pending", "the dead worker still has the place");
+    assert_eq!(stage.fixture.job(next).status, "pending", "the dead worker still has the permit");
     stage.open("never");
-    stage.place.wait_status(next, "completed");
-    stage.place.wait_status(lost, "completed");
+    stage.fixture.wait_status(next, "completed");
+    stage.fixture.wait_status(lost, "completed");
 }
 
 pub(crate) fn a_new_worker_starts_an_urgent_job_in_a_lane_first(front: &dyn Front) {
     let stage = Stage::new(front);
     stage.enqueue(job("plain"));
     stage.enqueue(job("urgent").in_lane("x"));
-    stage.place.run("UPDATE live SET priority = 0 WHERE lane = 'x'");
+    stage.fixture.run("UPDATE live SET priority = 0 WHERE lane = 'x'");
     stage.work(&WorkerSpec { priority_ratio: Some(None), ..WorkerSpec::serial() });
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     assert_eq!(stage.order(), ["urgent", "plain"]);
 }
 
@@ -82,15 +82,15 @@ pub(crate) fn an_urgent_suspect_in_a_lane_is_the_next_suspect(front: &dyn Front)
     let first = stage.enqueue(job("first").waiting("end"));
     stage.enqueue(job("later"));
     stage.enqueue(job("urgent").in_lane("x"));
-    stage.place.run("UPDATE live SET losses = 2, priority = CASE lane WHEN 'x' THEN 0 ELSE 1 END");
+    stage.fixture.run("UPDATE live SET losses = 2, priority = CASE lane WHEN 'x' THEN 0 ELSE 1 END");
     stage.work(&WorkerSpec { priority_ratio: Some(None), ..WorkerSpec::without_polls() });
-    stage.place.wait_status(first, "claimed");
+    stage.fixture.wait_status(first, "claimed");
     stage.queue().reset_limits("plain", Some("x")).expect("an answer");
     eventually("its lane has backed off", || {
-        (stage.place.number("SELECT count(*) FROM turn WHERE misses > 4") > 0).then_some(())
+        (stage.fixture.number("SELECT count(*) FROM turn WHERE misses > 4") > 0).then_some(())
     });
     stage.open("end");
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     assert_eq!(stage.order(), ["first", "urgent", "later"]);
 }
 
@@ -102,11 +102,11 @@ pub(crate) fn reserved_slots_are_free_for_their_kind(front: &dyn Front) {
     stage.wait_starts(3);
     for _ in 0..3 {
         let receipt = stage.enqueue(job("receipt").of(Kind::Other));
-        stage.place.wait_status(receipt, "completed");
+        stage.fixture.wait_status(receipt, "completed");
     }
     assert_eq!(stage.starts("charge"), 3, "the fourth slot is kept free");
     stage.open("end");
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
 }
 
 pub(crate) fn many_lanes_and_a_limit_for_the_kind_are_found_by_a_worker_that_starts(front: &dyn Front) {
@@ -116,15 +116,15 @@ pub(crate) fn many_lanes_and_a_limit_for_the_kind_are_found_by_a_worker_that_sta
     stage.enqueue_many(Kind::Plain, (0..jobs).map(|nth| job("lane").in_lane(&(nth % 1_000).to_string())));
     stage.enqueue_many(Kind::Other, (0..jobs).map(|_| job("kind").of(Kind::Other)));
     stage.work(&WorkerSpec { concurrency: Some(16), ..WorkerSpec::of(&[Kind::Plain, Kind::Other]) });
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     assert_eq!((stage.starts("lane"), stage.starts("kind")), (jobs, jobs));
 }
 
 fn await_rest(stage: &Stage<'_>) {
     eventually("the worker rests", || {
-        let before = stage.place.last_statement();
+        let before = stage.fixture.last_statement();
         for_a_while(Duration::from_millis(1_500), "it would check its lanes again");
-        (stage.place.last_statement() == before).then_some(())
+        (stage.fixture.last_statement() == before).then_some(())
     });
 }
 
@@ -134,7 +134,7 @@ pub(crate) fn a_worker_rests_during_and_after_a_job_in_a_lane_without_limits(fro
     stage.finish(job("short").in_lane("x").run([Step::Block(Duration::from_millis(200))]));
     await_rest(&stage);
     let long = stage.enqueue(job("long").in_lane("x").run([Step::WaitForSignal]));
-    stage.place.wait_status(long, "claimed");
+    stage.fixture.wait_status(long, "claimed");
     await_rest(&stage);
 }
 
@@ -162,7 +162,7 @@ pub(crate) fn a_worker_that_only_polls_finds_new_jobs_with_lanes_or_limits(front
         stage.queue().set_limits("other", None, Limits::none().in_all(1)).expect("it makes sense");
         let poll_max = Duration::from_millis(100);
         let spec = WorkerSpec { poll_max: Some(poll_max), ..WorkerSpec::of(&[Kind::Plain, Kind::Other]) };
-        let database = stage.place.database();
+        let database = stage.fixture.database();
         stage.work_on(&spec, if pooled { database.pooled(true) } else { database.listen(false) });
         for job in [job("first").in_lane("x"), job("second").in_lane("x"), job("limited").of(Kind::Other)] {
             assert_eq!(stage.finish(job).1.status, "completed");
@@ -195,16 +195,16 @@ pub(crate) fn a_deployment_adds_a_limit_while_old_workers_run_and_restart(front:
     stage.enqueue_many(Kind::Orderly, lanes.map(|lane| in_lane("other", lane).waiting("seen")));
     stage.wait_starts(9);
     stage.open("seen");
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     stage.enqueue_many(Kind::Orderly, [in_lane("first", "x").waiting("end"), in_lane("second", "x")]);
     stage.wait_start("first", 1);
     stage.finish(in_lane("other", "y"));
     assert_eq!(stage.starts("second"), 0);
     stage.open("end");
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     [running, restarted].iter().for_each(|worker| _ = worker.stop());
     // On a busy machine, they may have stopped without leaving the list.
-    stage.place.run("UPDATE worker SET expires_at = '-infinity', remove_at = '-infinity' WHERE slots > 1");
+    stage.fixture.run("UPDATE worker SET expires_at = '-infinity', remove_at = '-infinity' WHERE slots > 1");
     new.stop();
     let limits = stage.queue().limits().expect("an answer");
     assert_eq!(limits.into_iter().map(|it| it.limits).collect::<Vec<_>>(), [Limits::none().ordered()]);
@@ -223,21 +223,21 @@ pub(crate) fn a_free_lane_among_thousands_of_blocked_ones_is_found(front: &dyn F
     stage.work(&WorkerSpec { concurrency: Some(1), ..WorkerSpec::without_polls() });
     stage.wait_starts(1);
     stage.open("end");
-    stage.place.wait_status(hidden, "completed");
+    stage.fixture.wait_status(hidden, "completed");
 }
 
 pub(crate) fn a_renamed_kind_starts_no_job_before_its_names_have_joined(front: &dyn Front) {
     let stage = Stage::new(front);
     // `other` has to part from `plain` first, which takes a heartbeat.
-    stage.place.run(
+    stage.fixture.run(
         "INSERT INTO kind_state (kind, names) VALUES ('plain', '{plain,other}'), ('other', '{plain,other}');
          INSERT INTO limits (kind, lane, per_lane) SELECT 'plain', generate_series(1, 600), 0;
          INSERT INTO limits (kind, lane, per_lane) VALUES ('renamed', 'free', 1)",
     );
     let [held, free] = ["99", "free"].map(|lane| stage.enqueue(job(lane).of(Kind::Renamed).in_lane(lane)));
     let worker = stage.work(&WorkerSpec::of(&[Kind::Renamed]));
-    stage.place.wait_status(free, "completed");
+    stage.fixture.wait_status(free, "completed");
     drop(worker.stop());
-    assert_eq!(stage.place.job(held).status, "pending");
-    assert_eq!(stage.place.number("SELECT count(*) FROM limits WHERE kind = 'other' AND lane > ''"), 600);
+    assert_eq!(stage.fixture.job(held).status, "pending");
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM limits WHERE kind = 'other' AND lane > ''"), 600);
 }

@@ -15,8 +15,8 @@ const WATCH: usize = 1;
 
 /// Starts an idle worker that connects through a proxy.
 fn behind_proxy(stage: &Stage<'_>, spec: &WorkerSpec) -> (Proxy, std::rc::Rc<crate::harness::front::Running>) {
-    let proxy = stage.place.proxy();
-    let running = stage.work_on(spec, stage.place.database_through(&proxy));
+    let proxy = stage.fixture.proxy();
+    let running = stage.work_on(spec, stage.fixture.database_through(&proxy));
     eventually("the worker listens", || (!stage.listeners().is_empty()).then_some(()));
     stage.assert_works("warm-up");
     (proxy, running)
@@ -39,15 +39,15 @@ fn loses_a_claim(front: &dyn Front) -> bool {
     }
     proxy.wire(WORK).mute();
     let id = stage.enqueue(job("unheard"));
-    stage.place.wait_job(id, "claimed", |job| job.run_count > 0);
+    stage.fixture.wait_job(id, "claimed", |job| job.run_count > 0);
     proxy.wire(WORK).cut();
-    let row = stage.place.wait_status(id, "completed");
+    let row = stage.fixture.wait_status(id, "completed");
     assert_eq!((row.failure_count, stage.starts("unheard")), (0, 1));
     assert!(worker.stop().left_claimed.is_empty());
     if row.run_count == 1 {
         return false;
     }
-    assert_eq!((row.run_count, stage.place.events(id)), (2, ["released", "completed"].map(str::to_owned).to_vec()));
+    assert_eq!((row.run_count, stage.fixture.events(id)), (2, ["released", "completed"].map(str::to_owned).to_vec()));
     true
 }
 
@@ -65,19 +65,19 @@ pub(crate) fn a_result_whose_reply_was_lost_is_stored_once(front: &dyn Front) {
     // There may be one result or two, because they may be sent together. The result of the warm-up is already there.
     eventually("a result is stored", || {
         let stored = "SELECT (SELECT count(*) FROM journal) + (SELECT count(*) FROM finished)";
-        (stage.place.number(stored) >= 2).then_some(())
+        (stage.fixture.number(stored) >= 2).then_some(())
     });
     proxy.wire(WORK).cut();
-    stage.place.wait_status(failed, "completed");
+    stage.fixture.wait_status(failed, "completed");
     stage.assert_works("after it");
-    let row = stage.place.job(done);
+    let row = stage.fixture.job(done);
     assert_eq!(
-        (row.status.as_str(), row.run_count, stage.place.events(done)),
+        (row.status.as_str(), row.run_count, stage.fixture.events(done)),
         ("completed", 1, vec!["completed".to_owned()])
     );
-    let row = stage.place.job(failed);
+    let row = stage.fixture.job(failed);
     assert_eq!((row.failure_count, stage.starts("failed")), (1, 2));
-    assert_eq!(stage.place.events(failed).iter().filter(|event| *event == "retried").count(), 1);
+    assert_eq!(stage.fixture.events(failed).iter().filter(|event| *event == "retried").count(), 1);
     let report = worker.stop();
     assert_eq!((report.late, report.left_claimed.len()), (0, 0), "{report:?}");
     assert_eq!(report.settled, 5, "each result counts, also the ones whose reply was lost: {report:?}");
@@ -90,7 +90,7 @@ pub(crate) fn a_renewal_whose_reply_was_lost_costs_nothing(front: &dyn Front) {
     let id = stage.enqueue(job("going").waiting("end"));
     stage.wait_start("going", 1);
     let expiry =
-        || stage.place.rows("SELECT claim_expires_at::text FROM live WHERE state = 2", &[])[0].get::<_, String>(0);
+        || stage.fixture.rows("SELECT claim_expires_at::text FROM live WHERE state = 2", &[])[0].get::<_, String>(0);
     // After the first renewal, further ones take one message and no reply.
     let stamped = expiry();
     eventually("the lease is renewed", || (expiry() != stamped).then_some(()));
@@ -102,7 +102,7 @@ pub(crate) fn a_renewal_whose_reply_was_lost_costs_nothing(front: &dyn Front) {
     let heard = eventually("the lease is renewed again", || Some(expiry()).filter(|now| *now != unheard));
     eventually("the lease is renewed once more", || (expiry() != heard).then_some(()));
     stage.open("end");
-    let row = stage.place.wait_status(id, "completed");
+    let row = stage.fixture.wait_status(id, "completed");
     assert_eq!((row.run_count, row.failure_count), (1, 0));
     assert_eq!(stage.look(|book| book.of("going")[0].cancelled), None);
     assert_eq!(worker.stop().late, 0);

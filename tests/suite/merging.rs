@@ -7,8 +7,8 @@ use postgres::fallible_iterator::FallibleIterator;
 use test_support::wait::{PATIENCE, eventually};
 use venturi::{Effect, Enqueued, ErrorKind, Priority};
 
+use crate::harness::fixture::fresh_name;
 use crate::harness::front::{Front, Job, Producer, WorkerSpec};
-use crate::harness::place::fresh_name;
 use crate::harness::probe::{Kind, Manner, Step, job, meeting};
 use crate::harness::stage::Stage;
 
@@ -28,7 +28,8 @@ fn all_at_once(
     callers: usize,
     jobs: impl Fn(usize) -> Vec<Job> + Sync,
 ) -> Vec<Effect> {
-    let queues: Vec<_> = (0..queues).map(|_| stage.front.connect(&stage.place.database()).expect("a queue")).collect();
+    let queues: Vec<_> =
+        (0..queues).map(|_| stage.front.connect(&stage.fixture.database()).expect("a queue")).collect();
     let enqueue = |caller: usize| -> Vec<Effect> {
         let queue = &queues[caller % queues.len()];
         jobs(caller).into_iter().map(|job| patiently(&**queue, &job).effect).collect()
@@ -57,19 +58,19 @@ fn count(effects: &[Effect], wanted: Effect) -> usize {
 }
 
 fn merged_entries(stage: &Stage<'_>) -> i64 {
-    stage.place.number("SELECT count(*) FROM journal_entries WHERE event = 'merged'")
+    stage.fixture.number("SELECT count(*) FROM journal_entries WHERE event = 'merged'")
 }
 
 fn sum_of(stage: &Stage<'_>, condition: &str) -> i64 {
     let amounts = "SELECT coalesce(sum((payload->'script'->>'amount')::int), 0)::bigint FROM jobs WHERE";
-    stage.place.number(&format!("{amounts} {condition}"))
+    stage.fixture.number(&format!("{amounts} {condition}"))
 }
 
 fn first_enqueues_leave_one_job(front: &dyn Front, queues: usize, callers: usize) {
     let stage = Stage::new(front);
     let effects = all_at_once(&stage, queues, callers, |_| vec![add("one")]);
     assert_eq!((count(&effects, Effect::Inserted), count(&effects, Effect::Merged)), (1, callers - 1));
-    assert_eq!(stage.place.number("SELECT count(*) FROM live"), 1);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM live"), 1);
     assert_eq!(merged_entries(&stage), callers as i64 - 1);
     assert_eq!(sum_of(&stage, "status = 'pending'"), callers as i64);
 }
@@ -87,7 +88,7 @@ pub(crate) fn each_way_of_merging_leaves_what_it_says(front: &dyn Front) {
     let queue = stage.queue();
     let first = stage.enqueue(job("first").keyed("k", Manner::Keep).delayed(HOUR).with_priority(Priority::Low));
     let row = || {
-        let row = stage.place.job(first);
+        let row = stage.fixture.job(first);
         let script: serde_json::Value = serde_json::from_str(row.payload.as_deref().unwrap()).unwrap();
         let (tag, amount) = (script["script"]["tag"].clone(), script["script"]["amount"].clone());
         (tag.as_str().unwrap().to_owned(), amount.as_i64().unwrap(), row.priority, row.due_in > 3_000.0)
@@ -104,9 +105,9 @@ pub(crate) fn each_way_of_merging_leaves_what_it_says(front: &dyn Front) {
     assert_eq!(row(), ("new".into(), 1, 1, true), "in the place of the first, and due when that was");
     let beside = merge("beside", Manner::Independent);
     assert!(beside.1 == Effect::Inserted && beside.0 != first);
-    assert_eq!(stage.place.number("SELECT count(*) FROM live"), 2);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM live"), 2);
     let notes: Vec<_> =
-        stage.place.journal(first).into_iter().map(|entry| (entry.run, entry.event, entry.note)).collect();
+        stage.fixture.journal(first).into_iter().map(|entry| (entry.run, entry.event, entry.note)).collect();
     let entry = |note: &str| (0, "merged".to_owned(), Some(note.to_owned()));
     assert_eq!(notes, ["kept", "merged", "replaced"].map(entry));
 }
@@ -116,9 +117,9 @@ pub(crate) fn a_task_without_its_own_merge_replaces_the_pending_one(front: &dyn 
     let first = stage.enqueue(job("first").keyed("k", Manner::Unsaid).with_priority(Priority::High));
     let second = stage.queue().enqueue(job("second").keyed("k", Manner::Unsaid)).expect("stored");
     assert_eq!((second.id.get(), second.effect), (first, Effect::Replaced));
-    assert_eq!(stage.place.job(first).priority, 1, "its own");
+    assert_eq!(stage.fixture.job(first).priority, 1, "its own");
     stage.work(&WorkerSpec::default());
-    stage.place.wait_status(first, "completed");
+    stage.fixture.wait_status(first, "completed");
     assert_eq!(stage.order(), ["second"]);
 }
 
@@ -127,10 +128,10 @@ pub(crate) fn merging_keeps_the_failures_of_a_job_and_replacing_forgives_them(fr
     let fails = || job("it").run([Step::Add(5), Step::Fail("no".into())]);
     let id = stage.enqueue(fails().keyed("k", Manner::Keep));
     let worker = stage.work(&WorkerSpec { backoff: Some((HOUR, HOUR)), ..WorkerSpec::default() });
-    stage.place.wait_job(id, "failed often enough to wait", |job| job.failure_count == 3);
+    stage.fixture.wait_job(id, "failed often enough to wait", |job| job.failure_count == 3);
     worker.stop();
     let state = || {
-        let row = stage.place.job(id);
+        let row = stage.fixture.job(id);
         (row.run_count, row.failure_count, row.carry)
     };
     let merge = |manner| stage.enqueue(fails().keyed("k", manner).delayed(HOUR));
@@ -140,7 +141,7 @@ pub(crate) fn merging_keeps_the_failures_of_a_job_and_replacing_forgives_them(fr
     assert_eq!(state(), (3, 3, Some("115".into())));
     assert_eq!(merge(Manner::Replace), id);
     assert_eq!(state(), (3, 0, None));
-    let events = stage.place.events(id);
+    let events = stage.fixture.events(id);
     assert_eq!(events, ["retried", "retried", "retried", "merged", "merged", "merged"]);
 }
 
@@ -166,17 +167,18 @@ pub(crate) fn a_panic_in_merge_fails_only_its_caller(front: &dyn Front) {
 
 pub(crate) fn an_unreadable_pending_job_is_left_alone_and_blocks_no_caller(front: &dyn Front) {
     let stage = Stage::new(front);
-    let odd = stage.place.insert("INSERT INTO live (kind, payload, dedup_key) VALUES ('plain', '7', 'k') RETURNING id");
+    let odd =
+        stage.fixture.insert("INSERT INTO live (kind, payload, dedup_key) VALUES ('plain', '7', 'k') RETURNING id");
     let first = stage.queue().enqueue(add("k")).expect("stored");
     assert!(first.effect == Effect::Inserted && first.id.get() != odd);
     for _ in 0..3 {
         let next = stage.queue().enqueue(add("k")).expect("stored");
         assert_eq!((next.id, next.effect), (first.id, Effect::Merged), "among themselves they merge");
     }
-    assert_eq!(stage.place.job(odd).payload.as_deref(), Some("7"));
-    assert!(stage.place.events(odd).is_empty());
+    assert_eq!(stage.fixture.job(odd).payload.as_deref(), Some("7"));
+    assert!(stage.fixture.events(odd).is_empty());
     stage.work(&WorkerSpec::default());
-    stage.place.wait_status(first.id.get(), "completed");
+    stage.fixture.wait_status(first.id.get(), "completed");
 }
 
 pub(crate) fn an_immediate_job_that_is_merged_into_a_later_one_starts_at_once(front: &dyn Front) {
@@ -185,15 +187,15 @@ pub(crate) fn an_immediate_job_that_is_merged_into_a_later_one_starts_at_once(fr
     for manner in [Manner::Sum, Manner::Replace] {
         let id = stage.enqueue(job("later").keyed("k", Manner::Keep).delayed(HOUR));
         assert_eq!(stage.enqueue(job("later").keyed("k", Manner::Keep)), id);
-        assert!(stage.place.job(id).due_in > 3_000.0, "kept as it is");
+        assert!(stage.fixture.job(id).due_in > 3_000.0, "kept as it is");
         assert_eq!(stage.enqueue(job("now").keyed("k", manner)), id);
-        stage.place.wait_status(id, "completed");
+        stage.fixture.wait_status(id, "completed");
     }
 }
 
 pub(crate) fn only_a_merge_that_can_wake_a_worker_notifies(front: &dyn Front) {
     let stage = Stage::new(front);
-    let mut session = stage.place.listener();
+    let mut session = stage.fixture.listener();
     let merge = |manner, delay: u64, priority| {
         stage.enqueue(job("it").keyed("k", manner).delayed(Duration::from_secs(delay)).with_priority(priority))
     };
@@ -233,9 +235,9 @@ pub(crate) fn running_and_finished_jobs_are_never_merged_into(front: &dyn Front)
     }
     assert_eq!(stage.enqueue(job("kept").keyed("k", Manner::Keep)), next.id.get());
     stage.open("gate");
-    stage.place.wait_status(running, "completed");
+    stage.fixture.wait_status(running, "completed");
     let dead = stage.enqueue(job("dead").run([Step::Permanent("no".into())]).keyed("d", Manner::Keep));
-    stage.place.wait_status(dead, "dead");
+    stage.fixture.wait_status(dead, "dead");
     let after = stage.queue().enqueue(job("after").keyed("d", Manner::Keep)).expect("stored");
     assert_eq!(after.effect, Effect::Inserted);
 }
@@ -244,9 +246,9 @@ pub(crate) fn the_oldest_pending_job_is_the_one_that_is_merged_into(front: &dyn 
     let stage = Stage::new(front);
     let ids: Vec<i64> = (0..3).map(|_| stage.enqueue(job("it").keyed("k", Manner::Independent))).collect();
     assert_eq!(stage.enqueue(add("k")), ids[0]);
-    stage.place.run(&format!("UPDATE live SET created_at = created_at - interval '1 hour' WHERE id = {}", ids[2]));
+    stage.fixture.run(&format!("UPDATE live SET created_at = created_at - interval '1 hour' WHERE id = {}", ids[2]));
     assert_eq!(stage.enqueue(add("k")), ids[2]);
-    stage.place.run(&format!(
+    stage.fixture.run(&format!(
         "UPDATE live SET state = 2, run_count = 1, claimed_by = 'another', claim_expires_at = now() + interval '1 hour' \
          WHERE id = {}",
         ids[2]
@@ -265,9 +267,9 @@ pub(crate) fn jobs_that_are_stored_together_merge_in_their_order(front: &dyn Fro
     let effects: Vec<Effect> = stored.iter().map(|it| it.effect).collect();
     assert_eq!(count(&effects, Effect::Inserted), 40 + 1 + 4);
     assert_eq!((count(&effects, Effect::Merged), count(&effects, Effect::Replaced)), (39, 36));
-    assert_eq!(stage.place.number("SELECT count(*) FROM live"), 45);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM live"), 45);
     assert_eq!(sum_of(&stage, "dedup_key = 'k'"), 40);
-    let last = stage.place.rows("SELECT payload->'script'->>'tag' FROM live WHERE dedup_key = '3'", &[]);
+    let last = stage.fixture.rows("SELECT payload->'script'->>'tag' FROM live WHERE dedup_key = '3'", &[]);
     assert_eq!(last[0].get::<_, String>(0), "119");
     let of = |key: usize| stored.iter().enumerate().filter(move |(nth, _)| nth % 3 == 2 && nth / 30 == key);
     for key in 0..4 {
@@ -279,7 +281,7 @@ pub(crate) fn jobs_that_are_stored_together_merge_in_their_order(front: &dyn Fro
 
 pub(crate) fn many_keys_in_opposite_orders_end_in_one_job_for_each(front: &dyn Front) {
     let stage = Stage::new(front);
-    let queues: Vec<_> = (0..4).map(|_| front.connect(&stage.place.database()).expect("a queue")).collect();
+    let queues: Vec<_> = (0..4).map(|_| front.connect(&stage.fixture.database()).expect("a queue")).collect();
     let keys: Vec<String> = (0..60).map(|nth| format!("{nth}")).collect();
     thread::scope(|scope| {
         for (nth, queue) in queues.iter().enumerate() {
@@ -295,7 +297,7 @@ pub(crate) fn many_keys_in_opposite_orders_end_in_one_job_for_each(front: &dyn F
             });
         }
     });
-    assert_eq!(stage.place.number("SELECT count(*) FROM live"), 60);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM live"), 60);
     assert_eq!((sum_of(&stage, "true"), merged_entries(&stage)), (60 * 12, 60 * 11));
 }
 
@@ -310,16 +312,16 @@ pub(crate) fn a_merge_while_the_job_runs_and_pauses_loses_nothing(front: &dyn Fr
         let merge = scope.spawn(move || queue.enqueue(job("add").keyed("k", Manner::Meet(name))).expect("stored"));
         assert!(meet.begun.wait_timeout(PATIENCE), "the merge has begun");
         let worker = stage.work(&WorkerSpec::default());
-        stage.place.wait_job(id, "paused", |job| job.run_count == 1 && job.status == "pending");
+        stage.fixture.wait_job(id, "paused", |job| job.run_count == 1 && job.status == "pending");
         worker.stop();
         meet.go_on.cancel();
         let stored = merge.join().expect("no panic");
         assert_eq!((stored.id.get(), stored.effect), (id, Effect::Merged));
     });
-    let row = stage.place.job(id);
+    let row = stage.fixture.job(id);
     assert_eq!(row.carry.as_deref(), Some("150"), "what the run has left, and a hundred more");
     assert!(row.due_in < 1.0, "it is due at once, as the new task is");
-    assert_eq!(stage.place.events(id), ["paused", "merged"]);
+    assert_eq!(stage.fixture.events(id), ["paused", "merged"]);
     assert_eq!(sum_of(&stage, "true"), 2);
 }
 
@@ -332,15 +334,15 @@ pub(crate) fn sixteen_producers_and_four_workers_count_exactly(front: &dyn Front
     };
     let effects = all_at_once(&stage, 8, 16, jobs);
     let total: i64 = (0..16).flat_map(|caller| (0..25).map(move |nth| amount(caller, nth))).sum();
-    stage.place.wait_all_finished();
-    assert_eq!(stage.place.number("SELECT count(*) FROM finished WHERE status <> 3"), 0);
+    stage.fixture.wait_all_finished();
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM finished WHERE status <> 3"), 0);
     assert_eq!(sum_of(&stage, "status = 'completed'"), total);
     stage.wait("the handlers have seen it all", |book| {
         (book.runs.iter().map(|run| run.amount).sum::<i64>() == total).then_some(())
     });
     let (inserted, merged) = (count(&effects, Effect::Inserted), count(&effects, Effect::Merged));
     assert_eq!(inserted + merged, 16 * 25);
-    assert_eq!(stage.place.number("SELECT count(*) FROM finished"), inserted as i64);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM finished"), inserted as i64);
     assert_eq!(merged_entries(&stage), merged as i64);
 }
 
@@ -351,12 +353,12 @@ pub(crate) fn a_payload_that_merging_makes_large_comes_back_whole(front: &dyn Fr
         let stored =
             stage.enqueue(job(format!("{bytes}")).with_filler(bytes).keyed("k", Manner::Replace).delayed(HOUR));
         assert_eq!(stored, id);
-        assert!(stage.place.job(id).payload.unwrap().len() > bytes);
-        assert_eq!(stage.place.number("SELECT count(*) FROM payload"), i64::from(bytes > 1_000));
+        assert!(stage.fixture.job(id).payload.unwrap().len() > bytes);
+        assert_eq!(stage.fixture.number("SELECT count(*) FROM payload"), i64::from(bytes > 1_000));
     }
     stage.work(&WorkerSpec::default());
     stage.enqueue(job("now").keyed("k", Manner::Sum));
-    stage.place.wait_status(id, "completed");
+    stage.fixture.wait_status(id, "completed");
     assert_eq!(stage.order(), ["70000"]);
 }
 
@@ -367,16 +369,16 @@ pub(crate) fn a_key_that_makes_no_sense_is_refused(front: &dyn Front) {
         assert_eq!((error.kind(), error.is_retryable()), (ErrorKind::DedupKey, false));
     }
     stage.enqueue(add(&"é".repeat(100)));
-    assert_eq!(stage.place.number("SELECT count(*) FROM live"), 1);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM live"), 1);
 }
 
 pub(crate) fn a_key_that_another_transaction_has_keeps_only_its_own_callers_waiting(front: &dyn Front) {
     let stage = Stage::new(front);
     let queue: &dyn Producer = stage.queue();
-    let mut session = stage.place.session();
+    let mut session = stage.fixture.session();
     let mut open = session.transaction().expect("a transaction");
     let payload = stage.enqueue(add("template").of(Kind::Third));
-    let payload = stage.place.job(payload).payload.unwrap();
+    let payload = stage.fixture.job(payload).payload.unwrap();
     open.query_one("SELECT enqueue('plain', $1::text::json, dedup_key => 'k')", &[&payload]).expect("enqueued");
     thread::scope(|scope| {
         let waiting = scope.spawn(|| patiently(queue, &add("k")));
@@ -395,9 +397,10 @@ pub(crate) fn jobs_from_sql_are_merged_like_all_others(front: &dyn Front) {
     let stage = Stage::new(front);
     stage.work_idle(&WorkerSpec::without_polls());
     let id = stage.enqueue(add("k").delayed(HOUR));
-    let payload = stage.place.job(id).payload.unwrap();
-    let enqueue =
-        |more: &str| stage.place.rows(&format!("SELECT enqueue('plain', $1::text::json{more})"), &[&payload])[0].get(0);
+    let payload = stage.fixture.job(id).payload.unwrap();
+    let enqueue = |more: &str| {
+        stage.fixture.rows(&format!("SELECT enqueue('plain', $1::text::json{more})"), &[&payload])[0].get(0)
+    };
     let same: i64 = enqueue(", delay => 3600, dedup_key => 'k'");
     assert_eq!(same, id);
     assert_eq!(stage.enqueue(add("k").delayed(HOUR)), id);
@@ -405,9 +408,9 @@ pub(crate) fn jobs_from_sql_are_merged_like_all_others(front: &dyn Front) {
     let now: i64 = enqueue(", dedup_key => 'k', on_duplicate => 'keep'");
     assert_eq!(now, id);
     let _: i64 = enqueue(", dedup_key => 'k'");
-    stage.place.wait_status(id, "completed");
+    stage.fixture.wait_status(id, "completed");
     let plain: i64 = enqueue("");
-    stage.place.wait_status(plain, "completed");
-    let merged = stage.place.events(id).iter().filter(|event| *event == "merged").count();
+    stage.fixture.wait_status(plain, "completed");
+    let merged = stage.fixture.events(id).iter().filter(|event| *event == "merged").count();
     assert_eq!(merged, 4);
 }

@@ -65,7 +65,7 @@
 //! | A limit holds for all workers together. | `eight_sessions_that_race_never_run_more_jobs_of_a_lane_than_allowed`, `workers_that_die_at_any_time_never_run_more_jobs_of_a_lane_than_allowed` |
 //! | No period sees more starts than the rate. | `no_period_sees_more_starts_than_its_rate_however_many_workers_there_are`, `a_worker_waits_for_a_rate_without_asking`, `the_fixed_seeds_break_no_rule` |
 //! | An ordered lane runs its jobs by age. | `the_fixed_seeds_break_no_rule`, `an_ordered_lane_runs_its_jobs_by_age_and_a_retry_keeps_its_place`, `a_dead_job_stops_its_lane_until_somebody_decides` |
-//! | The places of a dead worker come back with its leases. | `the_place_of_a_killed_worker_comes_back_with_its_lease` |
+//! | The permits of a dead worker come back with its leases. | `the_permit_of_a_killed_worker_comes_back_with_its_lease` |
 //! | A limit can be changed at any time. | `a_limit_can_be_changed_while_workers_run`, `what_an_operator_sets_counts_until_it_is_reset` |
 //! | A pending job says what it waits for. | `a_pending_job_says_what_it_waits_for` |
 //! | A kind can have reserved slots. | `reserved_slots_are_free_for_their_kind`, `many_charges_do_not_hold_up_a_receipt` |
@@ -327,7 +327,7 @@ macro_rules! bodies {
                 a_locked_job_does_not_stop_its_capped_kind_beside_a_backlog,
                 the_lanes_of_a_capped_kind_take_turns_under_any_name,
                 a_cap_goes_to_the_most_urgent_job_under_any_name,
-                a_free_place_goes_to_the_most_urgent_of_new_jobs,
+                a_free_permit_goes_to_the_most_urgent_of_new_jobs,
             ]
             leases: [
                 a_recovered_job_does_not_come_back_at_once,
@@ -732,7 +732,7 @@ macro_rules! bodies {
                 a_renamed_kind_starts_no_job_before_its_names_have_joined,
                 a_worker_rests_during_and_after_a_job_in_a_lane_without_limits,
                 a_limit_can_be_changed_while_workers_run,
-                the_place_of_a_killed_worker_comes_back_with_its_lease,
+                the_permit_of_a_killed_worker_comes_back_with_its_lease,
                 a_worker_that_only_polls_finds_new_jobs_with_lanes_or_limits,
                 a_free_lane_among_thousands_of_blocked_ones_is_found,
                 under_a_rate_the_next_job_starts_although_none_has_ended,

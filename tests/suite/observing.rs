@@ -14,7 +14,7 @@ pub(crate) fn an_observer_hears_what_became_of_each_run(front: &dyn Front) {
     let stage = Stage::new(front);
     let worker = stage.work(&WorkerSpec { claimed_by: Some("observed".to_owned()), ..WorkerSpec::default() });
     let id = stage.enqueue(job("twice").run([Step::Fail("no luck".to_owned())]).run([Step::Complete]));
-    stage.place.wait_status(id, "completed");
+    stage.fixture.wait_status(id, "completed");
     // The lab's observer panics at each start of a run. This must cost no job and no event.
     let heard = eventually("the end is told", || Some(stage.heard_of(id)).filter(|heard| heard.len() >= 4));
     assert!(heard.iter().all(|(worker, event)| worker.starts_with("observed:") && event.kind().is_some()), "{heard:?}");
@@ -33,7 +33,7 @@ pub(crate) fn a_watched_queue_counts_its_jobs_again_and_again(front: &dyn Front)
         lab: Some(Arc::clone(&stage.lab)),
         ..QueueSpec::default()
     };
-    let watched = front.connect_as(&stage.place.database(), &spec).expect("connecting the queue");
+    let watched = front.connect_as(&stage.fixture.database(), &spec).expect("connecting the queue");
     let counts = |ready, scheduled| {
         eventually("the queue has counted", || {
             let plain = stage.counted()?.kinds.get("plain").copied().unwrap_or_default();
@@ -43,9 +43,9 @@ pub(crate) fn a_watched_queue_counts_its_jobs_again_and_again(front: &dyn Front)
     assert!(counts(0, 0).oldest_ready.is_none());
     let (now, later) = (stage.enqueue(job("now")), stage.enqueue(job("later").delayed(Duration::from_secs(3_600))));
     assert!(counts(1, 1).oldest_ready.is_some());
-    let backends = || stage.place.backends("true");
+    let backends = || stage.fixture.backends("true");
     assert_eq!(backends().len(), 2, "so that no call waits for a count");
-    stage.place.terminate(&backends());
+    stage.fixture.terminate(&backends());
     stage.queue().cancel(now).expect("an answer");
     stage.queue().cancel(later).expect("an answer");
     counts(0, 0);

@@ -16,11 +16,11 @@ use crate::harness::stage::Stage;
 pub(crate) fn rows_that_a_transaction_holds_hide_no_later_job(front: &dyn Front) {
     let stage = Stage::new(front);
     for (rows, state) in [(6_000, 0), (1_500, 1)] {
-        stage.place.run(&format!(
+        stage.fixture.run(&format!(
             "INSERT INTO live (kind, payload, state) SELECT 'plain', 'null', {state} FROM generate_series(1, {rows})"
         ));
     }
-    let mut holder = stage.place.session();
+    let mut holder = stage.fixture.session();
     holder.batch_execute("BEGIN; SELECT 1 FROM live FOR UPDATE").expect("locks");
     stage.work_idle(&WorkerSpec { kinds: vec![(Kind::Plain, None), (Kind::Other, Some(1))], ..WorkerSpec::default() });
     stage.finish(job("ready").of(Kind::Other));
@@ -45,11 +45,11 @@ pub(crate) fn a_job_that_cannot_be_read_is_named_and_keeps_no_other_from_running
     let bad = stage.enqueue(job("bad"));
     // This is not valid UTF-8, so the server cannot send it.
     stage
-        .place
+        .fixture
         .run(&format!(r#"UPDATE live SET payload = convert_from('\x22ff22', 'SQL_ASCII')::json WHERE id = {bad}"#));
     let good = stage.enqueue_many(Kind::Plain, (0..20).map(|nth| job(format!("{nth}"))));
     stage.work(&WorkerSpec::default());
-    good.into_iter().for_each(|id| _ = stage.place.wait_job(id, "run", |row| row.run_count == 1));
+    good.into_iter().for_each(|id| _ = stage.fixture.wait_job(id, "run", |row| row.run_count == 1));
     eventually("the worker names the job", || {
         stage.heard_of(bad).iter().any(|(_, event)| matches!(event, Event::Unclaimable { .. })).then_some(())
     });
@@ -63,13 +63,16 @@ pub(crate) fn jobs_that_are_too_large_for_a_slow_line_start_in_parts(front: &dyn
     let stage = Stage::new(front);
     // Together they take longer than a statement may.
     stage.enqueue_many(Kind::Plain, (0..16).map(|nth| job(format!("{nth}")).with_filler(900_000)));
-    let proxy = stage.place.proxy();
+    let proxy = stage.fixture.proxy();
     proxy.slow_down(1_000_000);
-    stage.work_on(&WorkerSpec { concurrency: Some(16), ..WorkerSpec::default() }, stage.place.database_through(&proxy));
+    stage.work_on(
+        &WorkerSpec { concurrency: Some(16), ..WorkerSpec::default() },
+        stage.fixture.database_through(&proxy),
+    );
     stage.wait_starts(8);
     proxy.slow_down(0);
-    stage.place.wait_all_finished();
-    assert_eq!(stage.place.number("SELECT max(failure_count)::bigint FROM finished"), 0);
+    stage.fixture.wait_all_finished();
+    assert_eq!(stage.fixture.number("SELECT max(failure_count)::bigint FROM finished"), 0);
 }
 
 pub(crate) fn jobs_that_were_lost_twice_run_one_at_a_time_beside_others(front: &dyn Front) {
@@ -81,7 +84,7 @@ pub(crate) fn jobs_that_were_lost_twice_run_one_at_a_time_beside_others(front: &
     stage.enqueue_many(Kind::Plain, jobs);
     let running = |count| {
         eventually("they run", || {
-            (stage.place.number("SELECT count(*) FROM live WHERE state = 2") == count).then_some(())
+            (stage.fixture.number("SELECT count(*) FROM live WHERE state = 2") == count).then_some(())
         });
     };
     for crash in 1..=2 {
@@ -90,17 +93,17 @@ pub(crate) fn jobs_that_were_lost_twice_run_one_at_a_time_beside_others(front: &
         worker.signal("KILL");
         worker.wait_end();
         eventually("they are put back", || {
-            (stage.place.number("SELECT count(*) FROM journal WHERE event = 9") == 4 * crash).then_some(())
+            (stage.fixture.number("SELECT count(*) FROM journal WHERE event = 9") == 4 * crash).then_some(())
         });
     }
     let _worker = child::Worker::start(&stage, &spec, Mood::Usual);
     for left in (1..=4).rev() {
         running(1);
         stage.assert_works("beside it");
-        assert_eq!(stage.place.number("SELECT count(*) FROM live WHERE state = 2"), 1);
-        assert_eq!(stage.place.number("SELECT count(*) FROM live"), left);
-        let alone = stage.place.number("SELECT id FROM live WHERE state = 2");
+        assert_eq!(stage.fixture.number("SELECT count(*) FROM live WHERE state = 2"), 1);
+        assert_eq!(stage.fixture.number("SELECT count(*) FROM live"), left);
+        let alone = stage.fixture.number("SELECT id FROM live WHERE state = 2");
         stage.queue().cancel(alone).expect("an answer");
-        stage.place.wait_status(alone, "completed");
+        stage.fixture.wait_status(alone, "completed");
     }
 }

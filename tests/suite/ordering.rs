@@ -17,7 +17,7 @@ fn on_own_connection(stage: &Stage<'_>, jobs: Vec<Job>) -> Vec<Enqueued> {
 
 fn in_transaction(stage: &Stage<'_>, jobs: Vec<Job>) -> Vec<Enqueued> {
     let steps = vec![Inside::Sql("BEGIN"), Inside::EnqueueMany(Kind::Plain, jobs), Inside::Sql("COMMIT")];
-    stage.queue().visit(&stage.place.url, &stage.place.schema, &stage.lab, steps).remove(0).expect("stored")
+    stage.queue().visit(&stage.fixture.url, &stage.fixture.schema, &stage.lab, steps).remove(0).expect("stored")
 }
 
 /// The tasks went round so many lanes.
@@ -25,7 +25,7 @@ fn assert_order(stage: &Stage<'_>, stored: &[Enqueued], lanes: usize) {
     for lane in 0..lanes {
         let given = stored.iter().skip(lane).step_by(lanes).filter(|it| it.effect == Effect::Inserted);
         let rows =
-            stage.place.rows("SELECT id FROM live WHERE lane = $1 ORDER BY created_at, id", &[&lane.to_string()]);
+            stage.fixture.rows("SELECT id FROM live WHERE lane = $1 ORDER BY created_at, id", &[&lane.to_string()]);
         assert!(given.map(|it| it.id.get()).eq(rows.iter().map(|row| row.get::<_, i64>(0))), "lane {lane}");
     }
 }
@@ -58,13 +58,13 @@ pub(crate) fn tasks_keep_their_order_across_large_batches(front: &dyn Front) {
 
 pub(crate) fn no_task_is_stored_while_an_earlier_one_of_its_lane_waits_for_its_key(front: &dyn Front) {
     let stage = Stage::new(front);
-    let mut holder = stage.place.session();
+    let mut holder = stage.fixture.session();
     holder.batch_execute("BEGIN; SELECT enqueue('plain', once_key => 'b', once_for => 60)").expect("it has the key");
     let spec = QueueSpec { timeout: Some(Duration::from_secs(3)), ..QueueSpec::default() };
-    let queue = front.connect_as(&stage.place.database(), &spec).expect("a queue");
+    let queue = front.connect_as(&stage.fixture.database(), &spec).expect("a queue");
     let tasks = [job("a"), job("b").once("b", HOUR), job("c"), job("d").once("a", HOUR)];
     let error = queue.enqueue_many(Kind::Plain, tasks.map(|it| it.in_lane("0")).into()).expect_err("the key is taken");
-    assert_eq!((error.kind(), stage.place.number("SELECT count(*) FROM live")), (ErrorKind::Partly, 1));
+    assert_eq!((error.kind(), stage.fixture.number("SELECT count(*) FROM live")), (ErrorKind::Partly, 1));
 }
 
 pub(crate) fn tasks_with_both_kinds_of_key_merge_in_their_order(front: &dyn Front) {
@@ -72,13 +72,13 @@ pub(crate) fn tasks_with_both_kinds_of_key_merge_in_their_order(front: &dyn Fron
         let stage = Stage::new(front);
         let task = |nth: i64| job("a").keyed("k", Manner::Replace).amount(nth).once(&nth.to_string(), HOUR);
         store(&stage, (8..12).map(task).collect());
-        assert_eq!(stage.place.number("SELECT (payload->'script'->>'amount')::bigint FROM live"), 11);
+        assert_eq!(stage.fixture.number("SELECT (payload->'script'->>'amount')::bigint FROM live"), 11);
     }
 }
 
 pub(crate) fn lanes_with_keys_in_opposite_orders_do_not_deadlock(front: &dyn Front) {
     let stage = Stage::new(front);
-    let (queue, url, schema, lab) = (stage.queue(), &stage.place.url, &stage.place.schema, &stage.lab);
+    let (queue, url, schema, lab) = (stage.queue(), &stage.fixture.url, &stage.fixture.schema, &stage.lab);
     let store = |keys: Vec<usize>| {
         let jobs = || keys.iter().map(|key| job("k").keyed(key.to_string(), Manner::Sum).in_lane("0")).collect();
         let rounds = (0..5).map(|_| Inside::EnqueueMany(Kind::Plain, jobs()));
@@ -89,5 +89,5 @@ pub(crate) fn lanes_with_keys_in_opposite_orders_do_not_deadlock(front: &dyn Fro
         scope.spawn(|| store((0..250).collect()));
         store((0..250).rev().collect());
     });
-    assert_eq!(stage.place.number("SELECT sum((payload->'script'->>'amount')::bigint)::bigint FROM live"), 2_500);
+    assert_eq!(stage.fixture.number("SELECT sum((payload->'script'->>'amount')::bigint)::bigint FROM live"), 2_500);
 }

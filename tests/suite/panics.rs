@@ -17,14 +17,14 @@ fn survives(front: &dyn Front, script: Job, note: &str) {
     // The job must not come back through its lease, which takes 15 minutes.
     let (id, row) = stage.finish(script.run([Step::Complete]));
     assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("completed", 2, 1));
-    let first = &stage.place.journal(id)[0];
+    let first = &stage.fixture.journal(id)[0];
     assert_eq!(
         (first.event.as_str(), first.note.as_deref().map(without_place).as_deref(), first.attachment.as_deref()),
         ("retried", Some(note), None)
     );
     assert_eq!(stage.look(|book| book.runs[1].carry), 0, "the retry starts from the carry before the panic");
     let another = stage.enqueue(job("another").of(Kind::Third));
-    stage.place.wait_status(another, "completed");
+    stage.fixture.wait_status(another, "completed");
     assert!(!worker.has_ended());
     let report = worker.stop();
     assert!(report.left_claimed.is_empty() && report.settled + report.timed_out == 3, "{report:?}");
@@ -62,7 +62,7 @@ pub(crate) fn a_handler_may_panic_after_it_has_waited(front: &dyn Front) {
     let id = stage.enqueue(script);
     stage.wait_start("late", 1);
     stage.open("go");
-    let row = stage.place.wait_status(id, "completed");
+    let row = stage.fixture.wait_status(id, "completed");
     assert_eq!((row.run_count, row.failure_count), (2, 1));
 }
 
@@ -102,7 +102,7 @@ pub(crate) fn what_a_worker_was_given_may_panic_when_it_is_dropped(front: &dyn F
     assert_eq!((row.status.as_str(), row.run_count), ("completed", 1));
     let report = worker.stop();
     assert!(report.left_claimed.is_empty() && report.settled == 1, "{report:?}");
-    let refused = front.start(&WorkerSpec { kinds: Vec::new(), ..spec }, stage.place.database(), stage.lab.clone());
+    let refused = front.start(&WorkerSpec { kinds: Vec::new(), ..spec }, stage.fixture.database(), stage.lab.clone());
     assert_eq!(refused.err().expect("nothing is registered").kind(), ErrorKind::NoKinds);
 }
 
@@ -116,7 +116,7 @@ fn dies_of(front: &dyn Front, script: Job, note: &str) {
     let stored = row.note.as_deref().unwrap_or_default();
     assert!(stored.starts_with(&format!("{note} (at tests/harness/")) && stored.contains(".rs:"), "{stored}");
     let another = stage.enqueue(job("another").of(Kind::Third));
-    stage.place.wait_status(another, "completed");
+    stage.fixture.wait_status(another, "completed");
 }
 
 pub(crate) fn the_default_of_a_carry_may_panic(front: &dyn Front) {
@@ -132,7 +132,7 @@ pub(crate) fn a_panic_is_dead_at_once_if_the_policy_says_so(front: &dyn Front) {
     stage.work(&WorkerSpec { panics_are_final: true, ..WorkerSpec::default() });
     let (id, row) = stage.finish(exploding(Blast::Text));
     assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("dead", 1, 1));
-    assert_eq!(stage.place.events(id), ["dead"]);
+    assert_eq!(stage.fixture.events(id), ["dead"]);
     assert_eq!((row.carry, row.attachment), (None, None));
 }
 
@@ -142,7 +142,7 @@ pub(crate) fn a_panic_is_retried_with_backoff(front: &dyn Front) {
     let backoff = Some((Duration::from_secs(600), Duration::from_secs(600)));
     stage.work(&WorkerSpec { backoff, ..WorkerSpec::default() });
     let id = stage.enqueue(exploding(Blast::Text));
-    let row = stage.place.wait_job(id, "waiting", |row| row.failure_count == 3);
+    let row = stage.fixture.wait_job(id, "waiting", |row| row.failure_count == 3);
     assert!(row.status == "pending" && row.due_in > 500.0, "{row:?}");
 }
 
@@ -152,17 +152,17 @@ pub(crate) fn one_panic_of_many_runs_at_once_disturbs_none_of_the_others(front: 
     let quiet = stage.enqueue_many(Kind::Plain, (0..2).map(|_| job("quiet").waiting("end")));
     stage.wait_start("quiet", 2);
     let loud = stage.enqueue(exploding(Blast::Bomb).run([Step::Complete]));
-    stage.place.wait_status(loud, "completed");
+    stage.fixture.wait_status(loud, "completed");
     stage.open("end");
     for id in quiet {
-        assert_eq!(stage.place.wait_status(id, "completed").run_count, 1);
+        assert_eq!(stage.fixture.wait_status(id, "completed").run_count, 1);
     }
 }
 
 pub(crate) fn a_policy_that_panics_is_found_when_the_worker_is_built(front: &dyn Front) {
     let stage = Stage::new(front);
     let spec = WorkerSpec::of(&[Kind::Plain, Kind::Moody]);
-    let error: Error = match front.start(&spec, stage.place.database(), stage.lab.clone()) {
+    let error: Error = match front.start(&spec, stage.fixture.database(), stage.lab.clone()) {
         Ok(_) => panic!("a worker was built"),
         Err(error) => error,
     };

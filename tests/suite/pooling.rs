@@ -9,8 +9,8 @@ use test_support::wait::{eventually, for_a_while};
 use tokio_postgres::config::Host;
 use venturi::{CancelOutcome, Cleanup, Database, ErrorKind, JobFilter, JobStatus, Limits, RequeueOutcome, Severity};
 
+use crate::harness::fixture::{self, Fixture};
 use crate::harness::front::{Front, WorkerSpec, refusals};
-use crate::harness::place::{self, Place};
 use crate::harness::probe::{Kind, Manner, Step, job};
 use crate::harness::stage::Stage;
 
@@ -32,8 +32,8 @@ impl Pooler {
         config
     }
 
-    fn database(&self, place: &Place) -> Database {
-        Database::from_config(self.config(&place.name)).and_then(|it| it.schema(&place.schema)).expect("a database")
+    fn database(&self, fixture: &Fixture) -> Database {
+        Database::from_config(self.config(&fixture.name)).and_then(|it| it.schema(&fixture.schema)).expect("a database")
     }
 
     pub(crate) fn url(&self) -> String {
@@ -65,7 +65,7 @@ impl Pooler {
 }
 
 fn shared_server() -> String {
-    let server: tokio_postgres::Config = place::url().parse().expect("a proper DSN");
+    let server: tokio_postgres::Config = fixture::url().parse().expect("a proper DSN");
     let host = match server.get_hosts() {
         [Host::Tcp(name), ..] => name.clone(),
         #[cfg(unix)]
@@ -85,15 +85,15 @@ fn shared_server() -> String {
 /// A pooler with a migrated schema, which venturi has to notice. Returns `None` without PgBouncer.
 fn polling(front: &dyn Front) -> Option<(Pooler, Stage<'_>, Database)> {
     let pooler = Pooler::start("")?;
-    let stage = Stage::bare(front, place::url());
-    let database = pooler.database(&stage.place);
+    let stage = Stage::bare(front, fixture::url());
+    let database = pooler.database(&stage.fixture);
     front.migrate(&database).expect("migrating");
     Some((pooler, stage, database))
 }
 
 pub(crate) fn over_a_pooler_everything_works_by_polling(front: &dyn Front) {
     let Some((pooler, stage, database)) = polling(front) else { return };
-    let place = &stage.place;
+    let fixture = &stage.fixture;
     front.migrate(&database).expect("migrating again");
     let databases = [database.clone().pooled(true), database];
     let queues = databases.each_ref().map(|database| front.connect(database).expect("connecting"));
@@ -111,9 +111,11 @@ pub(crate) fn over_a_pooler_everything_works_by_polling(front: &dyn Front) {
     // With this many jobs, the queue uses COPY.
     let later = (0..2_000).map(|nth| job(nth.to_string()).of(Kind::Other).with_filler(nth % 2 * 2_000));
     queues[1].enqueue_many(Kind::Other, later.collect()).expect("copied");
-    eventually("all are done", || (place.number("SELECT count(*) FROM live WHERE kind = 'plain'") == 0).then_some(()));
-    assert_eq!(place.number("SELECT count(*) FROM jobs WHERE status = 'completed'"), 40);
-    assert_eq!(place.number("SELECT count(*) FROM live WHERE kind = 'other'"), 2_000);
+    eventually("all are done", || {
+        (fixture.number("SELECT count(*) FROM live WHERE kind = 'plain'") == 0).then_some(())
+    });
+    assert_eq!(fixture.number("SELECT count(*) FROM jobs WHERE status = 'completed'"), 40);
+    assert_eq!(fixture.number("SELECT count(*) FROM live WHERE kind = 'other'"), 2_000);
     assert!(stage.look(|book| book.runs.iter().all(|run| run.trace.as_deref() == Some("over a pooler"))));
     workers.iter().for_each(|worker| drop(worker.stop()));
     drop(queues);
@@ -122,7 +124,7 @@ pub(crate) fn over_a_pooler_everything_works_by_polling(front: &dyn Front) {
 
 pub(crate) fn over_a_pooler_lanes_keep_their_order_and_limits(front: &dyn Front) {
     let Some((pooler, stage, database)) = polling(front) else { return };
-    let (place, queue) = (&stage.place, front.connect(&database).expect("connecting"));
+    let (fixture, queue) = (&stage.fixture, front.connect(&database).expect("connecting"));
     queue.set_limits("plain", None, Limits::none().ordered().in_all(3)).expect("limits");
     queue.set_limits("plain", Some("0"), Limits::none().per_lane(0)).expect("limits");
     let lanes = || (0..6).map(|lane| lane.to_string());
@@ -131,10 +133,10 @@ pub(crate) fn over_a_pooler_lanes_keep_their_order_and_limits(front: &dyn Front)
     let stored = queue.enqueue_many(Kind::Plain, jobs.collect()).expect("stored");
     let spec = WorkerSpec { poll_max: Some(Duration::from_millis(200)), ..WorkerSpec::of(&[Kind::Plain]) };
     let workers = [database.clone().pooled(true), database].map(|database| stage.work_on(&spec, database));
-    eventually("the free lanes are done", || (place.number("SELECT count(*) FROM live") == 10).then_some(()));
+    eventually("the free lanes are done", || (fixture.number("SELECT count(*) FROM live") == 10).then_some(()));
     assert!(stage.look(|book| book.of("0").is_empty()));
     assert!(queue.reset_limits("plain", Some("0")).expect("an answer"));
-    place.wait_all_finished();
+    fixture.wait_all_finished();
     for (nth, lane) in lanes().enumerate() {
         let given: Vec<_> = stored.iter().skip(nth).step_by(6).map(|it| it.id.get()).collect();
         assert_eq!(stage.look(|book| book.of(&lane).iter().map(|run| run.job).collect::<Vec<_>>()), given);
@@ -156,7 +158,7 @@ pub(crate) fn over_a_pooler_a_migration_is_judged_the_same_whatever_others_have_
 /// Covers what the other tests leave out: keys, control of jobs, and the requests of running handlers.
 pub(crate) fn over_a_pooler_jobs_are_merged_controlled_and_asked_about(front: &dyn Front) {
     let Some((pooler, stage, database)) = polling(front) else { return };
-    let place = &stage.place;
+    let fixture = &stage.fixture;
     let queue = front.connect(&database).expect("connecting");
     let enqueue = |job| queue.enqueue(job).expect("stored").id.get();
     let keyed = |amount| job("keyed").keyed("k", Manner::SumAndCarry).amount(amount).with_filler(2_000);
@@ -164,7 +166,7 @@ pub(crate) fn over_a_pooler_jobs_are_merged_controlled_and_asked_about(front: &d
     assert_eq!([enqueue(keyed(2)), enqueue(keyed(3))], [merged; 2]);
     let many = (0..5).map(|nth| job(nth.to_string()).keyed(if nth < 3 { "k" } else { "l" }, Manner::Sum).amount(1));
     let many = queue.enqueue_many(Kind::Plain, many.collect()).expect("stored");
-    assert_eq!(place.number("SELECT count(*) FROM live"), 2);
+    assert_eq!(fixture.number("SELECT count(*) FROM live"), 2);
     assert!(many.iter().take(3).all(|it| it.id.get() == merged));
     assert_eq!(queue.cancel(merged).expect("an answer"), CancelOutcome::Cancelled);
     assert_eq!(queue.requeue(merged).expect("an answer"), RequeueOutcome::Requeued);
@@ -186,9 +188,9 @@ pub(crate) fn over_a_pooler_jobs_are_merged_controlled_and_asked_about(front: &d
     let held = enqueue(job("held").run([Step::WaitForSignal, Step::Fail("no".into())]));
     stage.wait_start("held", 1);
     assert_eq!(queue.cancel(held).expect("an answer"), CancelOutcome::Requested);
-    place.wait_status(held, "cancelled");
+    fixture.wait_status(held, "cancelled");
     for id in [asking, merged] {
-        place.wait_status(id, "completed");
+        fixture.wait_status(id, "completed");
     }
     assert_eq!(queue.journal(asking, None).expect("a page").entries.len(), 2);
     assert!(queue.stats().expect("counts").kinds["plain"].finished_last_minute > 0);
@@ -201,14 +203,14 @@ pub(crate) fn over_a_pooler_jobs_are_merged_controlled_and_asked_about(front: &d
 /// A request to cancel could reach another client's statement, and PgBouncer 1.18 can crash on one.
 pub(crate) fn over_a_pooler_abandoned_statements_run_into_their_time_out(front: &dyn Front) {
     let Some((pooler, stage, database)) = polling(front) else { return };
-    let place = &stage.place;
+    let fixture = &stage.fixture;
     let queue = front.connect(&database).expect("connecting");
     let brief = Some(Duration::from_millis(200));
     let spec = WorkerSpec { poll_max: brief, shutdown_timeout: brief, abort_grace: brief, ..WorkerSpec::default() };
     let worker = stage.work_on(&spec, database);
     queue.enqueue(job("a").run([Step::WaitForSignal])).expect("stored");
     stage.wait_start("a", 1);
-    let mut client = place.session();
+    let mut client = fixture.session();
     let mut holder = client.transaction().expect("a transaction");
     holder.batch_execute("LOCK TABLE live").expect("the lock is free");
     let report = worker.stop();
@@ -222,31 +224,31 @@ pub(crate) fn over_a_pooler_abandoned_statements_run_into_their_time_out(front: 
 /// There are no polls. So only a notification or the end of another run can start a job.
 pub(crate) fn a_worker_behind_a_pooler_listens_on_the_direct_connection(front: &dyn Front) {
     let Some(pooler) = Pooler::start("") else { return };
-    let stage = Stage::bare(front, place::url());
-    let place = &stage.place;
-    let direct = place.url_with(&format!("application_name={}_direct", place.name));
-    let database = pooler.database(place).listen_on(&direct).expect("a proper DSN");
+    let stage = Stage::bare(front, fixture::url());
+    let fixture = &stage.fixture;
+    let direct = fixture.url_with(&format!("application_name={}_direct", fixture.name));
+    let database = pooler.database(fixture).listen_on(&direct).expect("a proper DSN");
     front.migrate(&database).expect("migrating");
     let queue = front.connect(&database).expect("connecting");
     let spec = WorkerSpec { lease: Some(Duration::from_secs(3)), ..WorkerSpec::without_polls() };
     let worker = stage.work_on(&spec, database);
     let direct = format!(
         "SELECT count(*) FROM pg_stat_activity WHERE application_name = '{}_direct' AND ({})",
-        place.name,
-        place::LISTENS
+        fixture.name,
+        fixture::LISTENS
     );
-    eventually("the worker listens", || (place.number(&direct) == 1).then_some(()));
+    eventually("the worker listens", || (fixture.number(&direct) == 1).then_some(()));
     let enqueue = |job| queue.enqueue(job).expect("stored").id.get();
     let id = enqueue(job("a"));
-    place.wait_status(id, "completed");
+    fixture.wait_status(id, "completed");
     let id = enqueue(job("b").waiting("the lease has been renewed"));
     let expiry =
-        || place.number(&format!("SELECT extract(epoch FROM claim_expires_at)::bigint FROM live WHERE id = {id}"));
-    place.wait_status(id, "claimed");
+        || fixture.number(&format!("SELECT extract(epoch FROM claim_expires_at)::bigint FROM live WHERE id = {id}"));
+    fixture.wait_status(id, "claimed");
     let first = expiry();
     eventually("the lease is renewed", || (expiry() > first).then_some(()));
     stage.open_all();
-    assert_eq!(place.wait_status(id, "completed").run_count, 1);
+    assert_eq!(fixture.wait_status(id, "completed").run_count, 1);
     worker.stop();
     drop(queue);
     pooler.assert_nothing_is_left_behind();
@@ -267,7 +269,7 @@ pub(crate) fn the_doctor_reports_an_unexpected_pooler(front: &dyn Front) {
         let Some(pooler) = Pooler::start(extra) else { return };
         // This also opens all connections of the pool.
         pooler.assert_nothing_is_left_behind();
-        let database = pooler.database(&stage.place);
+        let database = pooler.database(&stage.fixture);
         assert_eq!(diagnosis(front, &database), Some(("pooler", Severity::Warning)), "{extra}");
         pooler.assert_nothing_is_left_behind();
     }
@@ -277,7 +279,7 @@ pub(crate) fn listen_on_has_to_lead_past_the_pooler(front: &dyn Front) {
     let Some((pooler, stage, database)) = polling(front) else { return };
     let database = database.pooled(true);
     let listening_on = |url: &str| diagnosis(front, &database.clone().listen_on(url).expect("a proper DSN"));
-    assert_eq!(listening_on(&stage.place.url), None);
+    assert_eq!(listening_on(&stage.fixture.url), None);
     assert_eq!(listening_on(&pooler.url()), Some(("pooler", Severity::Warning)));
     assert_eq!(diagnosis(front, &database), Some(("listener_off", Severity::Note)));
     pooler.assert_nothing_is_left_behind();
@@ -285,8 +287,8 @@ pub(crate) fn listen_on_has_to_lead_past_the_pooler(front: &dyn Front) {
 
 pub(crate) fn a_plain_proxy_is_no_pooler(front: &dyn Front) {
     let stage = Stage::new(front);
-    let proxy = stage.place.proxy();
-    assert_eq!(diagnosis(front, &stage.place.database_through(&proxy)), None);
+    let proxy = stage.fixture.proxy();
+    assert_eq!(diagnosis(front, &stage.fixture.database_through(&proxy)), None);
     assert_eq!(proxy.connections(), 2, "the queue's, and the one that listens");
 }
 
@@ -306,7 +308,7 @@ pub(crate) fn poolers_behind_a_load_balancer_keep_nothing_either(front: &dyn Fro
             }
         }
     });
-    let database = stage.place.database().listen_on(&url).expect("a proper DSN");
+    let database = stage.fixture.database().listen_on(&url).expect("a proper DSN");
     assert_eq!(diagnosis(front, &database), Some(("pooler", Severity::Warning)));
     first.assert_nothing_is_left_behind();
     second.assert_nothing_is_left_behind();
@@ -318,17 +320,17 @@ pub(crate) fn in_session_mode_a_worker_hears_of_new_jobs(front: &dyn Front) {
     for size in [2, 10] {
         let Some(pooler) = Pooler::start(&format!("pool_mode = session\ndefault_pool_size = {size}")) else { return };
         let stage = Stage::new(front);
-        let place = &stage.place;
-        let database = pooler.database(place);
+        let fixture = &stage.fixture;
+        let database = pooler.database(fixture);
         let worker = stage.work_on(&WorkerSpec::without_polls(), database.clone());
         let interested = "pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND mode = 'ShareLock')";
-        eventually("the worker has its locks", || place.backends(interested).pop());
+        eventually("the worker has its locks", || fixture.backends(interested).pop());
         for nth in 0..5 {
-            place.wait_status(stage.enqueue(job(nth.to_string())), "completed");
+            fixture.wait_status(stage.enqueue(job(nth.to_string())), "completed");
         }
         if size > 2 {
             let stored = front.connect(&database).and_then(|queue| queue.enqueue(job("a"))).expect("stored");
-            place.wait_status(stored.id.get(), "completed");
+            fixture.wait_status(stored.id.get(), "completed");
             assert_eq!(diagnosis(front, &database), Some(("pooler", Severity::Note)));
             assert_eq!(diagnosis(front, &database.session_mode(true)), None);
         }
@@ -349,10 +351,10 @@ pub(crate) fn the_test_kit_leaves_nothing_in_a_pool(front: &dyn Front) {
 
 pub(crate) fn options_that_a_pooler_refuses_are_named_in_the_error(front: &dyn Front) {
     let Some(pooler) = Pooler::start("") else { return };
-    let stage = Stage::bare(front, place::url());
-    let place = &stage.place;
+    let stage = Stage::bare(front, fixture::url());
+    let fixture = &stage.fixture;
     let with = |change: &dyn Fn(&mut tokio_postgres::Config)| {
-        let mut config = pooler.config(&place.name);
+        let mut config = pooler.config(&fixture.name);
         change(&mut config);
         Database::from_config(config).expect("a database").pooled(true)
     };

@@ -18,7 +18,7 @@ fn order_of_tiers(stage: &Stage<'_>, of_each: usize, spec: &WorkerSpec) -> Vec<P
         stage.enqueue_many(Kind::Plain, (0..of_each).map(|nth| job(format!("{nth}")).with_priority(tier)));
     }
     stage.work(spec);
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     stage.look(|book| book.runs.iter().map(|run| run.priority).collect())
 }
 
@@ -93,7 +93,7 @@ pub(crate) fn a_slot_reserved_for_a_tier_without_jobs_is_not_wasted(front: &dyn 
     stage.enqueue_many(Kind::Plain, (0..40).map(|nth| job(format!("{nth}")).with_priority(Priority::High)));
     let spec = WorkerSpec { concurrency: Some(1), ..WorkerSpec::without_polls() };
     stage.work(&WorkerSpec { priority_ratio: Some(Some(2)), ..spec });
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     assert_eq!(stage.look(|book| book.runs.len()), 40);
 }
 
@@ -155,24 +155,24 @@ pub(crate) fn a_full_lane_shares_its_starts_while_others_wait_for_slots(front: &
     }
 }
 
-pub(crate) fn a_free_place_goes_to_the_most_urgent_of_new_jobs(front: &dyn Front) {
+pub(crate) fn a_free_permit_goes_to_the_most_urgent_of_new_jobs(front: &dyn Front) {
     let stage = Stage::new(front);
     stage.queue().set_limits("plain", None, Limits::none().per_lane(1)).expect("it makes sense");
     stage.work(&WorkerSpec { concurrency: Some(16), priority_ratio: Some(Some(2)), ..WorkerSpec::default() });
     for tag in (0..8).map(|nth| nth.to_string()) {
         stage.enqueue_many(Kind::Plain, TIERS.into_iter().rev().map(|tier| job(&tag).in_lane("x").with_priority(tier)));
-        stage.place.wait_all_finished();
+        stage.fixture.wait_all_finished();
         assert_eq!(stage.look(|book| book.of(&tag)[0].priority), Priority::High);
     }
 }
 
 /// Locks the oldest jobs of a priority under a savepoint, as `enqueue_many_with` does when it merges.
 fn lock_first(stage: &Stage<'_>, priority: i32, jobs: usize) -> postgres::Client {
-    let mut session = stage.place.session();
+    let mut session = stage.fixture.session();
     let rows = format!("live WHERE priority = {priority} ORDER BY id LIMIT {jobs}");
     session.batch_execute(&format!("BEGIN; SAVEPOINT s; SELECT 1 FROM {rows} FOR UPDATE")).expect("locks");
     // Later snapshots then list the transaction as an open one, but not its savepoint.
-    stage.place.run("SELECT txid_current()");
+    stage.fixture.run("SELECT txid_current()");
     session
 }
 
@@ -227,7 +227,7 @@ pub(crate) fn the_lanes_of_a_capped_kind_take_turns_under_any_name(front: &dyn F
         stage.enqueue(job("late").of(late).in_lane("z"));
         let kinds = vec![(Kind::Renamed, Some(1)), (Kind::Plain, None)];
         stage.work(&WorkerSpec { kinds, concurrency: Some(4), ..WorkerSpec::default() });
-        let place = stage.wait("the late job", |book| book.runs.iter().position(|run| run.tag == "late"));
-        assert!(place <= 2, "{} behind {}: {place}", late.name(), backlog.name());
+        let position = stage.wait("the late job", |book| book.runs.iter().position(|run| run.tag == "late"));
+        assert!(position <= 2, "{} behind {}: {position}", late.name(), backlog.name());
     }
 }

@@ -12,9 +12,9 @@ use crate::harness::stage::Stage;
 /// Checks that each job has run once and has exactly one result.
 fn assert_one_result_each(stage: &Stage<'_>, jobs: &[i64]) {
     for id in jobs {
-        let row = stage.place.job(*id);
+        let row = stage.fixture.job(*id);
         assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("completed", 1, 0), "job {id}");
-        assert_eq!(stage.place.events(*id), ["completed"]);
+        assert_eq!(stage.fixture.events(*id), ["completed"]);
     }
 }
 
@@ -23,13 +23,13 @@ pub(crate) fn connections_that_are_cut_while_idle_come_back(front: &dyn Front) {
     let worker = stage.work_idle(&WorkerSpec::without_polls());
     stage.assert_works("before");
     for round in 0..2 {
-        let before = stage.place.backends("true");
+        let before = stage.fixture.backends("true");
         assert_eq!(before.len(), 2, "two connections, whatever the concurrency");
-        stage.place.terminate(&before);
+        stage.fixture.terminate(&before);
         let jobs = stage.enqueue_many(Kind::Plain, (0..5).map(|nth| job(format!("{round}.{nth}"))));
-        jobs.iter().for_each(|id| drop(stage.place.wait_status(*id, "completed")));
+        jobs.iter().for_each(|id| drop(stage.fixture.wait_status(*id, "completed")));
         assert_one_result_each(&stage, &jobs);
-        eventually("both are there again", || (stage.place.backends("true").len() == 2).then_some(()));
+        eventually("both are there again", || (stage.fixture.backends("true").len() == 2).then_some(()));
     }
     stage.assert_works("after");
     assert!(!worker.has_ended());
@@ -41,10 +41,10 @@ pub(crate) fn connections_that_are_cut_under_a_running_handler_cost_it_nothing(f
     stage.work_idle(&WorkerSpec { lease, ..WorkerSpec::without_polls() });
     let jobs = stage.enqueue_many(Kind::Plain, (0..3).map(|_| job("going").waiting("end")));
     stage.wait_start("going", 3);
-    stage.place.terminate(&stage.place.backends("true"));
-    eventually("there are new connections", || (stage.place.backends("true").len() == 2).then_some(()));
+    stage.fixture.terminate(&stage.fixture.backends("true"));
+    eventually("there are new connections", || (stage.fixture.backends("true").len() == 2).then_some(()));
     stage.open("end");
-    jobs.iter().for_each(|id| drop(stage.place.wait_status(*id, "completed")));
+    jobs.iter().for_each(|id| drop(stage.fixture.wait_status(*id, "completed")));
     assert_one_result_each(&stage, &jobs);
     assert_eq!(stage.look(|book| book.of("going").iter().filter(|run| run.cancelled.is_some()).count()), 0);
 }
@@ -55,15 +55,15 @@ pub(crate) fn a_connection_that_is_cut_while_it_settles_leaves_one_result(front:
     stage.work_idle(&WorkerSpec::without_polls());
     let jobs = stage.enqueue_many(Kind::Plain, (0..3).map(|_| job("going").waiting("end")));
     stage.wait_start("going", 3);
-    let mut session = stage.place.session();
+    let mut session = stage.fixture.session();
     let mut transaction = session.transaction().expect("a transaction");
     transaction.batch_execute("LOCK TABLE finished IN SHARE MODE").expect("a lock");
     stage.open("end");
     let stuck =
-        eventually("the settlement waits", || Some(stage.place.blocked_backends()).filter(|stuck| !stuck.is_empty()));
-    stage.place.terminate(&stuck);
+        eventually("the settlement waits", || Some(stage.fixture.blocked_backends()).filter(|stuck| !stuck.is_empty()));
+    stage.fixture.terminate(&stuck);
     transaction.rollback().expect("a roll-back");
-    jobs.iter().for_each(|id| drop(stage.place.wait_status(*id, "completed")));
+    jobs.iter().for_each(|id| drop(stage.fixture.wait_status(*id, "completed")));
     assert_one_result_each(&stage, &jobs);
     stage.assert_works("after it");
 }
@@ -78,13 +78,13 @@ pub(crate) fn connections_that_are_cut_all_the_time_lose_and_double_nothing(fron
     let mut cuts = 0;
     eventually("every job is finished", || {
         if cuts < 12 {
-            stage.place.terminate(&stage.place.backends("true"));
+            stage.fixture.terminate(&stage.fixture.backends("true"));
             cuts += 1;
         }
-        (stage.place.number("SELECT count(*) FROM live") == 0).then_some(())
+        (stage.fixture.number("SELECT count(*) FROM live") == 0).then_some(())
     });
-    assert_eq!(stage.place.number("SELECT count(*) FROM finished WHERE status = 3 AND failure_count = 0"), 400);
-    assert_eq!(stage.place.number("SELECT count(*) FROM journal WHERE event <> 8"), 0, "nothing but releases");
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM finished WHERE status = 3 AND failure_count = 0"), 400);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM journal WHERE event <> 8"), 0, "nothing but releases");
     // A claim whose reply was lost is released and counts as a run, although no handler saw it.
     let twice = stage.look(|book| book.runs.iter().filter(|run| book.of(&run.tag).len() > 1).count());
     assert_eq!((twice, ids.len()), (0, 400));
@@ -93,18 +93,18 @@ pub(crate) fn connections_that_are_cut_all_the_time_lose_and_double_nothing(fron
 /// Makes the server refuse these writes and count them. It counts with a sequence, because a rollback does not undo
 /// that.
 fn refuse(stage: &Stage<'_>, event: &str, condition: &str) {
-    stage.place.run(&format!(
+    stage.fixture.run(&format!(
         "CREATE SEQUENCE refusals; \
          CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS \
          $$ BEGIN PERFORM nextval('{0}.refusals'); RAISE EXCEPTION 'not this one'; END $$; \
          CREATE TRIGGER refuse BEFORE {event} FOR EACH ROW WHEN ({condition}) EXECUTE FUNCTION refuse()",
-        stage.place.schema
+        stage.fixture.schema
     ));
 }
 
 fn wait_refusals(stage: &Stage<'_>, count: i64) {
     eventually("the server has refused it", || {
-        (stage.place.number("SELECT last_value FROM refusals") >= count).then_some(())
+        (stage.fixture.number("SELECT last_value FROM refusals") >= count).then_some(())
     });
 }
 
@@ -114,8 +114,8 @@ pub(crate) fn a_claim_that_the_server_refuses_is_tried_again(front: &dyn Front) 
     refuse(&stage, "UPDATE ON live", "NEW.state = 2");
     let worker = stage.work(&WorkerSpec::without_polls());
     wait_refusals(&stage, 3);
-    stage.place.run("DROP TRIGGER refuse ON live");
-    let row = stage.place.wait_status(id, "completed");
+    stage.fixture.run("DROP TRIGGER refuse ON live");
+    let row = stage.fixture.wait_status(id, "completed");
     assert_eq!((row.run_count, worker.has_ended()), (1, false));
 }
 
@@ -128,8 +128,8 @@ pub(crate) fn a_result_that_the_server_refuses_is_kept_until_it_is_taken(front: 
     refuse(&stage, "INSERT ON finished", "NEW.note = 'bad'");
     stage.open("end");
     // The other result in the batch is stored, and this one is stored without the refused part.
-    assert_eq!(stage.place.wait_status(good, "completed").note.as_deref(), Some("good"));
-    let note = stage.place.wait_status(bad, "completed").note.expect("it says what happened");
+    assert_eq!(stage.fixture.wait_status(good, "completed").note.as_deref(), Some("good"));
+    let note = stage.fixture.wait_status(bad, "completed").note.expect("it says what happened");
     assert!(note.contains("refused") && note.contains("not this one"), "{note}");
     assert_eq!(worker.stop().settled, 2);
 }
@@ -142,9 +142,9 @@ pub(crate) fn results_wait_for_a_server_that_takes_none_for_a_while(front: &dyn 
     refuse(&stage, "INSERT ON finished", "true");
     stage.open("end");
     wait_refusals(&stage, 4);
-    assert_eq!(stage.place.job(id).status, "claimed");
-    stage.place.run("DROP TRIGGER refuse ON finished");
-    assert_eq!(stage.place.wait_status(id, "completed").run_count, 1);
+    assert_eq!(stage.fixture.job(id).status, "claimed");
+    stage.fixture.run("DROP TRIGGER refuse ON finished");
+    assert_eq!(stage.fixture.wait_status(id, "completed").run_count, 1);
     assert_eq!(worker.stop().settled, 1);
 }
 
@@ -162,14 +162,14 @@ pub(crate) fn a_server_that_is_away_for_twenty_seconds_ends_no_worker(front: &dy
     assert!(workers.iter().all(|worker| !worker.has_ended()));
     cluster.restart().expect("starting the server");
     let back = Instant::now();
-    stage.place.reconnect();
-    stage.place.wait_all_finished();
+    stage.fixture.reconnect();
+    stage.fixture.wait_all_finished();
     println!("all is finished {:.1?} after the server is back", back.elapsed());
     assert_one_result_each(&stage, &going);
     for id in later {
-        assert_eq!((stage.place.job(id).status.as_str(), stage.place.job(id).failure_count), ("completed", 0));
+        assert_eq!((stage.fixture.job(id).status.as_str(), stage.fixture.job(id).failure_count), ("completed", 0));
     }
-    assert_eq!(stage.place.number("SELECT count(*) FROM journal_entries WHERE event = 'stale-recovered'"), 0);
+    assert_eq!(stage.fixture.number("SELECT count(*) FROM journal_entries WHERE event = 'stale-recovered'"), 0);
     assert!(workers.iter().all(|worker| !worker.has_ended()));
     stage.assert_works("the same queue as before");
 }
@@ -184,11 +184,11 @@ pub(crate) fn a_worker_that_starts_after_an_outage_takes_no_job_of_a_live_one(fr
     cluster.stop_fast().expect("stopping the server");
     for_a_while(Duration::from_secs(8), "an outage of several leases");
     cluster.restart().expect("starting the server");
-    stage.place.reconnect();
+    stage.fixture.reconnect();
     stage.work_idle(&spec);
     stage.await_recovery();
     stage.open("end");
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     assert_one_result_each(&stage, &going);
     assert_eq!((stage.starts("going"), workers.map(|worker| worker.stop().late)), (3, [0; 3]));
 }
@@ -216,13 +216,13 @@ pub(crate) fn a_server_clock_that_is_set_ahead_costs_no_live_worker_its_jobs(fro
     // One statement, because a worker may renew at any moment.
     let expired = "WITH c AS (UPDATE public.clock SET ahead = '32 seconds' RETURNING ahead) \
                    SELECT count(*) FROM live, c WHERE claim_expires_at < true_now() + c.ahead";
-    assert_eq!(stage.place.number(expired), 4, "all have run out");
+    assert_eq!(stage.fixture.number(expired), 4, "all have run out");
     eventually("all leases are renewed, while other jobs come and go", || {
         stage.assert_works("beside them");
-        (stage.place.number("SELECT count(*) FROM live WHERE claim_expires_at < now()") == 0).then_some(())
+        (stage.fixture.number("SELECT count(*) FROM live WHERE claim_expires_at < now()") == 0).then_some(())
     });
     stage.open("end");
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     assert_one_result_each(&stage, &going);
     assert_eq!((stage.starts("going"), workers.map(|worker| worker.stop().late)), (4, [0; 3]));
 }
@@ -232,10 +232,10 @@ pub(crate) fn a_worker_that_cannot_listen_at_first_listens_when_it_can(front: &d
     let stage = Stage::new(front);
     let worker = stage.work_idle(&WorkerSpec { poll_max: Some(Duration::from_millis(200)), ..WorkerSpec::default() });
     for nth in 0..5 {
-        stage.place.terminate(&stage.listeners());
+        stage.fixture.terminate(&stage.listeners());
         stage.assert_works(&format!("{nth}"));
     }
-    eventually("both are there", || (stage.place.backends("true").len() == 2).then_some(()));
+    eventually("both are there", || (stage.fixture.backends("true").len() == 2).then_some(()));
     assert!(!worker.has_ended());
 }
 
@@ -248,8 +248,8 @@ pub(crate) fn a_busy_worker_exchanges_over_two_connections_and_losing_them_costs
     let mut jobs = JOBS;
     for part in 1..=2 {
         let pids = eventually("two connections exchange", || {
-            let pids = stage.place.backends("query LIKE '-- exchange_%'");
-            let is_over = pids.len() != 2 && stage.place.number("SELECT count(*) FROM finished") == jobs;
+            let pids = stage.fixture.backends("query LIKE '-- exchange_%'");
+            let is_over = pids.len() != 2 && stage.fixture.number("SELECT count(*) FROM finished") == jobs;
             // This thread may have missed the moment.
             if is_over && part == 1 {
                 fill();
@@ -257,11 +257,11 @@ pub(crate) fn a_busy_worker_exchanges_over_two_connections_and_losing_them_costs
             }
             (pids.len() == 2 || (is_over && part > 1)).then_some(pids)
         });
-        stage.place.terminate(&pids);
+        stage.fixture.terminate(&pids);
     }
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     // A claim whose reply was lost is released.
     let once = "SELECT count(*) FROM finished f WHERE status = 3 AND failure_count = 0 \
         AND run_count = 1 + (SELECT count(*) FROM journal_entries j WHERE j.job_id = f.id AND j.event = 'released')";
-    assert_eq!(stage.place.number(once), jobs);
+    assert_eq!(stage.fixture.number(once), jobs);
 }

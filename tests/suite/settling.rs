@@ -25,7 +25,7 @@ pub(crate) fn a_failing_job_waits_longer_each_time_and_dies_at_the_backstop(fron
     let waits = gaps(&stage.look(|book| book.of("unlucky")));
     // The first two retries start at once. Then the base is multiplied by 1 and 2.
     assert!(waits[2] >= 200 * MS && waits[3] >= 400 * MS, "{waits:?}");
-    let journal = stage.place.journal(id);
+    let journal = stage.fixture.journal(id);
     let events: Vec<&str> = journal.iter().map(|entry| entry.event.as_str()).collect();
     assert_eq!(events, ["retried", "retried", "retried", "retried", "dead"]);
     assert!(journal.iter().all(|entry| entry.note.as_deref() == Some("outer: middle: innermost")), "{journal:#?}");
@@ -36,7 +36,7 @@ pub(crate) fn a_waiting_retry_shows_when_it_is_due(front: &dyn Front) {
     let backoff = Some((Duration::from_secs(600), Duration::from_secs(600)));
     stage.work(&WorkerSpec { backoff, ..WorkerSpec::default() });
     let id = stage.enqueue(job("patient").run(fail()));
-    let row = stage.place.wait_job(id, "failed for the third time", |row| row.failure_count == 3);
+    let row = stage.fixture.wait_job(id, "failed for the third time", |row| row.failure_count == 3);
     assert_eq!((row.status.as_str(), row.run_count, row.claimed_by), ("pending", 3, None));
     assert!((500.0..=600.0).contains(&row.due_in), "{}", row.due_in);
 }
@@ -73,7 +73,7 @@ pub(crate) fn a_permanent_error_is_dead_at_once(front: &dyn Front) {
         stage.finish(job("hopeless").run([Step::Attach("last words".to_owned()), Step::Permanent("never".to_owned())]));
     assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("dead", 1, 1));
     assert_eq!((row.note.as_deref(), row.attachment.as_deref()), (Some("never"), Some("\"last words\"")));
-    assert_eq!(stage.place.events(id), ["dead"]);
+    assert_eq!(stage.fixture.events(id), ["dead"]);
 }
 
 pub(crate) fn a_paused_job_goes_on_in_its_time_with_what_it_carried(front: &dyn Front) {
@@ -85,8 +85,8 @@ pub(crate) fn a_paused_job_goes_on_in_its_time_with_what_it_carried(front: &dyn 
     let runs = stage.look(|book| book.of("paused"));
     assert_eq!(runs.iter().map(|run| run.carry).collect::<Vec<_>>(), [0, 3, 6]);
     assert!(gaps(&runs).iter().all(|gap| *gap >= 400 * MS), "{:?}", gaps(&runs));
-    let journal = stage.place.journal(id);
-    assert_eq!(stage.place.events(id), ["paused", "paused", "completed"]);
+    let journal = stage.fixture.journal(id);
+    assert_eq!(stage.fixture.events(id), ["paused", "paused", "completed"]);
     assert_eq!((journal[0].note.as_deref(), journal[0].attachment.as_deref()), (Some("a pause"), Some("\"so far\"")));
 }
 
@@ -95,7 +95,7 @@ pub(crate) fn a_pause_of_no_time_is_claimable_at_once(front: &dyn Front) {
     stage.work(&WorkerSpec { concurrency: Some(1), ..WorkerSpec::without_polls() });
     let (id, row) = stage.finish(job("short").run([Step::Pause(Duration::ZERO)]).run([Step::Complete]));
     assert_eq!((row.status.as_str(), row.run_count), ("completed", 2));
-    assert_eq!(stage.place.events(id), ["paused", "completed"]);
+    assert_eq!(stage.fixture.events(id), ["paused", "completed"]);
 }
 
 pub(crate) fn a_failed_run_hands_its_carry_on_and_a_finished_one_does_not(front: &dyn Front) {
@@ -116,7 +116,7 @@ pub(crate) fn nul_in_text_attachment_and_carry_keeps_no_result_from_being_stored
     let (id, row) = stage.finish(script.run([Step::Attach(bad.clone()), Step::Note(bad)]));
     assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("completed", 2, 1));
     assert_eq!(stage.look(|book| book.of("nul")[1].carry), 2, "the carry survived");
-    for entry in stage.place.journal(id) {
+    for entry in stage.fixture.journal(id) {
         assert_eq!(entry.note.as_deref(), Some("bad\u{fffd}text"));
         assert_eq!(entry.attachment.as_deref(), Some(r#""bad\u0000text""#));
     }
@@ -132,11 +132,11 @@ pub(crate) fn a_character_that_the_database_lacks_is_escaped(front: &dyn Front) 
         let left = [Step::Add(2), Step::Attach("TICK".to_owned()), Step::Fail("größer TICK".to_owned())];
         let id = stage.enqueue(job("odd").run(left).run([Step::Complete]));
         // This payload has the mark itself, so it is refused.
-        stage.place.run("UPDATE live SET payload = replace(payload::text, 'TICK', E'\\\\u2713')::json");
+        stage.fixture.run("UPDATE live SET payload = replace(payload::text, 'TICK', E'\\\\u2713')::json");
         stage.work(&WorkerSpec::default());
-        let row = stage.place.wait_status(id, "completed");
+        let row = stage.fixture.wait_status(id, "completed");
         assert_eq!((row.run_count, stage.look(|book| book.of("odd")[1].carry)), (2, 2), "the carry is kept");
-        let first = &stage.place.journal(id)[0];
+        let first = &stage.fixture.journal(id)[0];
         assert_eq!(first.note.as_deref(), Some(r"größer \u{2713}"));
         assert_eq!(first.attachment.as_deref(), Some(r#""\u2713""#));
     }
@@ -157,7 +157,7 @@ pub(crate) fn a_carry_that_cannot_be_written_leaves_the_stored_one_and_says_so(f
     let (id, row) = stage.finish(job("odd").of(Kind::NoWriting).run(pause(2)).run(pause(1)).run([Step::Complete]));
     assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("completed", 3, 0));
     assert_eq!(stage.look(|book| book.of("odd").iter().map(|run| run.carry).collect::<Vec<_>>()), [0, 2, 2]);
-    let note = stage.place.journal(id)[1].note.clone().expect("a note");
+    let note = stage.fixture.journal(id)[1].note.clone().expect("a note");
     assert!(note.contains("carry") && note.contains("it is odd") && note.contains("a pause"), "{note}");
 }
 
@@ -169,7 +169,9 @@ pub(crate) fn an_attachment_that_is_too_large_is_refused_and_the_earlier_one_sta
 }
 
 fn insert_undecodable(stage: &Stage<'_>) -> i64 {
-    stage.place.insert(r#"INSERT INTO live (kind, payload) VALUES ('plain', '{"of": "another version"}') RETURNING id"#)
+    stage
+        .fixture
+        .insert(r#"INSERT INTO live (kind, payload) VALUES ('plain', '{"of": "another version"}') RETURNING id"#)
 }
 
 pub(crate) fn an_undecodable_job_waits_as_long_as_it_may_and_bothers_no_other(front: &dyn Front) {
@@ -178,11 +180,11 @@ pub(crate) fn an_undecodable_job_waits_as_long_as_it_may_and_bothers_no_other(fr
     let backoff = Some((MS, Duration::from_secs(300)));
     stage.work(&WorkerSpec { backoff, ..WorkerSpec::serial() });
     stage.assert_works("another");
-    let row = stage.place.wait_job(id, "retried", |row| row.failure_count == 1);
+    let row = stage.fixture.wait_job(id, "retried", |row| row.failure_count == 1);
     assert_eq!((row.status.as_str(), row.run_count), ("pending", 1));
     assert!((250.0..=300.0).contains(&row.due_in), "{}", row.due_in);
     assert_eq!(row.payload.as_deref(), Some(r#"{"of": "another version"}"#));
-    let entry = &stage.place.journal(id)[0];
+    let entry = &stage.fixture.journal(id)[0];
     assert_eq!(entry.event, "retried");
     assert!(entry.note.as_ref().is_some_and(|note| note.starts_with("cannot decode the payload")), "{entry:?}");
 }
@@ -191,7 +193,7 @@ pub(crate) fn an_undecodable_job_is_dead_at_once_if_the_policy_says_so(front: &d
     let stage = Stage::new(front);
     let id = insert_undecodable(&stage);
     stage.work(&WorkerSpec { undecodable_is_final: true, ..WorkerSpec::default() });
-    let row = stage.place.wait_status(id, "dead");
+    let row = stage.fixture.wait_status(id, "dead");
     assert_eq!((row.run_count, row.failure_count), (1, 1));
     assert_eq!(row.payload.as_deref(), Some(r#"{"of": "another version"}"#));
 }
@@ -200,17 +202,17 @@ pub(crate) fn an_undecodable_job_dies_at_the_backstop(front: &dyn Front) {
     let stage = Stage::new(front);
     let id = insert_undecodable(&stage);
     stage.work(&WorkerSpec { backoff: Some((MS, 20 * MS)), backstop: Some(Some(3)), ..WorkerSpec::default() });
-    let row = stage.place.wait_status(id, "dead");
+    let row = stage.fixture.wait_status(id, "dead");
     assert_eq!((row.run_count, row.failure_count), (3, 3));
-    assert_eq!(stage.place.events(id), ["retried", "retried", "dead"]);
+    assert_eq!(stage.fixture.events(id), ["retried", "retried", "dead"]);
 }
 
 pub(crate) fn an_undecodable_carry_is_kept_as_it_was(front: &dyn Front) {
     let stage = Stage::new(front);
     let id = stage.enqueue(job("carried"));
-    stage.place.run(&format!(r#"UPDATE live SET carry = '{{"of": "another version"}}' WHERE id = {id}"#));
+    stage.fixture.run(&format!(r#"UPDATE live SET carry = '{{"of": "another version"}}' WHERE id = {id}"#));
     stage.work(&WorkerSpec { undecodable_is_final: true, ..WorkerSpec::default() });
-    let row = stage.place.wait_status(id, "dead");
+    let row = stage.fixture.wait_status(id, "dead");
     assert_eq!(row.carry.as_deref(), Some(r#"{"of": "another version"}"#));
     assert!(row.note.as_ref().is_some_and(|note| note.starts_with("cannot decode the carry")), "{row:?}");
     assert_eq!(stage.starts("carried"), 0);
@@ -222,14 +224,14 @@ pub(crate) fn a_result_is_refused_once_another_has_claimed_the_job(front: &dyn F
     let worker = stage.work(&WorkerSpec::default());
     let id = stage.enqueue(job("taken").run([Step::Wait("end".to_owned()), Step::Note("mine".to_owned())]));
     stage.wait_start("taken", 1);
-    stage.place.give_away(id);
+    stage.fixture.give_away(id);
     stage.open("end");
     stage.assert_works("after it");
     let report = worker.stop();
     assert_eq!((report.settled, report.late), (1, 1), "{report:?}");
-    let row = stage.place.job(id);
+    let row = stage.fixture.job(id);
     assert_eq!((row.status.as_str(), row.claimed_by.as_deref(), row.note), ("claimed", Some("another"), None));
-    assert!(stage.place.events(id).is_empty());
+    assert!(stage.fixture.events(id).is_empty());
 }
 
 /// A future is dropped at its timeout. A thread goes on, but its result comes too late.
@@ -239,8 +241,8 @@ pub(crate) fn a_run_that_takes_too_long_is_a_failure(front: &dyn Front) {
     let id = stage
         .enqueue(job("slow").of(Kind::Brisk).run([Step::Add(1), Step::Wait("late".to_owned())]).run([Step::Complete]));
     stage.wait_start("slow", 1);
-    stage.place.wait_job(id, "timed out", |row| row.failure_count >= 1);
-    let entry = &stage.place.journal(id)[0];
+    stage.fixture.wait_job(id, "timed out", |row| row.failure_count >= 1);
+    let entry = &stage.fixture.journal(id)[0];
     assert_eq!((entry.run, entry.event.as_str(), entry.note.as_deref()), (1, "retried", Some("timed out after 300ms")));
     if stage.on_threads() {
         // The job must not run again here while its first run goes on.
@@ -248,7 +250,7 @@ pub(crate) fn a_run_that_takes_too_long_is_a_failure(front: &dyn Front) {
         stage.open("late");
     }
     // On a busy machine, the second run may time out, too.
-    let timeouts = u64::try_from(stage.place.wait_status(id, "completed").failure_count).expect("a count");
+    let timeouts = u64::try_from(stage.fixture.wait_status(id, "completed").failure_count).expect("a count");
     let runs = stage.look(|book| book.of("slow"));
     let first_end = if stage.on_threads() { End::Returned } else { End::Unwound };
     assert_eq!((runs[0].end, runs[1].carry), (Some(first_end), 0));
@@ -263,8 +265,8 @@ pub(crate) fn a_worker_may_limit_all_its_runs(front: &dyn Front) {
     let spec = WorkerSpec { timeout: Some(200 * MS), backstop: Some(Some(1)), ..WorkerSpec::default() };
     stage.work(&spec);
     let id = stage.enqueue(job("slow").waiting("late"));
-    stage.place.wait_status(id, "dead");
-    assert_eq!(stage.place.events(id), ["dead"]);
+    stage.fixture.wait_status(id, "dead");
+    assert_eq!(stage.fixture.events(id), ["dead"]);
     stage.open("late");
     // On a busy machine, a quick job may time out, too.
     eventually("a quick job completes", || (stage.finish(job("after it")).1.status == "completed").then_some(()));

@@ -24,9 +24,9 @@ pub(crate) fn an_idle_worker_stops_at_once(front: &dyn Front) {
 pub(crate) fn a_worker_that_is_told_to_stop_before_it_starts_runs_nothing(front: &dyn Front) {
     let stage = Stage::new(front);
     let id = stage.enqueue(job("untouched"));
-    let worker = front.start(&WorkerSpec::default(), stage.place.database(), stage.lab.clone()).expect("a worker");
+    let worker = front.start(&WorkerSpec::default(), stage.fixture.database(), stage.lab.clone()).expect("a worker");
     worker.stop();
-    let row = stage.place.job(id);
+    let row = stage.fixture.job(id);
     // The worker may have been quick. But all jobs that it started must be settled or given back.
     assert!(matches!(row.status.as_str(), "pending" | "completed"), "{row:?}");
 }
@@ -41,13 +41,13 @@ pub(crate) fn a_handler_that_heeds_the_signal_pauses_and_loses_nothing(front: &d
     assert_eq!((report.settled, report.released), (1, 0), "{report:?}");
     let run = stage.look(|book| book.of("careful")[0].clone());
     assert_eq!((run.cancelled, run.end), (Some(CancelReason::Shutdown), Some(End::Returned)));
-    let row = stage.place.job(id);
+    let row = stage.fixture.job(id);
     assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("pending", 1, 0));
     assert_eq!(row.carry.as_deref(), Some("11"));
     stage.work(&WorkerSpec::serial());
-    stage.place.wait_status(id, "completed");
+    stage.fixture.wait_status(id, "completed");
     assert_eq!(stage.look(|book| book.of("careful")[1].carry), 11);
-    assert_eq!(stage.place.events(id), ["paused", "completed"]);
+    assert_eq!(stage.fixture.events(id), ["paused", "completed"]);
 }
 
 pub(crate) fn a_handler_may_ask_for_the_signal_instead_of_waiting_for_it(front: &dyn Front) {
@@ -57,7 +57,10 @@ pub(crate) fn a_handler_may_ask_for_the_signal_instead_of_waiting_for_it(front: 
     stage.wait_start("computing", 1);
     assert_eq!(worker.stop().settled, 1);
     assert_eq!(stage.look(|book| book.of("computing")[0].cancelled), Some(CancelReason::Shutdown));
-    assert_eq!((stage.place.job(id).carry.as_deref(), stage.place.events(id)), (Some("5"), vec!["paused".to_owned()]));
+    assert_eq!(
+        (stage.fixture.job(id).carry.as_deref(), stage.fixture.events(id)),
+        (Some("5"), vec!["paused".to_owned()])
+    );
 }
 
 pub(crate) fn a_stopping_worker_lets_its_handlers_end_and_claims_nothing_more(front: &dyn Front) {
@@ -71,15 +74,15 @@ pub(crate) fn a_stopping_worker_lets_its_handlers_end_and_claims_nothing_more(fr
     // The first run may take long after the signal, while one more job could use a free slot.
     let other = stage.work(&WorkerSpec::of(&[Kind::Other]));
     let seen = stage.enqueue(job("seen").of(Kind::Other));
-    stage.place.wait_status(seen, "completed");
+    stage.fixture.wait_status(seen, "completed");
     assert_eq!(stage.starts("waiting"), 0);
     assert!(!worker.has_ended());
     stage.open("end");
     let report = worker.end_within(PATIENCE).expect("a report");
     // A claim that was on its way may have brought the other job. Then that job went back.
     assert!(report.settled == 1 && report.released <= 1, "{report:?}");
-    assert_eq!(stage.place.job(going).status, "completed");
-    assert_eq!((stage.place.job(waiting).status.as_str(), stage.starts("waiting")), ("pending", 0));
+    assert_eq!(stage.fixture.job(going).status, "completed");
+    assert_eq!((stage.fixture.job(waiting).status.as_str(), stage.starts("waiting")), ("pending", 0));
     other.stop();
 }
 
@@ -96,22 +99,22 @@ pub(crate) fn a_handler_that_does_not_end_in_time_loses_its_job_only_if_it_can_b
     if stage.on_threads() {
         for_a_while(500 * MS, "its time to wind down is over");
         assert!(!first.has_ended());
-        assert_eq!(stage.place.job(id).status, "claimed");
+        assert_eq!(stage.fixture.job(id).status, "claimed");
         stage.open("end");
         let report = first.end_within(PATIENCE).expect("a report");
         assert_eq!((report.settled, report.released), (1, 0), "{report:?}");
-        assert_eq!((stage.place.events(id), stage.starts("deaf")), (vec!["completed".to_owned()], 1));
+        assert_eq!((stage.fixture.events(id), stage.starts("deaf")), (vec!["completed".to_owned()], 1));
         return;
     }
     let report = first.end_within(PATIENCE).expect("a report");
     assert!(before.elapsed() >= 150 * MS, "it had its time");
     assert_eq!((report.settled, report.released), (0, 1), "{report:?}");
     // The other worker takes it at once, and starts with the earlier carry.
-    let row = stage.place.wait_status(id, "completed");
+    let row = stage.fixture.wait_status(id, "completed");
     assert_eq!((row.run_count, row.failure_count), (2, 0), "a release is no failure");
     let runs = stage.look(|book| book.of("deaf"));
     assert_eq!((runs[0].end, runs[1].carry), (Some(End::Unwound), 0));
-    assert_eq!(stage.place.events(id), ["released", "completed"]);
+    assert_eq!(stage.fixture.events(id), ["released", "completed"]);
 }
 
 pub(crate) fn a_stopped_worker_leaves_no_connection(front: &dyn Front) {
@@ -119,7 +122,7 @@ pub(crate) fn a_stopped_worker_leaves_no_connection(front: &dyn Front) {
     let worker = stage.work_idle(&WorkerSpec::default());
     stage.assert_works("before");
     worker.stop();
-    stage.place.wait_no_backends();
+    stage.fixture.wait_no_backends();
 }
 
 pub(crate) fn a_worker_without_a_server_stops_when_it_is_told_to(front: &dyn Front) {
@@ -139,11 +142,11 @@ pub(crate) fn a_stopping_worker_whose_connections_are_cut_still_stores_its_resul
     let id = stage.enqueue(job("going").waiting("end"));
     stage.wait_start("going", 1);
     worker.tell_to_stop();
-    stage.place.terminate(&stage.place.backends("true"));
+    stage.fixture.terminate(&stage.fixture.backends("true"));
     stage.open("end");
     let report = worker.end_within(PATIENCE).expect("a report");
     assert_eq!((report.settled, report.left_claimed.len()), (1, 0), "{report:?}");
-    assert_eq!(stage.place.job(id).status, "completed");
+    assert_eq!(stage.fixture.job(id).status, "completed");
 }
 
 /// The signals that this process handles, from the kernel.

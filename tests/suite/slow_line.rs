@@ -2,8 +2,8 @@
 
 use venturi::JobFilter;
 
+use crate::harness::fixture::Fixture;
 use crate::harness::front::Front;
-use crate::harness::place::Place;
 use crate::harness::probe::{Kind, job};
 use crate::harness::stage::Stage;
 
@@ -13,13 +13,13 @@ const JOBS: usize = 8;
 
 pub(crate) fn many_large_jobs_get_through_a_slow_line_and_back(front: &dyn Front) {
     let stage = Stage::new(front);
-    let place: &Place = &stage.place;
-    let proxy = place.proxy();
+    let fixture: &Fixture = &stage.fixture;
+    let proxy = fixture.proxy();
     proxy.slow_down(SPEED);
-    let queue = front.connect(&place.database_through(&proxy)).expect("connecting");
+    let queue = front.connect(&fixture.database_through(&proxy)).expect("connecting");
     let jobs = (0..JOBS).map(|nth| job(nth.to_string()).with_filler(900_000)).collect();
     let stored = queue.enqueue_many(Kind::Plain, jobs).expect("enqueueing");
-    assert_eq!((stored.len(), place.number("SELECT count(*) FROM live")), (JOBS, JOBS as i64));
+    assert_eq!((stored.len(), fixture.number("SELECT count(*) FROM live")), (JOBS, JOBS as i64));
     let page = queue.jobs(JobFilter::new()).expect("reading");
     assert!(page.jobs.iter().all(|job| job.payload_json().is_some_and(|text| text.len() > 900_000)));
     assert_eq!((page.jobs.len(), page.next.is_none()), (JOBS, true));

@@ -25,8 +25,8 @@ fn wait_for_standby(cluster: &Cluster, name: &str) {
 
 /// Stores jobs without waiting for the standby.
 fn enqueue_locally(stage: &Stage<'_>, tags: &[&str]) -> Vec<i64> {
-    let database = Database::new(&stage.place.url_with("options=-c%20synchronous_commit%3Dlocal"));
-    let database = database.and_then(|it| it.schema(&stage.place.schema)).expect("a database");
+    let database = Database::new(&stage.fixture.url_with("options=-c%20synchronous_commit%3Dlocal"));
+    let database = database.and_then(|it| it.schema(&stage.fixture.schema)).expect("a database");
     let queue = stage.front.connect(&database).expect("connecting");
     let stored = queue.enqueue_many(Kind::Plain, tags.iter().map(|tag| job(*tag)).collect()).expect("stored");
     stored.iter().map(|it| it.id.get()).collect()
@@ -48,11 +48,11 @@ pub(crate) fn a_lost_standby_uses_up_no_connections_and_everything_runs_once(fro
     let sessions = "SELECT count(*) FROM pg_stat_activity \
                     WHERE backend_type = 'client backend' AND application_name <> 'observer'";
     // There are two connections of each worker and one of the queue.
-    eventually("what was given up has ended", || (stage.place.number(sessions) <= 5).then_some(()));
+    eventually("what was given up has ended", || (stage.fixture.number(sessions) <= 5).then_some(()));
     assert!(workers.iter().all(|worker| !worker.has_ended()));
     wait_for_standby(&cluster, "");
-    jobs.iter().for_each(|id| drop(stage.place.wait_status(*id, "completed")));
-    stage.place.wait_all_finished();
+    jobs.iter().for_each(|id| drop(stage.fixture.wait_status(*id, "completed")));
+    stage.fixture.wait_all_finished();
     assert_eq!(tags.map(|tag| stage.starts(tag)), [1; 6]);
     assert!(stage.starts("in doubt") <= 3);
 }
@@ -65,8 +65,8 @@ pub(crate) fn a_worker_that_stops_while_its_commits_wait_leaves_no_session(front
     let worker = stage.work_idle(&spec);
     wait_for_standby(&cluster, "nobody");
     enqueue_locally(&stage, &["a"]);
-    eventually("the claim waits", || (stage.place.number(COMMITS_THAT_WAIT) > 0).then_some(()));
+    eventually("the claim waits", || (stage.fixture.number(COMMITS_THAT_WAIT) > 0).then_some(()));
     worker.stop();
-    stage.place.wait_no_backends();
+    stage.fixture.wait_no_backends();
     wait_for_standby(&cluster, "");
 }

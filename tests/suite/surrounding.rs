@@ -88,7 +88,7 @@ pub(crate) fn layers_surround_each_run_in_their_order_and_see_its_result(front: 
     stage.work(&surrounded());
     let (id, row) = stage.finish(job("plain").run([Step::Fail("no luck".to_owned())]).run([Step::Complete]));
     assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("completed", 2, 1));
-    assert_eq!(stage.place.journal(id)[0].note.as_deref(), Some("no luck"));
+    assert_eq!(stage.fixture.journal(id)[0].note.as_deref(), Some("no luck"));
     let expected = [
         "outer plain 1 0",
         "inner plain 1 0",
@@ -107,7 +107,7 @@ pub(crate) fn a_layer_may_replace_the_result(front: &dyn Front) {
     stage.work(&surrounded());
     let (id, row) = stage.finish(job("inner replaces").run([Step::Permanent("no luck".to_owned())]));
     assert_eq!((row.status.as_str(), row.run_count), ("completed", 1));
-    assert_eq!(stage.place.journal(id)[0].note.as_deref(), Some("replaced"));
+    assert_eq!(stage.fixture.journal(id)[0].note.as_deref(), Some("replaced"));
     assert_eq!(stage.lab.notes()[2..], ["inner failed: no luck", "outer well"]);
 }
 
@@ -117,7 +117,7 @@ pub(crate) fn a_panic_in_a_layer_is_the_runs_and_outer_layers_see_it(front: &dyn
         stage.work(&surrounded());
         let (id, row) = stage.finish(job(tag).run(steps).run([Step::Complete]));
         assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("completed", 2, 1), "{tag}");
-        let first = &stage.place.journal(id)[0];
+        let first = &stage.fixture.journal(id)[0];
         let stored = first.note.as_deref().map(test_support::without_place);
         assert_eq!((first.event.as_str(), stored.as_deref()), ("retried", Some(note)), "{tag}");
         assert_eq!(first.attachment, None, "{tag}");
@@ -155,7 +155,7 @@ pub(crate) fn layers_of_a_run_that_is_dropped_are_dropped_with_it(front: &dyn Fr
     let stage = Stage::new(front);
     stage.work(&WorkerSpec { timeout: Some(std::time::Duration::from_millis(300)), ..surrounded() });
     let id = stage.enqueue(job("stuck").waiting("never").run([Step::Complete]));
-    stage.place.wait_status(id, "completed");
+    stage.fixture.wait_status(id, "completed");
     let dropped = || Some(stage.lab.notes()).filter(|notes| notes.len() == 8);
     let notes = eventually("both runs are over", dropped);
     assert!(notes[2..4].iter().all(|note| note.ends_with("dropped")), "{notes:?}");

@@ -18,7 +18,7 @@ const MS: Duration = Duration::from_millis(1);
 
 fn stage(front: &dyn Front) -> Stage<'_> {
     let stage = Stage::new(front);
-    stage.place.run(effects::TABLE);
+    stage.fixture.run(effects::TABLE);
     stage
 }
 
@@ -36,19 +36,19 @@ fn wait(gate: &str) -> Step {
 
 impl Stage<'_> {
     fn effects(&self, id: i64) -> i64 {
-        self.place.number(&format!("SELECT count(*) FROM effect WHERE job = {id}"))
+        self.fixture.number(&format!("SELECT count(*) FROM effect WHERE job = {id}"))
     }
 
     fn visit(&self, steps: Vec<Inside>) -> Vec<Result<Vec<Enqueued>, Error>> {
-        self.queue().visit(&self.place.url, &self.place.schema, &self.lab, steps)
+        self.queue().visit(&self.fixture.url, &self.fixture.schema, &self.lab, steps)
     }
 
     /// Runs two of them at the same time.
     fn visits(&self, steps: [Vec<Inside>; 2]) -> [Vec<Result<Vec<Enqueued>, Error>>; 2] {
-        let (queue, place, lab) = (self.queue(), (&self.place.url, &self.place.schema), &self.lab);
+        let (queue, url, schema, lab) = (self.queue(), &self.fixture.url, &self.fixture.schema, &self.lab);
         thread::scope(|scope| {
             steps
-                .map(|steps| scope.spawn(move || queue.visit(place.0, place.1, lab, steps)))
+                .map(|steps| scope.spawn(move || queue.visit(url, schema, lab, steps)))
                 .map(|visit| visit.join().expect("no panic"))
         })
     }
@@ -56,7 +56,7 @@ impl Stage<'_> {
     /// The round trips of these steps, which a client takes through the proxy. Connecting is not counted.
     fn round_trips(&self, proxy: &Proxy, steps: Vec<Inside>) -> usize {
         let count = |steps| {
-            let said = self.queue().visit(&self.place.url_through(proxy), &self.place.schema, &self.lab, steps);
+            let said = self.queue().visit(&self.fixture.url_through(proxy), &self.fixture.schema, &self.lab, steps);
             assert!(kinds(&said).iter().all(Option::is_none), "{said:?}");
             proxy.wire(proxy.connections() - 1).round_trips()
         };
@@ -64,7 +64,7 @@ impl Stage<'_> {
     }
 
     fn jobs(&self) -> i64 {
-        self.place.number("SELECT count(*) FROM jobs")
+        self.fixture.number("SELECT count(*) FROM jobs")
     }
 
     fn wait_answers<const N: usize>(&self, tag: &str, answers: [&str; N]) {
@@ -85,7 +85,7 @@ pub(crate) fn a_completion_is_there_with_its_effects_or_not_at_all(front: &dyn F
     let (id, row) = stage.finish(script.run([Step::Attach("receipt".to_owned()), commit()]));
     assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("completed", 2, 1));
     assert_eq!((stage.effects(id), row.attachment.as_deref()), (1, Some("\"receipt\"")));
-    assert_eq!(stage.place.events(id), ["retried", "completed"]);
+    assert_eq!(stage.fixture.events(id), ["retried", "completed"]);
     let report = worker.stop();
     assert_eq!((report.settled, report.overruled, report.late), (2, 0, 0), "{report:?}");
 }
@@ -100,13 +100,13 @@ pub(crate) fn a_job_that_was_completed_stays_completed_whatever_its_handler_does
         Step::Panic(Blast::Text),
     ];
     let ids = stage.enqueue_many(Kind::Plain, ends.map(|end| job("said").run([commit(), end])));
-    ids.iter().for_each(|id| drop(stage.place.wait_status(*id, "completed")));
+    ids.iter().for_each(|id| drop(stage.fixture.wait_status(*id, "completed")));
     let report = worker.stop();
     assert_eq!((report.settled, report.overruled, report.late), (4, 4, 0), "{report:?}");
     for id in ids {
-        let row = stage.place.job(id);
+        let row = stage.fixture.job(id);
         assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("completed", 1, 0));
-        assert_eq!((stage.effects(id), stage.place.events(id)), (1, vec!["completed".to_owned()]));
+        assert_eq!((stage.effects(id), stage.fixture.events(id)), (1, vec!["completed".to_owned()]));
     }
 }
 
@@ -115,13 +115,13 @@ pub(crate) fn a_handler_that_hangs_after_its_commit_is_stopped_and_its_job_stays
     let stage = stage(front);
     let worker = stage.work(&WorkerSpec { timeout: Some(Duration::from_secs(3)), ..WorkerSpec::serial() });
     let id = stage.enqueue(job("hung").run([commit(), Step::WaitForSignal, Step::Fail("told to stop".to_owned())]));
-    stage.place.wait_status(id, "completed");
+    stage.fixture.wait_status(id, "completed");
     // Its slot must be free again.
     stage.assert_works("after it");
     let report = worker.stop();
     assert_eq!((report.overruled, stage.effects(id)), (1, 1), "{report:?}");
-    assert_eq!(stage.place.job(id).status, "completed");
-    assert_eq!(stage.place.events(id).iter().filter(|event| *event == "completed").count(), 1);
+    assert_eq!(stage.fixture.job(id).status, "completed");
+    assert_eq!(stage.fixture.events(id).iter().filter(|event| *event == "completed").count(), 1);
 }
 
 pub(crate) fn a_handler_that_goes_on_after_its_commit_is_left_alone(front: &dyn Front) {
@@ -129,7 +129,7 @@ pub(crate) fn a_handler_that_goes_on_after_its_commit_is_left_alone(front: &dyn 
     let worker = stage.work(&short_lease());
     stage.await_recovery();
     let id = stage.enqueue(job("thorough").run([commit(), wait("end"), Step::Complete]));
-    stage.place.wait_status(id, "completed");
+    stage.fixture.wait_status(id, "completed");
     stage.outlast_leases(1);
     stage.open("end");
     stage.wait("its end", |book| book.of("thorough")[0].end);
@@ -146,7 +146,7 @@ pub(crate) fn a_completion_that_was_not_committed_makes_the_run_a_failure(front:
     let (id, row) = stage.finish(script);
     assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("completed", 2, 1));
     assert_eq!(stage.effects(id), 1);
-    let note = stage.place.journal(id)[0].note.clone().unwrap_or_default();
+    let note = stage.fixture.journal(id)[0].note.clone().unwrap_or_default();
     assert!(note.contains("not committed"), "{note}");
 }
 
@@ -155,10 +155,10 @@ pub(crate) fn a_completion_is_refused_once_another_has_claimed_the_job(front: &d
     stage.work(&WorkerSpec::default());
     let id = stage.enqueue(job("lost").run([wait("go"), commit()]));
     stage.wait_start("lost", 1);
-    stage.place.give_away(id);
+    stage.fixture.give_away(id);
     stage.open("go");
     stage.wait_answers("lost", ["ClaimLost"]);
-    let row = stage.place.job(id);
+    let row = stage.fixture.job(id);
     assert_eq!((row.status.as_str(), row.claimed_by.as_deref()), ("claimed", Some("another")));
     assert_eq!(stage.effects(id), 0);
 }
@@ -186,27 +186,27 @@ pub(crate) fn a_transaction_that_outlives_its_lease_keeps_its_job(front: &dyn Fr
     let id = stage.enqueue(job("long").run([Step::CompleteIn(Finish::CommitAfter("end".to_owned()))]));
     stage.wait_start("long", 1);
     stage.outlast_leases(2);
-    assert_eq!(stage.place.job(id).status, "claimed");
+    assert_eq!(stage.fixture.job(id).status, "claimed");
     stage.open("end");
-    stage.place.wait_status(id, "completed");
+    stage.fixture.wait_status(id, "completed");
     let reports = workers.map(|worker| worker.stop());
     assert_eq!((reports[0].late + reports[1].late, stage.starts("long")), (0, 1), "{reports:?}");
-    assert_eq!((stage.effects(id), stage.place.events(id)), (1, vec!["completed".to_owned()]));
+    assert_eq!((stage.effects(id), stage.fixture.events(id)), (1, vec!["completed".to_owned()]));
 }
 
 pub(crate) fn a_worker_that_is_killed_after_the_commit_has_done_everything(front: &dyn Front) {
     let stage = stage(front);
     let mut victim = child::Worker::start(&stage, &short_lease(), Mood::Usual);
     let id = stage.enqueue(job("done").run([commit(), wait("never")]));
-    stage.place.wait_status(id, "completed");
+    stage.fixture.wait_status(id, "completed");
     victim.signal("KILL");
     victim.wait_end();
     stage.work(&short_lease());
     stage.await_recovery();
     stage.outlast_leases(2);
     stage.assert_works("after it");
-    assert_eq!((stage.starts("done"), stage.effects(id), stage.place.job(id).run_count), (0, 1, 1));
-    assert_eq!(stage.place.events(id), ["completed"]);
+    assert_eq!((stage.starts("done"), stage.effects(id), stage.fixture.job(id).run_count), (0, 1, 1));
+    assert_eq!(stage.fixture.events(id), ["completed"]);
 }
 
 pub(crate) fn a_worker_that_is_killed_before_the_commit_has_done_nothing(front: &dyn Front) {
@@ -217,13 +217,13 @@ pub(crate) fn a_worker_that_is_killed_before_the_commit_has_done_nothing(front: 
     eventually("the transaction is open", || {
         let open = "SELECT count(*) FROM pg_locks l JOIN pg_class c ON c.oid = l.relation \
              WHERE c.relname = 'effect' AND c.relnamespace = current_schema()::regnamespace AND mode = 'RowExclusiveLock'";
-        (stage.place.number(open) > 0).then_some(())
+        (stage.fixture.number(open) > 0).then_some(())
     });
     victim.signal("KILL");
     victim.wait_end();
     assert_eq!(stage.effects(id), 0);
     stage.work(&short_lease());
-    let row = stage.place.wait_status(id, "completed");
+    let row = stage.fixture.wait_status(id, "completed");
     assert_eq!((row.run_count, row.failure_count, stage.effects(id)), (2, 1, 1));
 }
 
@@ -253,7 +253,7 @@ pub(crate) fn a_job_in_a_transaction_starts_with_the_commit_and_not_before(front
     let id = said[0].as_ref().expect("stored")[0].id.get();
     let started = stage.wait_start("there", 1).started;
     assert!(started - committed < Duration::from_secs(20), "{:?}", started - committed);
-    stage.place.wait_status(id, "completed");
+    stage.fixture.wait_status(id, "completed");
     assert_eq!(stage.starts("gone"), 0);
 }
 
@@ -282,7 +282,7 @@ pub(crate) fn many_jobs_in_a_transaction_are_all_there_or_none(front: &dyn Front
     assert_eq!((stored.len(), stage.jobs()), (1_500, 1_500));
     // Every third task has a key. The keys must be in the order of the tasks.
     let keys = "SELECT id FROM live WHERE dedup_key IS NOT NULL ORDER BY dedup_key::int";
-    let with_keys: Vec<i64> = stage.place.rows(keys, &[]).iter().map(|row| row.get(0)).collect();
+    let with_keys: Vec<i64> = stage.fixture.rows(keys, &[]).iter().map(|row| row.get(0)).collect();
     assert_eq!(with_keys, stored.iter().step_by(3).map(|stored| stored.id.get()).collect::<Vec<_>>());
     // Outside a transaction, the call makes one itself.
     let too_large = many(10).into_iter().chain([job("large").with_filler(1_100_000)]).collect();
@@ -297,7 +297,7 @@ pub(crate) fn a_client_that_is_in_no_transaction_enqueues_all_the_same(front: &d
         vec![Inside::Enqueue(job("plain")), keyed("k"), Inside::EnqueueMany(Kind::Plain, vec![job("a"), job("b")])];
     let said = stage.visit(steps);
     assert_eq!(kinds(&said), [None, None, None]);
-    stage.place.wait_all_finished();
+    stage.fixture.wait_all_finished();
     assert_eq!(stage.jobs(), 4);
 }
 
@@ -307,18 +307,18 @@ pub(crate) fn a_job_with_a_key_merges_inside_the_transaction(front: &dyn Front) 
     use Effect::{Inserted, Merged};
     assert_eq!(effects_of(&said), [Inserted, Merged, Inserted, Merged]);
     let amounts = "SELECT (payload->'script'->>'amount')::bigint FROM live WHERE dedup_key = 'k'";
-    assert_eq!((stage.place.number(amounts), stage.jobs()), (2, 2), "what was rolled back has not merged");
+    assert_eq!((stage.fixture.number(amounts), stage.jobs()), (2, 2), "what was rolled back has not merged");
     // The caller's own setting must not change.
     let step = Inside::Sql("DO $$ BEGIN ASSERT current_setting('lock_timeout') = '7s'; END $$");
     stage.visit(vec![BEGIN, Inside::Sql("SET LOCAL lock_timeout = '7s'"), keyed("k"), step, COMMIT]);
     let step = Inside::Sql("DO $$ BEGIN ASSERT current_setting('lock_timeout') = '0'; END $$");
     stage.visit(vec![BEGIN, keyed("k"), step, COMMIT]);
-    assert_eq!(stage.place.number(amounts), 4);
+    assert_eq!(stage.fixture.number(amounts), 4);
 }
 
 pub(crate) fn a_job_in_a_transaction_takes_one_round_trip_and_a_merged_one_two(front: &dyn Front) {
     let stage = Stage::new(front);
-    let proxy = stage.place.proxy();
+    let proxy = stage.fixture.proxy();
     let many =
         || Inside::EnqueueMany(Kind::Plain, (0..50).map(|nth| job("k").keyed(format!("{nth}"), Manner::Sum)).collect());
     for (enqueue, new, merged) in [
@@ -338,16 +338,16 @@ pub(crate) fn a_job_in_a_transaction_takes_one_round_trip_and_a_merged_one_two(f
 
 pub(crate) fn a_queue_that_enqueues_only_in_transactions_never_connects(front: &dyn Front) {
     let stage = Stage::new(front);
-    let proxy = stage.place.proxy();
-    let queue = front.lazy(&stage.place.database_through(&proxy));
+    let proxy = stage.fixture.proxy();
+    let queue = front.lazy(&stage.fixture.database_through(&proxy));
     let many = Inside::EnqueueMany(Kind::Plain, vec![job("a"), job("b").keyed("b", Manner::Sum)]);
     let steps = vec![BEGIN, Inside::Enqueue(job("plain")), keyed("k"), many, COMMIT];
-    let said = queue.visit(&stage.place.url, &stage.place.schema, &stage.lab, steps);
+    let said = queue.visit(&stage.fixture.url, &stage.fixture.schema, &stage.lab, steps);
     assert_eq!((kinds(&said), stage.jobs(), proxy.connections()), (vec![None; 3], 4, 0));
     queue.enqueue(job("alone")).expect("it connects now");
     assert_eq!((stage.jobs(), proxy.connections()), (5, 1));
     drop(queue);
-    stage.place.wait_no_backends();
+    stage.fixture.wait_no_backends();
 }
 
 /// The savepoint of a call with many jobs lets the transaction go on. A single job has none.
@@ -361,7 +361,7 @@ pub(crate) fn a_job_with_a_key_needs_read_committed(front: &dyn Front) {
         let said = stage.visit(vec![Inside::Sql(begin), without(), keyed("k"), without(), COMMIT]);
         assert_eq!(kinds(&said), [None, Some(ErrorKind::Isolation), Some(ErrorKind::Database)], "{begin}");
     }
-    assert_eq!((stage.jobs(), stage.place.number("SELECT count(*) FROM live WHERE dedup_key IS NOT NULL")), (2, 0));
+    assert_eq!((stage.jobs(), stage.fixture.number("SELECT count(*) FROM live WHERE dedup_key IS NOT NULL")), (2, 0));
 }
 
 pub(crate) fn keys_in_opposite_orders_end_in_an_error_and_not_in_a_hang(front: &dyn Front) {
@@ -399,7 +399,7 @@ pub(crate) fn many_keys_in_opposite_orders_wait_for_each_other_in_one_order(fron
     let said = stage.visits([many((0..250).collect()), many((0..250).rev().collect())]);
     assert!(said.iter().all(|said| kinds(said).iter().all(Option::is_none)), "{:?}", said.map(|said| kinds(&said)));
     let total = "SELECT sum((payload->'script'->>'amount')::bigint)::bigint FROM live";
-    assert_eq!((stage.jobs(), stage.place.number(total)), (250, 2_500));
+    assert_eq!((stage.jobs(), stage.fixture.number(total)), (250, 2_500));
 }
 
 pub(crate) fn an_enqueue_that_fails_leaves_the_transaction_usable(front: &dyn Front) {
@@ -423,13 +423,13 @@ pub(crate) fn a_transaction_can_be_prepared_if_its_jobs_are_not_notified_of(fron
     stage.visit(enqueue().into_iter().chain([Inside::Refused(prepare)]).collect());
     stage.visit(vec![Inside::Sql("BEGIN; SELECT enqueue('plain')"), Inside::Refused(prepare)]);
     let spec = QueueSpec { notify: Some(false), ..QueueSpec::default() };
-    let quiet = front.connect_as(&stage.place.database(), &spec).expect("connecting");
+    let quiet = front.connect_as(&stage.fixture.database(), &spec).expect("connecting");
     let steps = enqueue().into_iter().chain([Inside::Sql(prepare)]).collect();
-    quiet.visit(&stage.place.url, &stage.place.schema, &stage.lab, steps);
-    stage.place.run("BEGIN; SELECT enqueue('plain', notify => false); PREPARE TRANSACTION 'by SQL'");
+    quiet.visit(&stage.fixture.url, &stage.fixture.schema, &stage.lab, steps);
+    stage.fixture.run("BEGIN; SELECT enqueue('plain', notify => false); PREPARE TRANSACTION 'by SQL'");
     assert_eq!(stage.jobs(), 0, "they wait for the second phase");
-    stage.place.run("COMMIT PREPARED 'order'");
-    stage.place.run("COMMIT PREPARED 'by SQL'");
+    stage.fixture.run("COMMIT PREPARED 'order'");
+    stage.fixture.run("COMMIT PREPARED 'by SQL'");
     assert_eq!(stage.jobs(), 2);
 }
 
@@ -438,10 +438,10 @@ pub(crate) fn jobs_whose_notifications_are_relayed_need_no_poll(front: &dyn Fron
     let stage = Stage::new(front);
     stage.work_idle(&WorkerSpec::without_polls());
     // This transaction stays open.
-    let mut slow = stage.place.session();
+    let mut slow = stage.fixture.session();
     let id = stage.enqueue(job("slow").delayed(Duration::from_secs(3_600)));
     eventually("a transaction uses the outbox", || {
-        stage.place.run("SELECT relay_news(0, true)");
+        stage.fixture.run("SELECT relay_news(0, true)");
         slow.batch_execute(&format!("ROLLBACK; BEGIN; SELECT enqueue(kind, payload) FROM live WHERE id = {id}"))
             .unwrap();
         slow.query_opt("SELECT FROM outbox WHERE xid = txid_current()", &[]).unwrap()
@@ -449,11 +449,11 @@ pub(crate) fn jobs_whose_notifications_are_relayed_need_no_poll(front: &dyn Fron
     for (tag, task) in
         [("plain", job("plain")), ("lane", job("lane").in_lane("x")), ("later", job("later").delayed(200 * MS))]
     {
-        stage.place.run("SELECT relay_news(0, true)");
+        stage.fixture.run("SELECT relay_news(0, true)");
         stage.visit(vec![BEGIN, Inside::Enqueue(task), COMMIT]);
         stage.wait_start(tag, 1);
     }
-    let relay_is = |condition: &str| stage.place.rows(&format!("SELECT FROM relay WHERE {condition}"), &[]).pop();
+    let relay_is = |condition: &str| stage.fixture.rows(&format!("SELECT FROM relay WHERE {condition}"), &[]).pop();
     eventually("the outbox closes", || relay_is("open_until < now() AND NOT is_over"));
     slow.batch_execute("COMMIT").unwrap();
     stage.wait_start("slow", 1);

@@ -15,7 +15,7 @@ const MS: Duration = Duration::from_millis(1);
 fn insert_quietly(stage: &Stage<'_>, tag: &str) -> i64 {
     let payload = format!("{{\"tag\":\"{tag}\",\"runs\":[],\"filler\":\"\",\"decoding_panics\":false}}");
     stage
-        .place
+        .fixture
         .insert(&format!("INSERT INTO live (kind, payload) VALUES ('plain', '{{\"script\":{payload}}}') RETURNING id"))
 }
 
@@ -34,20 +34,20 @@ pub(crate) fn a_delayed_job_starts_when_it_is_due_and_needs_no_poll(front: &dyn 
     let stage = Stage::new(front);
     stage.work_idle(&WorkerSpec::without_polls());
     let id = stage.enqueue(job("delayed").delayed(400 * MS).waiting("end"));
-    let row = stage.place.job(id);
+    let row = stage.fixture.job(id);
     assert!(row.run_count == 0 || row.due_in <= 0.0, "{row:?}");
     let run = stage.wait_start("delayed", 1);
     assert_eq!((run.run, run.due_at.duration_since(run.created_at).ok()), (1, Some(400 * MS)));
     assert_claimed_when_due(&stage, id);
     stage.open("end");
-    stage.place.wait_status(id, "completed");
+    stage.fixture.wait_status(id, "completed");
 }
 
 /// The job must have the default lease, and no renewal yet.
 fn assert_claimed_when_due(stage: &Stage<'_>, id: i64) {
     let early =
         format!("SELECT count(*) FROM live WHERE id = {id} AND claim_expires_at < visible_at + interval '15 minutes'");
-    assert_eq!(stage.place.number(&early), 0, "claimed before it was due");
+    assert_eq!(stage.fixture.number(&early), 0, "claimed before it was due");
 }
 
 /// Each job changes the time at which the worker must wake up. Jobs that are due later must not delay others.
@@ -62,7 +62,7 @@ pub(crate) fn jobs_for_later_keep_nobody_waiting_and_come_in_their_time(front: &
         stage.wait_start(tag, 1);
         assert_claimed_when_due(&stage, id);
     }
-    let row = stage.place.job(far);
+    let row = stage.fixture.job(far);
     assert!(row.status == "pending" && row.due_in > 3_000.0, "{row:?}");
 }
 
@@ -73,7 +73,7 @@ pub(crate) fn a_job_without_a_notification_is_found_by_the_next_poll(front: &dyn
     stage.assert_works("warm-up");
     for nth in 0..2 {
         let id = insert_quietly(&stage, &format!("{nth}"));
-        stage.place.wait_status(id, "completed");
+        stage.fixture.wait_status(id, "completed");
     }
 }
 
@@ -84,29 +84,29 @@ pub(crate) fn a_listener_that_was_cut_off_listens_again_and_has_missed_nothing(f
     assert_eq!(before.len(), 1, "one connection listens");
     // There was no notification for this job, and there are no polls. The worker finds it when it looks after LISTEN.
     let missed = insert_quietly(&stage, "missed");
-    stage.place.terminate(&before);
-    stage.place.wait_status(missed, "completed");
+    stage.fixture.terminate(&before);
+    stage.fixture.wait_status(missed, "completed");
     // These start only if another connection listens.
     for nth in 0..3 {
         let id = stage.enqueue(job(format!("after {nth}")));
-        stage.place.wait_status(id, "completed");
+        stage.fixture.wait_status(id, "completed");
     }
 }
 
 pub(crate) fn a_worker_that_may_not_listen_polls(front: &dyn Front) {
     let stage = Stage::new(front);
     let spec = WorkerSpec { poll_max: Some(100 * MS), ..WorkerSpec::default() };
-    let database = stage.place.database().listen(false);
+    let database = stage.fixture.database().listen(false);
     stage.work_on(&spec, database);
     stage.assert_works("first");
     stage.assert_works("second");
-    assert!(stage.place.backends("query LIKE '%LISTEN%'").is_empty());
+    assert!(stage.fixture.backends("query LIKE '%LISTEN%'").is_empty());
 }
 
 /// Every change that makes a job claimable must send a notification with the time until it is due.
 pub(crate) fn each_write_that_makes_a_job_claimable_notifies(front: &dyn Front) {
     let stage = Stage::new(front);
-    let mut session = stage.place.listener();
+    let mut session = stage.fixture.listener();
     let mut hear = |what: &str, wanted: &dyn Fn(&str) -> bool| {
         eventually(what, || {
             let mut notifications = session.notifications();
@@ -135,7 +135,7 @@ pub(crate) fn each_write_that_makes_a_job_claimable_notifies(front: &dyn Front) 
     hear("a retry", &about("day", 500_000..=600_000));
     let expired = "INSERT INTO live (kind, payload, state, run_count, claimed_by, claim_expires_at) \
          VALUES ('day', '{}', 2, 1, 'ghost', now() - interval '1 second') RETURNING id";
-    stage.place.insert(expired);
+    stage.fixture.insert(expired);
     hear("a recovery", &about("day", 500_000..=600_000));
     if !stage.on_threads() {
         let held = stage.enqueue(job("held").of(Kind::Other).waiting("never"));
@@ -143,7 +143,7 @@ pub(crate) fn each_write_that_makes_a_job_claimable_notifies(front: &dyn Front) 
         hear("an enqueue before a release", &about("other", 0..=0));
         worker.tell_to_stop();
         hear("a release", &about("other", 0..=0));
-        assert_eq!(stage.place.events(held), ["released"]);
+        assert_eq!(stage.fixture.events(held), ["released"]);
     }
 }
 
@@ -155,8 +155,8 @@ pub(crate) fn a_job_that_one_worker_puts_back_starts_on_another_at_once(front: &
     stage.wait_start("passed on", 1);
     stage.work_idle(&WorkerSpec::without_polls());
     first.stop();
-    stage.place.wait_status(id, "completed");
-    assert_eq!(stage.place.events(id), ["paused", "completed"]);
+    stage.fixture.wait_status(id, "completed");
+    assert_eq!(stage.fixture.events(id), ["paused", "completed"]);
 }
 
 pub(crate) fn a_job_of_an_unregistered_kind_wakes_no_worker(front: &dyn Front) {
@@ -166,17 +166,17 @@ pub(crate) fn a_job_of_an_unregistered_kind_wakes_no_worker(front: &dyn Front) {
     // Work from the warm-up may go on for a moment, but it ends. Work for a foreign kind would come with each of its
     // notifications.
     eventually("a notification of a foreign kind costs no statement", || {
-        let before = stage.place.last_statement();
+        let before = stage.fixture.last_statement();
         stage.enqueue(job("foreign").of(Kind::Other));
         for_a_while(200 * MS, "a worker that asks would have begun to");
-        (stage.place.last_statement() == before).then_some(())
+        (stage.fixture.last_statement() == before).then_some(())
     });
 }
 
 /// A session that listens needs a transaction for each notification, whatever it is about.
 pub(crate) fn no_notification_is_sent_for_a_kind_that_no_worker_runs(front: &dyn Front) {
     let stage = Stage::new(front);
-    let mut bystander = stage.place.bystander();
+    let mut bystander = stage.fixture.bystander();
     stage.work_idle(&WorkerSpec::without_polls());
     for nth in 0..5 {
         stage.enqueue(job(format!("foreign {nth}")).of(Kind::Other));
@@ -197,7 +197,7 @@ pub(crate) fn a_full_worker_looks_as_soon_as_a_handler_ends(front: &dyn Front) {
     stage.enqueue(job("first").waiting("first"));
     stage.wait_start("first", 1);
     let second = stage.enqueue(job("second"));
-    assert_eq!(stage.place.job(second).status, "pending");
+    assert_eq!(stage.fixture.job(second).status, "pending");
     stage.open("first");
     stage.wait_start("second", 1);
 }

@@ -18,7 +18,7 @@ use axum::http::{Request, StatusCode};
 use http_body_util::BodyExt;
 use tower::ServiceExt;
 
-use shared::Place;
+use shared::Fixture;
 
 const PAGES: [&str; 29] = [
     "overview",
@@ -59,8 +59,8 @@ fn setting(name: &str, usual: u64) -> u64 {
 #[tokio::main]
 async fn main() {
     let (ready, finished) = (setting("READY", 1_000_000), setting("FINISHED", 10_000_000));
-    let place = Place::new();
-    fill(&place, ready, finished);
+    let fixture = Fixture::new();
+    fill(&fixture, ready, finished);
     println!("{ready} pending and {finished} finished jobs");
     let mut overview = None;
     for page in PAGES {
@@ -68,7 +68,7 @@ async fn main() {
         for _ in 0..5 {
             let request = Request::get(format!("/admin/queue/{page}")).header("x-user", "ada").body(Body::empty());
             let began = Instant::now();
-            let response = place.router().oneshot(request.expect("a request")).await.expect("it always answers");
+            let response = fixture.router().oneshot(request.expect("a request")).await.expect("it always answers");
             assert_eq!(response.status(), StatusCode::OK, "{page}");
             response.into_body().collect().await.expect("a body");
             times.push(began.elapsed());
@@ -82,10 +82,10 @@ async fn main() {
         );
     }
     let began = Instant::now();
-    let erased = place.queue.erase_lane("customer-3").await.expect("it is erased");
+    let erased = fixture.queue.erase_lane("customer-3").await.expect("it is erased");
     let time = began.elapsed();
     let began = Instant::now();
-    place.execute(
+    fixture.execute(
         "SET max_parallel_workers_per_gather = 0; SELECT count(*) FROM {schema}.finished WHERE lane = 'customer-3'",
     );
     println!(
@@ -95,8 +95,8 @@ async fn main() {
     );
 }
 
-fn fill(place: &Place, ready: u64, finished: u64) {
-    place.execute(&format!(
+fn fill(fixture: &Fixture, ready: u64, finished: u64) {
+    fixture.execute(&format!(
         "SET synchronous_commit = off;
          INSERT INTO {{schema}}.live (kind, state, lane, payload, created_at, visible_at)
          SELECT 'kind' || i % 20, CASE WHEN i % 3 = 0 THEN -1 ELSE 0 END, CASE WHEN i % 3 = 0 THEN 'customer-' || i % 20000 END,
@@ -110,7 +110,7 @@ fn fill(place: &Place, ready: u64, finished: u64) {
          FROM generate_series(1, {finished}) i CROSS JOIN LATERAL (SELECT CASE WHEN i % 100 = 0 THEN 4 ELSE 3 END AS status) s"
     ));
     // A tenth of the pending jobs are retrying, and a tenth sleep. Job 1 has 1,000 steps and 10,000 children.
-    place.execute(
+    fixture.execute(
         "UPDATE {schema}.live SET state = 1, visible_at = now() + interval '1 day', run_count = 1, failure_count = id % 10 WHERE id % 10 < 2;
          UPDATE {schema}.live SET parent = 1 WHERE id BETWEEN 2 AND 10001;
          INSERT INTO {schema}.journal (job_id, run_no, event, note, attachment) SELECT 1, 1, 13, i, '1' FROM generate_series(1, 1000) i;
@@ -125,7 +125,7 @@ fn fill(place: &Place, ready: u64, finished: u64) {
            LATERAL (SELECT CASE WHEN m.minute = date_bin('30 min', m.minute, 'epoch') THEN h.times END) s (times)",
     );
     // Five kinds have limits for their lanes. Each of 50 imports has 2,000 unfinished children.
-    place.execute(
+    fixture.execute(
         "INSERT INTO {schema}.limits (kind, per_lane) SELECT 'kind' || i, 2 FROM generate_series(2, 6) i;
          INSERT INTO {schema}.live (id, kind, payload, state, run_count, visible_at)
          SELECT 2000000 + i, 'import', '1', 1, 1, now() + interval '1 day' FROM generate_series(1, 50) i;
@@ -133,7 +133,7 @@ fn fill(place: &Place, ready: u64, finished: u64) {
          INSERT INTO {schema}.journal (job_id, run_no, event, note, attachment)
          SELECT parent, 1, 15, 'parts', json_build_array(min(id), max(id), count(*)) FROM {schema}.live WHERE parent > 1 GROUP BY parent",
     );
-    place.execute("SELECT setval('{schema}.job_id', (SELECT max(id) FROM {schema}.finished))");
-    place.execute("VACUUM (ANALYZE) {schema}.live, {schema}.journal, {schema}.throughput");
-    place.execute("VACUUM (ANALYZE) {schema}.finished");
+    fixture.execute("SELECT setval('{schema}.job_id', (SELECT max(id) FROM {schema}.finished))");
+    fixture.execute("VACUUM (ANALYZE) {schema}.live, {schema}.journal, {schema}.throughput");
+    fixture.execute("VACUUM (ANALYZE) {schema}.finished");
 }

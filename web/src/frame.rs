@@ -12,9 +12,9 @@ use maud::{DOCTYPE, Markup, html};
 
 use crate::access::{Access, is_from_here};
 use crate::failure::Failure;
+use crate::mounts::{self, Mount};
 use crate::page::Page;
 use crate::pages::search::Asked;
-use crate::places::{self, Place};
 use crate::visible;
 
 /// The pages in the navigation.
@@ -41,9 +41,9 @@ pub(crate) type Shown = Result<Page, Failure>;
 pub(crate) struct Frame {
     pub(crate) access: Arc<dyn Fn(&Parts) -> Access + Send + Sync>,
     /// All queues. Empty if the dashboard has only one.
-    pub(crate) places: Arc<[Place]>,
+    pub(crate) mounts: Arc<[Mount]>,
     /// The queue of these pages, if there are several.
-    pub(crate) here: Option<Place>,
+    pub(crate) here: Option<Mount>,
 }
 
 /// Checks who asks, and puts the page into its frame.
@@ -91,7 +91,7 @@ impl Frame {
     /// All links are relative, and all pages of a queue are side by side. So they work under any path, and behind any proxy.
     fn whole(&self, page: &Page, access: &Access, searched: &str) -> Markup {
         let here = self.here.as_ref().filter(|_| access.refusal().is_none());
-        let place = here.map(|here| format!("{} – ", here.name));
+        let queue = here.map(|here| format!("{} – ", here.name));
         html! {
             (DOCTYPE)
             html lang="en" {
@@ -99,7 +99,7 @@ impl Frame {
                     meta charset="utf-8";
                     meta name="viewport" content="width=device-width, initial-scale=1";
                     meta name="color-scheme" content="light dark";
-                    title { (page.title) " – " (place.unwrap_or_default()) "venturi" }
+                    title { (page.title) " – " (queue.unwrap_or_default()) "venturi" }
                     link rel="stylesheet" href="style.css";
                     link rel="icon" href="icon.svg";
                     script src="refresh.js" defer {}
@@ -126,10 +126,10 @@ impl Frame {
     fn navigation(&self, page: &Page, access: &Access, searched: &str) -> Markup {
         let is_listed = PAGES.iter().any(|(name, _)| *name == page.name);
         html! {
-            @if !self.places.is_empty() {
-                (places::menu(&self.places, self.here.as_ref(), if is_listed { page.name } else { "overview" }))
+            @if !self.mounts.is_empty() {
+                (mounts::menu(&self.mounts, self.here.as_ref(), if is_listed { page.name } else { "overview" }))
             }
-            @if self.places.is_empty() || self.here.is_some() {
+            @if self.mounts.is_empty() || self.here.is_some() {
                 nav aria-label="Pages" {
                     @for (name, title) in PAGES {
                         @if name != "enqueue" || access.user().is_some() {

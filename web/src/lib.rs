@@ -41,13 +41,13 @@ mod counts;
 mod failure;
 mod frame;
 mod list;
+mod mounts;
 mod once;
 mod output;
 mod page;
 mod pages;
 mod part;
 mod pending;
-mod places;
 mod progress;
 mod seen;
 mod table;
@@ -81,7 +81,7 @@ use visit::Site;
 /// `access` decides for each request what it may do. It sees the headers, and what your middleware has put into the
 /// extensions.
 pub fn router(queue: Queue, access: impl Fn(&Parts) -> Access + Send + Sync + 'static) -> Router {
-    pages(queue, &Frame { access: Arc::new(access), places: Arc::new([]), here: None })
+    pages(queue, &Frame { access: Arc::new(access), mounts: Arc::new([]), here: None })
 }
 
 /// The dashboard of several queues, such as one for each schema.
@@ -113,12 +113,12 @@ pub fn router_of<Name: Into<String>>(
     if let [only] = queues.as_slice() {
         return router(only.clone(), access);
     }
-    let places = places::places(names.into_iter());
-    let frame = Frame { access: Arc::new(access), places: places.clone().into(), here: None };
-    let queues: pages::all::Queues = places.into_iter().zip(queues).collect();
-    let all = queues.iter().fold(Router::new(), |all, (place, queue)| {
-        let here = Frame { here: Some(place.clone()), ..frame.clone() };
-        all.nest_service(&format!("/{}", place.folder), pages(queue.clone(), &here))
+    let mounts = mounts::mounts(names.into_iter());
+    let frame = Frame { access: Arc::new(access), mounts: mounts.clone().into(), here: None };
+    let queues: pages::all::Queues = mounts.into_iter().zip(queues).collect();
+    let all = queues.iter().fold(Router::new(), |all, (mount, queue)| {
+        let here = Frame { here: Some(mount.clone()), ..frame.clone() };
+        all.nest_service(&format!("/{}", mount.folder), pages(queue.clone(), &here))
     });
     let first = Router::new().route("/", get(frame::to_first_page)).route("/overview", get(pages::all::show));
     all.merge(framed(first.with_state(Arc::new(queues)), &frame))

@@ -20,7 +20,7 @@ const isBusy = () => content().contains(document.activeElement) && document.acti
 const changes = new Map();
 const CHANGEABLE = "input:not([type=hidden]), select, textarea, details, .table, .output, pre";
 
-// Names an element by what it is for, because its place may change.
+// Names an element by what it is for, because its position may change.
 function keyOf(element) {
     const hidden = scope => [...scope?.querySelectorAll("[type=hidden]:not([name=token], [name^=seen])") ?? []].map(it => it.value);
     const purpose = element.matches(".table") ? [element.querySelector("thead th").textContent, element.querySelector("thead th + th")?.textContent]

@@ -37,8 +37,8 @@ impl Visit {
     /// Writes who did it. Text from a form is quoted, so that it can't begin a line of its own.
     pub(crate) fn note(&self, what: &str) {
         let user = self.access.user().unwrap_or_default();
-        let place = self.site.name.as_ref().map(|name| format!(" of {name:?}")).unwrap_or_default();
-        log::info!(target: "venturi", "{user:?} {} in the dashboard{place}", visible::text(what));
+        let of_queue = self.site.name.as_ref().map(|name| format!(" of {name:?}")).unwrap_or_default();
+        log::info!(target: "venturi", "{user:?} {} in the dashboard{of_queue}", visible::text(what));
     }
 }
 

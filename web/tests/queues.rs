@@ -13,13 +13,13 @@ use tower::ServiceExt;
 use venturi::RawJob;
 use venturi::r#async::Queue;
 
-use shared::{Place, access};
+use shared::{Fixture, access};
 
 /// A name that needs care in addresses and on pages.
 const ODD: &str = "süd/<b>\"{x}";
 
-fn router(queues: &[(&str, &Place)]) -> Router {
-    let queues = queues.iter().map(|(name, place)| (*name, place.queue.clone()));
+fn router(queues: &[(&str, &Fixture)]) -> Router {
+    let queues = queues.iter().map(|(name, fixture)| (*name, fixture.queue.clone()));
     Router::new().nest("/admin/queue", venturi_web::router_of(queues, access))
 }
 
@@ -60,7 +60,7 @@ fn links(page: &str, text: &str) -> Vec<String> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn all_queues_are_shown_together_and_each_link_leads_to_a_page() {
-    let (north, south) = (Place::new(), Place::new());
+    let (north, south) = (Fixture::new(), Fixture::new());
     enqueue(&north.queue, "mail").await;
     enqueue(&south.queue, "mail").await;
     enqueue(&south.queue, "report").await;
@@ -89,7 +89,7 @@ async fn all_queues_are_shown_together_and_each_link_leads_to_a_page() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_menu_leads_to_the_same_page_of_another_queue() {
-    let (north, south) = (Place::new(), Place::new());
+    let (north, south) = (Fixture::new(), Fixture::new());
     let router = router(&[("north", &north), ("south", &south)]);
     for (page, other) in [
         ("north/workers", "south/workers"),
@@ -104,7 +104,7 @@ async fn a_menu_leads_to_the_same_page_of_another_queue() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_queue_that_does_not_answer_hides_no_other() {
-    let (north, empty) = (Place::new(), Place::empty("silent"));
+    let (north, empty) = (Fixture::new(), Fixture::empty("silent"));
     enqueue(&north.queue, "mail").await;
     let router = router(&[("empty", &empty), ("north", &north)]);
     let (status, _, all) = get(&router, "overview").await;
@@ -117,7 +117,7 @@ async fn a_queue_that_does_not_answer_hides_no_other() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_rights_hold_for_all_queues_and_a_change_for_one() {
-    let (north, south) = (Place::new(), Place::new());
+    let (north, south) = (Fixture::new(), Fixture::new());
     let router = router(&[("north", &north), ("south", &south)]);
     for page in ["overview", "north/overview", "south/jobs", "nonsense"] {
         let stranger = Request::get(format!("/admin/queue/{page}")).body(Body::empty()).expect("a request");
@@ -126,14 +126,14 @@ async fn the_rights_hold_for_all_queues_and_a_change_for_one() {
     }
     assert_eq!(pause(&router, "viewer", "north/kind").await.0, StatusCode::FORBIDDEN);
     assert_eq!(pause(&router, "ada", "north/kind").await.1, "overview?done=paused_unknown");
-    let paused = async |place: &Place| place.queue.paused_kinds().await.expect("an answer").len();
+    let paused = async |fixture: &Fixture| fixture.queue.paused_kinds().await.expect("an answer").len();
     assert_eq!((paused(&north).await, paused(&south).await), (1, 0));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_single_queue_looks_as_if_it_had_no_name() {
-    let place = Place::new();
-    let (named, plain) = (router(&[("north", &place)]), place.router());
+    let fixture = Fixture::new();
+    let (named, plain) = (router(&[("north", &fixture)]), fixture.router());
     let without_tokens = |(status, to, text): (_, _, String)| {
         (status, to, String::from_iter(text.split('<').filter(|tag| !tag.contains(r#"name="token""#))))
     };

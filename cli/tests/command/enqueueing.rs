@@ -2,20 +2,20 @@ use std::fs;
 
 use serde_json::json;
 
-use super::place::Place;
+use super::fixture::Fixture;
 
 #[test]
 fn a_payload_comes_from_the_arguments_a_file_or_standard_input() {
-    let place = Place::new();
-    let file = std::env::temp_dir().join(format!("{}.json", place.schema));
+    let fixture = Fixture::new();
+    let file = std::env::temp_dir().join(format!("{}.json", fixture.schema));
     fs::write(&file, "{\"from\": \"a file\"}\n").expect("a file");
     let given = ["{\"from\": 1}".to_owned(), format!("@{}", file.display()), "-".to_owned()];
     for payload in &given {
-        let done = place.venturi_reading(&["enqueue", "mail", "--payload", payload, "--json"], "[\"piped\"]");
+        let done = fixture.venturi_reading(&["enqueue", "mail", "--payload", payload, "--json"], "[\"piped\"]");
         assert_eq!((done.code, &done.json()["effect"]), (0, &"inserted".into()), "{payload}: {}", done.err);
     }
-    assert!(place.venturi(&["enqueue", "mail"]).out.starts_with("job "));
-    let mut found = place.venturi(&["jobs", "list", "--json"]).json();
+    assert!(fixture.venturi(&["enqueue", "mail"]).out.starts_with("job "));
+    let mut found = fixture.venturi(&["jobs", "list", "--json"]).json();
     let payloads: Vec<_> = found.as_array_mut().expect("a list").iter_mut().map(|job| job["payload"].take()).collect();
     assert_eq!(payloads, [json!(null), json!(["piped"]), json!({"from": "a file"}), json!({"from": 1})]);
     fs::remove_file(file).expect("it is there");
@@ -23,22 +23,23 @@ fn a_payload_comes_from_the_arguments_a_file_or_standard_input() {
 
 #[test]
 fn a_payload_may_follow_the_kind_without_its_option() {
-    let place = Place::new();
+    let fixture = Fixture::new();
     for payload in ["{\"to\": 1}", "-5", "-"] {
-        let done = place.venturi_reading(&["enqueue", "mail", payload, "--priority", "low"], "[\"piped\"]");
+        let done = fixture.venturi_reading(&["enqueue", "mail", payload, "--priority", "low"], "[\"piped\"]");
         assert_eq!(done.code, 0, "{payload}: {}", done.err);
     }
     let stored = "SELECT string_agg(payload::text, ' ' ORDER BY id) FROM {schema}.jobs";
-    assert_eq!(place.value::<String>(stored), "{\"to\": 1} -5 [\"piped\"]");
+    assert_eq!(fixture.value::<String>(stored), "{\"to\": 1} -5 [\"piped\"]");
 }
 
 #[test]
 fn no_more_of_a_payload_is_read_than_can_be_stored() {
-    let place = Place::new();
-    let file = std::env::temp_dir().join(format!("{}_large.json", place.schema));
+    let fixture = Fixture::new();
+    let file = std::env::temp_dir().join(format!("{}_large.json", fixture.schema));
     let from_file = format!("@{}", file.display());
-    let enqueue =
-        |payload: &str, piped: &str| place.venturi_reading(&["enqueue", "mail", "--payload", payload, "--json"], piped);
+    let enqueue = |payload: &str, piped: &str| {
+        fixture.venturi_reading(&["enqueue", "mail", "--payload", payload, "--json"], piped)
+    };
     let largest = format!("\"{}\"\r\n", "x".repeat(999_998));
     fs::write(&file, &largest).expect("a file");
     for (payload, piped) in [(from_file.as_str(), ""), ("-", &largest)] {
@@ -60,20 +61,20 @@ fn no_more_of_a_payload_is_read_than_can_be_stored() {
     fs::File::options().write(true).open(&file).and_then(|it| it.set_len(300_000_000)).expect("a larger file");
     refused(&from_file, "");
     fs::remove_file(file).expect("it is there");
-    assert_eq!(place.value::<i64>("SELECT count(*) FROM {schema}.live"), 2);
+    assert_eq!(fixture.value::<i64>("SELECT count(*) FROM {schema}.live"), 2);
 }
 
 #[test]
 fn a_job_is_as_urgent_and_as_late_as_it_was_given() {
-    let place = Place::new();
+    let fixture = Fixture::new();
     let enqueue = |more: &[&str]| {
         let all: Vec<&str> = ["enqueue", "mail", "--json"].iter().chain(more).copied().collect();
-        let done = place.venturi(&all);
+        let done = fixture.venturi(&all);
         let id = done.json()["id"].as_i64().unwrap_or_else(|| panic!("{more:?}: {}", done.err));
         let sql = format!(
             "SELECT priority || ' ' || round(extract(epoch FROM visible_at - now()) / 60) FROM {{schema}}.live WHERE id = {id}"
         );
-        place.value::<String>(&sql)
+        fixture.value::<String>(&sql)
     };
     assert_eq!(enqueue(&["--priority", "high", "--delay", "2h"]), "0 120");
     assert_eq!(enqueue(&["--priority", "low"]), "2 0");
@@ -85,10 +86,10 @@ fn a_job_is_as_urgent_and_as_late_as_it_was_given() {
 
 #[test]
 fn a_key_that_is_pending_is_replaced_kept_or_doubled_as_asked() {
-    let place = Place::new();
+    let fixture = Fixture::new();
     let enqueue = |payload: &str, more: &[&str]| {
         let fixed = ["enqueue", "page", "--key", "7", "--payload", payload, "--json"];
-        let done = place.venturi(&fixed.iter().chain(more).copied().collect::<Vec<_>>());
+        let done = fixture.venturi(&fixed.iter().chain(more).copied().collect::<Vec<_>>());
         assert_eq!(done.code, 0, "{}", done.err);
         let done = done.json();
         (done["id"].clone(), done["effect"].clone())
@@ -97,40 +98,41 @@ fn a_key_that_is_pending_is_replaced_kept_or_doubled_as_asked() {
     assert_eq!(effect, "inserted");
     assert_eq!(enqueue("2", &[]), (first.clone(), "replaced".into()));
     assert_eq!(enqueue("3", &["--on-duplicate", "keep"]), (first.clone(), "kept".into()));
-    assert_eq!(place.value::<String>("SELECT string_agg(payload::text, ',') FROM {schema}.live"), "2");
+    assert_eq!(fixture.value::<String>("SELECT string_agg(payload::text, ',') FROM {schema}.live"), "2");
     let (second, effect) = enqueue("4", &["--on-duplicate", "independent"]);
     assert!(second != first && effect == "inserted");
 }
 
 #[test]
 fn a_repeated_call_stores_nothing_and_says_so() {
-    let place = Place::new();
-    let enqueue = |more: &[&str]| place.venturi(&[&["enqueue", "hook", "--once", "evt", "--for", "1d"], more].concat());
+    let fixture = Fixture::new();
+    let enqueue =
+        |more: &[&str]| fixture.venturi(&[&["enqueue", "hook", "--once", "evt", "--for", "1d"], more].concat());
     let first = enqueue(&["--json"]).json();
     assert_eq!(
         (&first["effect"], enqueue(&["--json"]).json()),
         (&"inserted".into(), json!({"id": first["id"], "effect": "repeated"}))
     );
     assert_eq!(enqueue(&[]).out, format!("job {} was stored by an earlier call with this once key\n", first["id"]));
-    assert_eq!(place.value::<i64>("SELECT count(*) FROM {schema}.live"), 1);
+    assert_eq!(fixture.value::<i64>("SELECT count(*) FROM {schema}.live"), 1);
 }
 
 #[test]
 fn jobs_can_be_unique_or_debounced() {
-    let place = Place::new();
-    let enqueue = |more: &[&str]| place.venturi(&[&["enqueue", "page", "--json"], more].concat());
+    let fixture = Fixture::new();
+    let enqueue = |more: &[&str]| fixture.venturi(&[&["enqueue", "page", "--json"], more].concat());
     let unique = || enqueue(&["--once", "7", "--until-ended"]).json()["id"].to_string();
     let first = unique();
     assert_eq!(unique(), first);
-    place.venturi(&["jobs", "cancel", &first]);
+    fixture.venturi(&["jobs", "cancel", &first]);
     assert_ne!(unique(), first);
-    assert!(place.venturi(&["jobs", "requeue", &first]).err.contains("unique key"));
+    assert!(fixture.venturi(&["jobs", "requeue", &first]).err.contains("unique key"));
 
     let hours =
         "SELECT round(extract(epoch FROM visible_at - now()) / 3600)::bigint FROM {schema}.live WHERE dedup_key = '7'";
     for (quiet, at_most, due_in) in [("1h", "9h", 1), ("3h", "9h", 3)] {
         enqueue(&["--key", "7", "--debounce", quiet, "--at-most", at_most]);
-        assert_eq!(place.value::<i64>(hours), due_in);
+        assert_eq!(fixture.value::<i64>(hours), due_in);
     }
     let wrong: [&[&str]; 5] = [
         &["--once", "7"],
@@ -144,28 +146,29 @@ fn jobs_can_be_unique_or_debounced() {
 
 #[test]
 fn the_deadline_of_a_job_is_shown() {
-    let place = Place::new();
-    let id = place.venturi(&["enqueue", "code", "--due-at", "2999-01-31T12:00:00Z", "--start-within", "10m", "--json"]);
+    let fixture = Fixture::new();
+    let id =
+        fixture.venturi(&["enqueue", "code", "--due-at", "2999-01-31T12:00:00Z", "--start-within", "10m", "--json"]);
     let id = id.json()["id"].to_string();
-    assert_eq!(place.venturi(&["jobs", "show", &id, "--json"]).json()["job"]["start_by"], "2999-01-31T12:10:00Z");
-    assert!(place.venturi(&["jobs", "show", &id]).out.contains("start by     2999-01-31T12:10:00Z"));
+    assert_eq!(fixture.venturi(&["jobs", "show", &id, "--json"]).json()["job"]["start_by"], "2999-01-31T12:10:00Z");
+    assert!(fixture.venturi(&["jobs", "show", &id]).out.contains("start by     2999-01-31T12:10:00Z"));
 }
 
 #[test]
 fn a_job_belongs_to_the_trace_that_is_given() {
-    let place = Place::new();
+    let fixture = Fixture::new();
     let context = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
-    let job = place.venturi(&["enqueue", "mail", "--trace", context, "--json"]).json()["id"].to_string();
-    assert_eq!(place.venturi(&["jobs", "show", &job, "--json"]).json()["job"]["trace"], context);
+    let job = fixture.venturi(&["enqueue", "mail", "--trace", context, "--json"]).json()["id"].to_string();
+    assert_eq!(fixture.venturi(&["jobs", "show", &job, "--json"]).json()["job"]["trace"], context);
     let keyed =
-        place.venturi(&["enqueue", "mail", "--key", "1", "--trace", context, "--json"]).json()["id"].to_string();
-    assert_eq!(place.venturi(&["jobs", "show", &keyed, "--json"]).json()["job"]["trace"], context);
-    assert_eq!(place.venturi(&["enqueue", "mail", "--trace", &"x".repeat(513)]).code, 2);
+        fixture.venturi(&["enqueue", "mail", "--key", "1", "--trace", context, "--json"]).json()["id"].to_string();
+    assert_eq!(fixture.venturi(&["jobs", "show", &keyed, "--json"]).json()["job"]["trace"], context);
+    assert_eq!(fixture.venturi(&["enqueue", "mail", "--trace", &"x".repeat(513)]).code, 2);
 }
 
 #[test]
 fn an_impossible_job_is_refused_with_exit_code_two() {
-    let place = Place::new();
+    let fixture = Fixture::new();
     let long = "k".repeat(201);
     let cases: [&[&str]; 15] = [
         &["enqueue"],
@@ -185,16 +188,16 @@ fn an_impossible_job_is_refused_with_exit_code_two() {
         &["enqueue", "mail", "--due-at", "tomorrow"],
     ];
     for arguments in cases {
-        let refused = place.venturi(arguments);
+        let refused = fixture.venturi(arguments);
         assert!(refused.code == 2 && !refused.err.is_empty(), "{arguments:?}: {} {}", refused.code, refused.err);
     }
-    assert_eq!(place.value::<i64>("SELECT count(*) FROM {schema}.live"), 0);
+    assert_eq!(fixture.value::<i64>("SELECT count(*) FROM {schema}.live"), 0);
 }
 
 #[test]
 fn a_capital_m_in_a_duration_means_months_and_gets_a_warning() {
-    let place = Place::new();
-    let done = place.venturi(&["enqueue", "mail", "--delay", "1M"]);
+    let fixture = Fixture::new();
+    let done = fixture.venturi(&["enqueue", "mail", "--delay", "1M"]);
     assert!(done.code == 0 && done.err.contains("M means months, so 1M is 30 days"), "{}", done.err);
-    assert_eq!(place.value::<i32>("SELECT extract(day FROM visible_at - now())::int FROM {schema}.live"), 30);
+    assert_eq!(fixture.value::<i32>("SELECT extract(day FROM visible_at - now())::int FROM {schema}.live"), 30);
 }

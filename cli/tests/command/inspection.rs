@@ -2,14 +2,14 @@
 
 use serde_json::json;
 
-use super::place::Place;
+use super::fixture::Fixture;
 
 #[test]
 fn failures_jobs_timelines_and_missing_workers_are_found() {
-    let place = Place::new();
-    place.run(&include_str!("../../../web/tests/example.sql").replace("venturi.", "{schema}."));
-    let out = |arguments: &[&str]| place.venturi(arguments).out;
-    let document = |arguments: &[&str]| place.venturi(&[arguments, &["--json"]].concat()).json();
+    let fixture = Fixture::new();
+    fixture.run(&include_str!("../../../web/tests/example.sql").replace("venturi.", "{schema}."));
+    let out = |arguments: &[&str]| fixture.venturi(arguments).out;
+    let document = |arguments: &[&str]| fixture.venturi(&[arguments, &["--json"]].concat()).json();
 
     let (groups, pattern) = (document(&["failures"])["groups"].take(), "the endpoint of invoice # answered 503");
     assert_eq!(json!(["jobs", "state", "pattern"].map(|name| &groups[1][name])), json!([9, "retrying", pattern]));

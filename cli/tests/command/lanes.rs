@@ -1,11 +1,11 @@
 //! `venturi limits`, `venturi cooldowns` and `venturi lanes`, and the lanes of jobs.
 
-use super::place::Place;
+use super::fixture::Fixture;
 
 #[test]
 fn limits_are_set_listed_changed_and_reset() {
-    let place = Place::new();
-    let run = |arguments: &[&str]| place.venturi(&[&["limits"], arguments].concat());
+    let fixture = Fixture::new();
+    let run = |arguments: &[&str]| fixture.venturi(&[&["limits"], arguments].concat());
     let set = |arguments: &[&str]| run(&[&["set", "sync"], arguments].concat());
     assert_eq!(
         set(&["--per-lane", "3", "--rate-per-lane", "100/1m"]).out,
@@ -38,36 +38,36 @@ fn limits_are_set_listed_changed_and_reset() {
 
 #[test]
 fn each_declared_rate_is_listed_and_none_is_replaced_in_silence() {
-    let place = Place::new();
-    place.value::<String>(
+    let fixture = Fixture::new();
+    fixture.value::<String>(
         "INSERT INTO {schema}.limits (kind, declared, kind_starts, kind_period, kind_windows)
          SELECT 'sync', true, 1, 2, '{{60,120}}' FROM set_config('venturi.declaring', 'derived', true) RETURNING kind",
     );
-    assert!(place.venturi(&["limits", "list"]).out.contains("1 starts in all in 2s, 60 starts in all in 120s"));
-    assert_eq!(place.venturi(&["limits", "list", "--json"]).json()[0]["other_rates_in_all"][0]["starts"], 60);
-    let set = place.venturi(&["limits", "set", "sync", "--in-all", "40"]);
+    assert!(fixture.venturi(&["limits", "list"]).out.contains("1 starts in all in 2s, 60 starts in all in 120s"));
+    assert_eq!(fixture.venturi(&["limits", "list", "--json"]).json()[0]["other_rates_in_all"][0]["starts"], 60);
+    let set = fixture.venturi(&["limits", "set", "sync", "--in-all", "40"]);
     assert!(set.err.contains("declare 60 starts in all in 120s, which no longer counts"), "{}", set.err);
 }
 
 #[test]
 fn cooldowns_are_shown_listed_and_lifted() {
-    let place = Place::new();
-    let job = place.venturi(&["enqueue", "sync", "--lane", "acme", "--json"]).json()["id"].to_string();
+    let fixture = Fixture::new();
+    let job = fixture.venturi(&["enqueue", "sync", "--lane", "acme", "--json"]).json()["id"].to_string();
     let cool = "INSERT INTO {schema}.lane (kind, lane, cools_until) VALUES ('sync', 'acme', '2099-01-31T12:00:00Z') RETURNING lane";
-    place.value::<String>(cool);
-    assert!(place.venturi(&["jobs", "show", &job]).out.contains("cooldown of lane, until 2099-01-31T12:00:00Z"));
+    fixture.value::<String>(cool);
+    assert!(fixture.venturi(&["jobs", "show", &job]).out.contains("cooldown of lane, until 2099-01-31T12:00:00Z"));
     let listed = serde_json::json!([{ "kind": "sync", "lane": "acme", "until": "2099-01-31T12:00:00Z" }]);
-    assert_eq!(place.venturi(&["cooldowns", "list", "--json"]).json(), listed);
-    assert!(place.venturi(&["cooldowns", "list"]).out.contains("acme"));
-    assert!(place.venturi(&["cooldowns", "lift", "sync"]).out.starts_with("it had no cooldown"));
-    assert_eq!(place.venturi(&["cooldowns", "lift", "sync", "--lane", "acme"]).out, "lifted\n");
-    assert!(place.venturi(&["jobs", "show", &job]).out.contains("free worker"));
+    assert_eq!(fixture.venturi(&["cooldowns", "list", "--json"]).json(), listed);
+    assert!(fixture.venturi(&["cooldowns", "list"]).out.contains("acme"));
+    assert!(fixture.venturi(&["cooldowns", "lift", "sync"]).out.starts_with("it had no cooldown"));
+    assert_eq!(fixture.venturi(&["cooldowns", "lift", "sync", "--lane", "acme"]).out, "lifted\n");
+    assert!(fixture.venturi(&["jobs", "show", &job]).out.contains("free worker"));
 }
 
 #[test]
 fn a_job_says_which_lane_it_has_and_what_it_waits_for() {
-    let place = Place::new();
-    let run = |arguments: &[&str]| place.venturi(arguments);
+    let fixture = Fixture::new();
+    let run = |arguments: &[&str]| fixture.venturi(arguments);
     assert_eq!(run(&["limits", "set", "sync", "--per-lane", "0"]).code, 0);
     for lane in ["acme", "acme", "bolt"] {
         assert_eq!(run(&["enqueue", "sync", "--lane", lane]).code, 0);
@@ -92,10 +92,10 @@ fn a_job_says_which_lane_it_has_and_what_it_waits_for() {
 
 #[test]
 fn a_lane_that_a_dead_job_has_stopped_is_resumed() {
-    let place = Place::new();
-    let run = |arguments: &[&str]| place.venturi(arguments);
+    let fixture = Fixture::new();
+    let run = |arguments: &[&str]| fixture.venturi(arguments);
     assert_eq!(run(&["limits", "set", "sync", "--ordered", "--on-dead", "stop"]).code, 0);
-    place.run(
+    fixture.run(
         "INSERT INTO {schema}.finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome, \
          kind, lane, claimed_by, payload) VALUES (7, now(), now(), 1, 1, 1, 4, 4, 'sync', 'acme', 'ada', '1'); \
          SELECT setval('{schema}.job_id', 7)",
@@ -110,49 +110,49 @@ fn a_lane_that_a_dead_job_has_stopped_is_resumed() {
 
 #[test]
 fn live_workers_are_listed_and_the_doctor_says_that_their_limits_differ() {
-    let place = Place::new();
-    place.run(
+    let fixture = Fixture::new();
+    fixture.run(
         "INSERT INTO {schema}.worker (name, version, kinds, slots, expires_at) \
          VALUES ('ada', '2', '{sync}', 8, now() + '1 hour'), ('bob', '1', '{import}', 4, now()); \
          INSERT INTO {schema}.declaration VALUES ('sync', 'ada', '{sync,import}', 3), ('import', 'bob', '{import}', NULL)",
     );
-    let listed = place.venturi(&["workers", "--live", "--json"]).json();
+    let listed = fixture.venturi(&["workers", "--live", "--json"]).json();
     assert_eq!((&listed[0]["slots"], &listed[0]["kinds"][0]["per_lane"]), (&8.into(), &3.into()));
     assert_eq!((&listed[1]["worker"], &listed[1]["expired"]), (&"bob".into(), &true.into()));
-    assert!(place.venturi(&["workers", "--live"]).out.contains("sync (formerly import; 3 per lane)"));
-    let found = place.venturi(&["doctor"]).out;
+    assert!(fixture.venturi(&["workers", "--live"]).out.contains("sync (formerly import; 3 per lane)"));
+    let found = fixture.venturi(&["doctor"]).out;
     assert!(found.contains("limits_differ") && found.contains("import: 3 per lane (ada) or none (bob)"), "{found}");
-    place.run("UPDATE {schema}.declaration SET per_lane = 3");
-    assert!(!place.venturi(&["doctor"]).out.contains("limits_differ"));
+    fixture.run("UPDATE {schema}.declaration SET per_lane = 3");
+    assert!(!fixture.venturi(&["doctor"]).out.contains("limits_differ"));
 }
 
 #[test]
 fn the_doctor_names_new_limits_in_the_code_that_older_ones_of_an_operator_hide() {
-    let place = Place::new();
+    let fixture = Fixture::new();
     let deploy = |columns: &str| {
-        place.run(&format!(
+        fixture.run(&format!(
             "UPDATE {{schema}}.declaration SET {columns}; SELECT {{schema}}.apply_declarations('{{sync}}')"
         ));
     };
     let finding = || {
-        let found = place.venturi(&["doctor"]).out;
+        let found = fixture.venturi(&["doctor"]).out;
         found.contains("limits_hidden").then_some(found)
     };
-    place.run(
+    fixture.run(
         "INSERT INTO {schema}.worker (name, version, kinds, slots, expires_at) VALUES ('ada', '2', '{sync}', 8, now() + '1 hour'); \
          INSERT INTO {schema}.declaration VALUES ('sync', 'ada', '{sync}')",
     );
     deploy("per_lane = 3");
-    place.venturi(&["limits", "set", "sync", "--in-all", "10"]);
-    place.venturi(&["limits", "set", "sync", "--lane", "42", "--per-lane", "10"]);
+    fixture.venturi(&["limits", "set", "sync", "--in-all", "10"]);
+    fixture.venturi(&["limits", "set", "sync", "--lane", "42", "--per-lane", "10"]);
     deploy("per_lane = 4");
     assert_eq!(finding(), None);
     deploy("ordered = true");
     assert!(finding().unwrap().contains("sync (order)"));
-    place.venturi(&["limits", "reset", "sync"]);
+    fixture.venturi(&["limits", "reset", "sync"]);
     assert_eq!(finding(), None);
     deploy("lane_starts = 2, lane_period = 1");
     assert!(finding().unwrap().contains("lane 42 of sync (rate per lane)"));
-    place.venturi(&["limits", "set", "sync", "--lane", "42", "--per-lane", "11"]);
+    fixture.venturi(&["limits", "set", "sync", "--lane", "42", "--per-lane", "11"]);
     assert_eq!(finding(), None);
 }

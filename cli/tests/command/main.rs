@@ -4,6 +4,7 @@
 mod at_work;
 mod backups;
 mod enqueueing;
+mod fixture;
 mod input;
 mod inspection;
 mod jobs;
@@ -14,7 +15,6 @@ mod lines;
 mod migrating;
 mod on_call;
 mod page;
-mod place;
 mod releases;
 mod retries;
 mod schedules;

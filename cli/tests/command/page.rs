@@ -2,13 +2,13 @@
 
 use std::process::Command;
 
-use super::place::Place;
+use super::fixture::Fixture;
 
 const PAGE: &str = include_str!("../../../docs/reference/cli.md");
 
 #[test]
 fn the_page_names_every_command_of_the_help() {
-    let help = Place::empty("help").venturi(&["--help"]).out;
+    let help = Fixture::empty("help").venturi(&["--help"]).out;
     let listed = help.lines().skip_while(|line| *line != "Commands:").skip(1).take_while(|line| !line.is_empty());
     let names: Vec<&str> =
         listed.filter_map(|line| line.split_whitespace().next()).filter(|it| *it != "help").collect();
@@ -20,7 +20,7 @@ fn the_page_names_every_command_of_the_help() {
 
 #[test]
 fn the_help_of_a_command_lists_the_global_options_behind_its_own() {
-    let help = Place::empty("options").venturi(&["help", "jobs", "list"]).out;
+    let help = Fixture::empty("options").venturi(&["help", "jobs", "list"]).out;
     let (own, global) = help.split_once("Global options:").expect("a heading");
     assert!(own.contains("--kind") && own.contains("--limit") && !own.contains("--schema"), "{help}");
     assert_eq!(
@@ -54,20 +54,20 @@ fn commands() -> Vec<(&'static str, Vec<i32>)> {
 
 #[test]
 fn each_command_of_the_page_does_what_it_says() {
-    let place = Place::empty("page");
-    let folder = std::env::temp_dir().join(format!("{}_page", place.schema));
+    let fixture = Fixture::empty("page");
+    let folder = std::env::temp_dir().join(format!("{}_page", fixture.schema));
     std::fs::create_dir(&folder).expect("a folder");
     let binary = std::path::Path::new(env!("CARGO_BIN_EXE_venturi"));
     let path = std::env::var("PATH").unwrap_or_default();
     let path = format!("{}:{path}", binary.parent().expect("a folder").display());
     // The page uses the default schema. This test needs one of its own.
-    let alias = format!("set -o pipefail; venturi() {{ command venturi --schema {} \"$@\"; }}; ", place.schema);
+    let alias = format!("set -o pipefail; venturi() {{ command venturi --schema {} \"$@\"; }}; ", fixture.schema);
     let commands = commands();
     assert!(commands.len() > 15, "{commands:?}");
     for (command, codes) in commands {
         let mut shell = Command::new("bash");
         shell.arg("-c").arg(format!("{alias}{command}")).current_dir(&folder);
-        let done = shell.env("PATH", &path).env("DATABASE_URL", &place.url).output().expect("a shell");
+        let done = shell.env("PATH", &path).env("DATABASE_URL", &fixture.url).output().expect("a shell");
         let code = done.status.code().unwrap_or(-1);
         assert!(codes.contains(&code), "{command}: {code}\n{}", String::from_utf8_lossy(&done.stderr));
     }

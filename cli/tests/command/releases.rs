@@ -15,7 +15,7 @@ use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
-use crate::place::Place;
+use crate::fixture::Fixture;
 
 const RECORDS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/releases");
 
@@ -27,9 +27,9 @@ const BROKEN_IN_46: [&str; 4] =
     ["jobs signal 1 paid", "jobs signal-key chat order paid", "lanes erase acme", "lanes erase nobody"];
 
 /// The exit code, and then each field with its type. Truth values and the words for outcomes count as types.
-fn call(binary: &str, place: &Place, words: &str) -> Vec<String> {
+fn call(binary: &str, fixture: &Fixture, words: &str) -> Vec<String> {
     let mut command = Command::new(binary);
-    command.env("DATABASE_URL", &place.url).args(["--schema", &place.schema]).args(words.split(' '));
+    command.env("DATABASE_URL", &fixture.url).args(["--schema", &fixture.schema]).args(words.split(' '));
     let output = command.stdin(Stdio::null()).output().expect("the binary runs");
     let mut fields = BTreeSet::new();
     if words.starts_with("--json") {
@@ -60,13 +60,13 @@ fn add_fields(path: &str, value: &Value, fields: &mut BTreeSet<String>) {
 
 /// Plays the calls of a record or of the list, and hands on what each gave the two times.
 fn play(binary: &str, name: &str, lines: &[&str], mut check: impl FnMut(usize, Option<[Vec<String>; 2]>)) {
-    let place = Place::empty(name);
+    let fixture = Fixture::empty(name);
     for (nth, line) in lines.iter().enumerate() {
         if line.starts_with("UPDATE ") {
-            place.run(line);
+            fixture.run(line);
             check(nth, None);
         } else if !line.starts_with(' ') {
-            check(nth, Some([(); 2].map(|()| call(binary, &place, line))));
+            check(nth, Some([(); 2].map(|()| call(binary, &fixture, line))));
         }
     }
 }

@@ -1,11 +1,11 @@
 //! `venturi schedules`, and the next times in `status` and `doctor`.
 
-use super::place::Place;
+use super::fixture::Fixture;
 
 #[test]
 fn a_schedule_is_stored_listed_paused_and_removed() {
-    let place = Place::new();
-    let run = |arguments: &[&str]| place.venturi(&[&["schedules"], arguments].concat());
+    let fixture = Fixture::new();
+    let run = |arguments: &[&str]| fixture.venturi(&[&["schedules"], arguments].concat());
     let set = ["set", "nightly", "report", "--cron", "30 2 * * *", "--zone", "Europe/Berlin", "--missed", "each 4"];
     assert!(run(&set).out.starts_with("stored\n"));
     let listed = &run(&["list", "--json"]).json()[0];
@@ -14,7 +14,7 @@ fn a_schedule_is_stored_listed_paused_and_removed() {
         (&"nightly".into(), &"30 2 * * *".into(), &"each 4".into())
     );
     for command in ["status", "doctor"] {
-        let shown = place.venturi(&[command]).out;
+        let shown = fixture.venturi(&[command]).out;
         assert!(shown.contains("next schedules: nightly in "), "{shown}");
     }
     assert!(run(&["set", "nightly", "--lane", "acme"]).out.starts_with("changed\n"));
@@ -25,7 +25,7 @@ fn a_schedule_is_stored_listed_paused_and_removed() {
     assert_eq!((&changed["times"], &changed["missed"]), (&"30 2 * * *".into(), &"each 4".into()));
     assert_eq!(changed["lane"], "acme");
     assert_eq!(run(&["pause", "nightly"]).out, "paused\n");
-    assert!(place.venturi(&["status"]).out.contains("paused schedules: nightly"));
+    assert!(fixture.venturi(&["status"]).out.contains("paused schedules: nightly"));
     assert!(run(&["list"]).out.contains("paused"));
     assert!(run(&["run", "nightly"]).out.starts_with("job "));
     assert_eq!(run(&["remove", "nightly"]).out, "removed\n");
@@ -37,27 +37,27 @@ fn a_schedule_is_stored_listed_paused_and_removed() {
 
 #[test]
 fn a_schedule_that_makes_no_sense_is_refused_with_the_reason() {
-    let place = Place::new();
+    let fixture = Fixture::new();
     for (times, reason) in [
         (["--cron", "0 0 30 2 *"], "never comes"),
         (["--cron", "0 25 * * *"], "\"0 25 * * *\""),
         (["--every", "10ms"], "whole seconds"),
     ] {
-        let failed = place.venturi(&["schedules", "set", "bad", "report", times[0], times[1]]);
+        let failed = fixture.venturi(&["schedules", "set", "bad", "report", times[0], times[1]]);
         assert!(failed.code != 0 && failed.err.contains(reason), "{}", failed.err);
     }
     for (arguments, missing) in
         [(["set", "bad", "report"].as_slice(), "--cron or --every"), (&["set", "bad", "--every", "1m"], "a kind")]
     {
-        let failed = place.venturi(&[&["schedules"], arguments].concat());
+        let failed = fixture.venturi(&[&["schedules"], arguments].concat());
         assert!(failed.code == 2 && failed.err.contains(missing), "{}", failed.err);
     }
 }
 
 #[test]
 fn set_prints_the_next_three_times_and_warnings() {
-    let place = Place::new();
-    let run = |arguments: &[&str]| place.venturi(&[&["schedules"], arguments].concat());
+    let fixture = Fixture::new();
+    let run = |arguments: &[&str]| fixture.venturi(&[&["schedules"], arguments].concat());
     let said = run(&["set", "s", "report", "--cron", "0 */90 * * * * 2100", "--zone", "Europe/Berlin"]).out;
     assert!(said.contains("next: 2099-12-31T23:00:00Z, 2100-01-01T00:00:00Z, 2100-01-01T01:00:00Z\n"), "{said}");
     for said in [said, run(&["list"]).out] {
@@ -71,45 +71,45 @@ fn set_prints_the_next_three_times_and_warnings() {
 
 #[test]
 fn set_keeps_what_is_not_given() {
-    let place = Place::new();
-    let run = |arguments: &[&str]| place.venturi(&[&["schedules"], arguments].concat());
-    place.run("INSERT INTO {schema}.schedule (name, kind, times, missed, overlap) VALUES ('s', 'a', '@every 1d', 'each4', false)");
-    place.run("UPDATE {schema}.schedule SET next_at = 'epoch'");
+    let fixture = Fixture::new();
+    let run = |arguments: &[&str]| fixture.venturi(&[&["schedules"], arguments].concat());
+    fixture.run("INSERT INTO {schema}.schedule (name, kind, times, missed, overlap) VALUES ('s', 'a', '@every 1d', 'each4', false)");
+    fixture.run("UPDATE {schema}.schedule SET next_at = 'epoch'");
     assert_eq!(run(&["list", "--json"]).json()[0]["overlap"], false);
     for (change, row) in [(["--payload", "7"], "@every 1d each4 f 7 t"), (["--missed", "once"], "@every 1d once f 7 t")]
     {
         assert_eq!(run(&[&["set", "s"], &change[..]].concat()).code, 0);
         let stored = "SELECT concat_ws(' ', times, missed, overlap, payload, next_at = 'epoch') FROM {schema}.schedule";
-        assert_eq!(place.value::<String>(stored), row);
+        assert_eq!(fixture.value::<String>(stored), row);
     }
 }
 
 #[test]
 fn set_undoes_no_change_that_it_has_waited_for() {
-    let place = Place::new();
-    let until = |sql: &str| while !place.value::<bool>(sql) {};
+    let fixture = Fixture::new();
+    let until = |sql: &str| while !fixture.value::<bool>(sql) {};
     let waiter = "EXISTS (SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid)))";
     let stored = "SELECT concat((SELECT concat_ws(' ', times, overlap, payload) FROM {schema}.schedule))";
-    place.run("INSERT INTO {schema}.schedule (name, kind, times) VALUES ('s', 'a', '@daily')");
+    fixture.run("INSERT INTO {schema}.schedule (name, kind, times) VALUES ('s', 'a', '@daily')");
     for (other, code, row) in [
         ("UPDATE {schema}.schedule SET times = '@hourly', overlap = false", 0, "@hourly f 7"),
         ("DELETE FROM {schema}.schedule", 2, ""),
     ] {
         let ended = std::thread::scope(|scope| {
             let wait = format!("{other}; DO $$ BEGIN WHILE NOT {waiter} LOOP PERFORM pg_sleep(0.01); END LOOP; END $$");
-            let place = &place;
-            scope.spawn(move || place.run(&wait));
+            let fixture = &fixture;
+            scope.spawn(move || fixture.run(&wait));
             until("SELECT xmax <> '0' FROM {schema}.schedule");
-            place.venturi(&["schedules", "set", "s", "--payload", "7"])
+            fixture.venturi(&["schedules", "set", "s", "--payload", "7"])
         });
-        assert_eq!((ended.code, &*place.value::<String>(stored)), (code, row), "{}", ended.err);
+        assert_eq!((ended.code, &*fixture.value::<String>(stored)), (code, row), "{}", ended.err);
     }
 }
 
 #[test]
 fn set_names_a_problem_that_it_has_left() {
-    let place = Place::new();
-    place.run("INSERT INTO {schema}.schedule (name, kind, times, zone) VALUES ('s', 'a', '@daily', 'Mars/Base')");
-    let said = place.venturi(&["schedules", "set", "s", "--payload", "7"]).out;
+    let fixture = Fixture::new();
+    fixture.run("INSERT INTO {schema}.schedule (name, kind, times, zone) VALUES ('s', 'a', '@daily', 'Mars/Base')");
+    let said = fixture.venturi(&["schedules", "set", "s", "--payload", "7"]).out;
     assert!(said.contains("problem: there is no time zone \"Mars/Base\""), "{said}");
 }

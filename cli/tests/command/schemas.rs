@@ -2,26 +2,26 @@
 
 use serde_json::json;
 
-use super::place::Place;
+use super::fixture::Fixture;
 
 /// Two schemas with tables, and both of them together.
-fn north_and_south() -> (Place, Place, Place) {
-    let (north, south) = (Place::new(), Place::new());
+fn north_and_south() -> (Fixture, Fixture, Fixture) {
+    let (north, south) = (Fixture::new(), Fixture::new());
     let both = together(&[&north, &south]);
     (north, south, both)
 }
 
-/// A place whose `--schema` names several.
-fn together(places: &[&Place]) -> Place {
-    let names: Vec<&str> = places.iter().map(|place| place.schema.as_str()).collect();
-    Place { url: Place::empty("all").url.clone(), schema: names.join(",") }
+/// A fixture whose `--schema` names several.
+fn together(fixtures: &[&Fixture]) -> Fixture {
+    let names: Vec<&str> = fixtures.iter().map(|fixture| fixture.schema.as_str()).collect();
+    Fixture { url: Fixture::empty("all").url.clone(), schema: names.join(",") }
 }
 
 #[test]
 fn two_commas_stand_for_one_in_a_name() {
-    let place = Place::empty("one,,name");
-    let script = place.venturi(&["migrate", "--sql"]).out;
-    assert!(script.contains(&format!("CREATE TABLE \"{}\".live", place.schema.replace(",,", ","))), "{script}");
+    let fixture = Fixture::empty("one,,name");
+    let script = fixture.venturi(&["migrate", "--sql"]).out;
+    assert!(script.contains(&format!("CREATE TABLE \"{}\".live", fixture.schema.replace(",,", ","))), "{script}");
 }
 
 #[test]
@@ -47,8 +47,8 @@ fn lists_have_a_column_and_a_field_with_the_schema() {
 #[test]
 fn the_status_begins_with_the_sum_of_each_schema_and_of_all() {
     let (north, south, both) = north_and_south();
-    for (place, kind) in [(&north, "mail"), (&north, "report"), (&south, "mail")] {
-        assert_eq!(place.venturi(&["enqueue", kind]).code, 0);
+    for (fixture, kind) in [(&north, "mail"), (&north, "report"), (&south, "mail")] {
+        assert_eq!(fixture.venturi(&["enqueue", kind]).code, 0);
     }
     let status = both.venturi(&["status"]).out;
     let ready = |name: &str| {
@@ -63,7 +63,7 @@ fn the_status_begins_with_the_sum_of_each_schema_and_of_all() {
 
 #[test]
 fn a_schema_that_fails_is_named_and_hides_no_other() {
-    let (north, empty) = (Place::new(), Place::empty("fails_empty"));
+    let (north, empty) = (Fixture::new(), Fixture::empty("fails_empty"));
     north.add_dead();
     let both = together(&[&empty, &north]);
     for arguments in [["status"].as_slice(), &["dead", "list"], &["dead", "requeue", "--yes"], &["doctor"]] {
@@ -73,15 +73,15 @@ fn a_schema_that_fails_is_named_and_hides_no_other() {
         assert!(shown.err.starts_with(&named) && shown.err.contains("run `migrate`"), "{arguments:?}: {}", shown.err);
     }
     assert_eq!(both.venturi(&["status", "--json"]).json().as_array().map(Vec::len), Some(1));
-    let nothing = together(&[&empty, &Place::empty("fails_too")]).venturi(&["status", "--json"]);
+    let nothing = together(&[&empty, &Fixture::empty("fails_too")]).venturi(&["status", "--json"]);
     assert!(nothing.code == 1 && nothing.out.is_empty(), "{}", nothing.out);
 }
 
 #[test]
 fn migrations_and_changes_are_reported_for_each_schema() {
-    let (north, south) = (Place::empty("each_north"), Place::empty("each_south"));
+    let (north, south) = (Fixture::empty("each_north"), Fixture::empty("each_south"));
     let both = together(&[&north, &south]);
-    let script = |place: &Place| place.venturi(&["migrate", "--sql"]).out;
+    let script = |fixture: &Fixture| fixture.venturi(&["migrate", "--sql"]).out;
     assert_eq!(script(&both), script(&north) + &script(&south));
     let made = both.venturi(&["migrate"]).out;
     assert!(made.starts_with(&format!("{}: the tables are made", north.schema)), "{made}");
@@ -90,7 +90,7 @@ fn migrations_and_changes_are_reported_for_each_schema() {
     south.add_dead();
     let said = both.venturi(&["jobs", "requeue", "--all", "--yes"]).out;
     let expected = [(&north, 0), (&south, 1)]
-        .map(|(place, jobs)| format!("{}: {jobs} requeued, 0 in conflict, 0 skipped\n", place.schema));
+        .map(|(fixture, jobs)| format!("{}: {jobs} requeued, 0 in conflict, 0 skipped\n", fixture.schema));
     assert_eq!(said, expected.concat());
     assert_eq!(both.venturi(&["kinds", "pause", "mail"]).code, 0);
     assert_eq!(north.venturi(&["status", "--json"]).json()["kinds"][0]["paused"], true);
@@ -101,7 +101,7 @@ fn migrations_and_changes_are_reported_for_each_schema() {
 
 #[test]
 fn a_command_about_one_job_refuses_several_schemas() {
-    let both = Place { url: Place::empty("one").url.clone(), schema: "north,south".to_owned() };
+    let both = Fixture { url: Fixture::empty("one").url.clone(), schema: "north,south".to_owned() };
     let commands: [&[&str]; 10] = [
         &["enqueue", "mail"],
         &["jobs", "show", "1"],
@@ -124,7 +124,7 @@ fn a_command_about_one_job_refuses_several_schemas() {
 
 #[test]
 fn a_schema_behind_the_command_replaces_one_before_it_with_a_warning() {
-    let (north, south) = (Place::empty("replaced"), Place::new());
+    let (north, south) = (Fixture::empty("replaced"), Fixture::new());
     let done = north.venturi(&["status", "--schema", &south.schema]);
     assert!(done.code == 0 && done.err.contains(&format!("only --schema {} counts", south.schema)), "{}", done.err);
     assert_eq!(south.venturi(&["status"]).err, "");
@@ -133,12 +133,13 @@ fn a_schema_behind_the_command_replaces_one_before_it_with_a_warning() {
 #[test]
 fn several_servers_have_one_view() {
     let server = test_support::cluster::Cluster::start().expect("a second server");
-    let (east, west, coast) = (Place::named("same"), Place::at("same", server.url()), Place::at("coast", server.url()));
+    let (east, west, coast) =
+        (Fixture::named("same"), Fixture::at("same", server.url()), Fixture::at("coast", server.url()));
     let on_both =
         |words: &[&str]| east.venturi(&[&["--database-url", &east.url, "--database-url", &west.url], words].concat());
     assert_eq!((on_both(&["migrate"]).code, coast.venturi(&["migrate"]).code), (0, 0));
-    for (place, kind) in [(&east, "mail"), (&west, "report"), (&coast, "refund")] {
-        assert_eq!(place.venturi(&["enqueue", kind]).code, 0);
+    for (fixture, kind) in [(&east, "mail"), (&west, "report"), (&coast, "refund")] {
+        assert_eq!(fixture.venturi(&["enqueue", kind]).code, 0);
     }
     let listed = |words: &[&str]| {
         let jobs = on_both(&[words, &["jobs", "list", "--json"]].concat()).json();

@@ -5,7 +5,7 @@ use std::process::Command;
 use rexpect::session::spawn_command;
 use unicode_width::UnicodeWidthStr;
 
-use super::place::Place;
+use super::fixture::Fixture;
 
 const KIND: &str = "import_the_contacts_of_a_customer_from_a_csv_file";
 
@@ -28,12 +28,12 @@ const LISTS: [&[&str]; 15] = [
 ];
 
 /// Each list has rows, and most have long ones.
-fn crowded() -> Place {
-    let place = Place::new();
-    place.run(include_str!("../../../web/tests/at_work.sql"));
-    place.run(include_str!("../../../web/tests/on_call.sql"));
+fn crowded() -> Fixture {
+    let fixture = Fixture::new();
+    fixture.run(include_str!("../../../web/tests/at_work.sql"));
+    fixture.run(include_str!("../../../web/tests/on_call.sql"));
     let lane = "株式会社みどり商事の東京本社と大阪支社🎉🎉🎉";
-    place.run(&format!(
+    fixture.run(&format!(
         "SELECT setval('{{schema}}.job_id', 9000000000000);
          SELECT {{schema}}.enqueue('{KIND}', '{{\"file\": \"contacts\"}}', lane => '{lane}',
            once_key => 'upload-' || i || '-of-the-contacts-of-january.csv', once_for => 3600) FROM generate_series(1, 3) i;
@@ -58,16 +58,16 @@ fn crowded() -> Place {
             "Europe/Berlin",
         ],
     ] {
-        let done = place.venturi(arguments);
+        let done = fixture.venturi(arguments);
         assert_eq!(done.code, 0, "{}", done.err);
     }
-    place
+    fixture
 }
 
-fn at_width(place: &Place, width: usize, arguments: &[&str]) -> String {
+fn at_width(fixture: &Fixture, width: usize, arguments: &[&str]) -> String {
     let mut shell = Command::new("sh");
     shell.args(["-c", &format!("stty rows 50 cols {width} && exec \"$@\""), "sh", env!("CARGO_BIN_EXE_venturi")]);
-    shell.args(["--schema", &place.schema]).args(arguments).env("DATABASE_URL", &place.url).env("NO_COLOR", "1");
+    shell.args(["--schema", &fixture.schema]).args(arguments).env("DATABASE_URL", &fixture.url).env("NO_COLOR", "1");
     let bytes = spawn_command(shell, Some(30_000)).and_then(|mut it| it.exp_eof()).expect("the end");
     // rexpect makes a character of each byte.
     String::from_utf8(bytes.chars().map(|it| u8::try_from(it).expect("a byte")).collect()).expect("text")
@@ -82,12 +82,12 @@ fn table(shown: &str) -> Vec<&str> {
 
 #[test]
 fn each_row_of_each_list_takes_one_line_of_the_terminal() {
-    let place = crowded();
+    let fixture = crowded();
     for list in LISTS {
-        let rows = table(&place.venturi(list).out).len();
+        let rows = table(&fixture.venturi(list).out).len();
         assert!(rows > 1, "{list:?} is empty");
         for width in [40, 80, 120] {
-            let shown = at_width(&place, width, list);
+            let shown = at_width(&fixture, width, list);
             println!("{list:?} at {width}:\n{shown}");
             let lines = table(&shown);
             assert_eq!(lines.len(), rows, "{list:?} at {width}");
@@ -98,28 +98,28 @@ fn each_row_of_each_list_takes_one_line_of_the_terminal() {
 
 #[test]
 fn a_terminal_keeps_what_matters_and_a_pipe_gets_all() {
-    let place = crowded();
-    let shown = at_width(&place, 80, &["jobs", "list"]);
+    let fixture = crowded();
+    let shown = at_width(&fixture, 80, &["jobs", "list"]);
     for text in [" 9000000000003 ", "pending", "import_the_cont", "…", "add `| cat`"] {
         assert!(shown.contains(text), "no {text} in {shown}");
     }
     assert!(!shown.contains("RUNS"), "{shown}");
-    assert!(at_width(&place, 80, &["status"]).contains("… (paused)"));
-    assert!(!at_width(&place, 200, &["lanes", "list"]).contains("shortened"));
-    let piped = place.venturi(&["jobs", "list"]).out;
+    assert!(at_width(&fixture, 80, &["status"]).contains("… (paused)"));
+    assert!(!at_width(&fixture, 200, &["lanes", "list"]).contains("shortened"));
+    let piped = fixture.venturi(&["jobs", "list"]).out;
     assert!(piped.contains(KIND) && piped.contains("RUNS") && !piped.contains(['…', '|']), "{piped}");
 }
 
 #[test]
 fn at_80_columns_an_outage_shows_its_cause_and_its_retrying_jobs() {
-    let place = crowded();
-    place.run(&format!(
+    let fixture = crowded();
+    fixture.run(&format!(
         "UPDATE {{schema}}.finished
          SET note = 'Failed to upload the readme of serde: HTTP status server error (502 Bad Gateway) for url (https://example.org/)'
          WHERE kind = '{KIND}'"
     ));
     for (list, text) in [("failures", "502 Bad Gateway"), ("status", "RETRYING")] {
-        let shown = at_width(&place, 80, &[list]);
+        let shown = at_width(&fixture, 80, &[list]);
         assert!(shown.contains(text), "{shown}");
     }
 }

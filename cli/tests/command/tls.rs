@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use test_support::cluster::{Cluster, DATABASE, PASSWORD, USER};
 
-use super::place::Place;
+use super::fixture::Fixture;
 
 fn encrypted() -> (Cluster, PathBuf) {
     let cluster = Cluster::start().expect("a server");
@@ -37,28 +37,28 @@ fn connections(cluster: &Cluster) -> (usize, usize) {
 #[test]
 fn the_options_for_tls_encrypt_the_connection_or_fail() {
     let (cluster, file) = encrypted();
-    let place = Place { url: cluster.url(), schema: "venturi".to_owned() };
+    let fixture = Fixture { url: cluster.url(), schema: "venturi".to_owned() };
     let trusted = file.to_str().expect("a name");
     let required = format!("postgres://{USER}:{PASSWORD}@127.0.0.1:{}/{DATABASE}?sslmode=require", cluster.port());
-    assert_eq!(place.venturi(&["migrate", "--ca-file", trusted]).code, 0);
-    assert_eq!(place.venturi_at(&required, &["status", "--ca-file", trusted]).code, 0);
+    assert_eq!(fixture.venturi(&["migrate", "--ca-file", trusted]).code, 0);
+    assert_eq!(fixture.venturi_at(&required, &["status", "--ca-file", trusted]).code, 0);
     let disabled = required.replace("=require", "=disable");
-    let doctor = place.venturi(&["doctor", "--ca-file", trusted, "--listen-on", &disabled]);
+    let doctor = fixture.venturi(&["doctor", "--ca-file", trusted, "--listen-on", &disabled]);
     assert!(doctor.err.is_empty() && !doctor.out.contains("listener_"), "{}{}", doctor.out, doctor.err);
     let (plain, encrypted) = connections(&cluster);
     assert!(plain == 0 && encrypted >= 2, "{plain} {encrypted}");
-    for (url, arguments) in [(&place.url, &["status", "--tls"][..]), (&required, &["status"][..])] {
-        let refused = place.venturi_at(url, arguments);
+    for (url, arguments) in [(&fixture.url, &["status", "--tls"][..]), (&required, &["status"][..])] {
+        let refused = fixture.venturi_at(url, arguments);
         // The second message appears on a platform without trusted authorities.
         let words = ["UnknownIssuer", "trusted authorities"];
         assert!(refused.code > 0 && words.iter().any(|word| refused.err.contains(word)), "{}", refused.err);
     }
     assert_eq!(connections(&cluster), (plain, encrypted), "nothing is said to whom we do not trust");
-    assert_eq!(place.venturi(&["status", "--ca-file", "/nowhere.pem"]).code, 2);
-    assert_eq!(place.venturi(&["status"]).code, 0, "no option asked for TLS");
+    assert_eq!(fixture.venturi(&["status", "--ca-file", "/nowhere.pem"]).code, 2);
+    assert_eq!(fixture.venturi(&["status"]).code, 0, "no option asked for TLS");
     assert_eq!(connections(&cluster), (0, encrypted + 1), "it is preferred");
     // Only the connection that listens asks for TLS. The variable names the platform's authorities.
-    let mut doctor = place.command(&["doctor", "--listen-on", &required]);
+    let mut doctor = fixture.command(&["doctor", "--listen-on", &required]);
     let said = doctor.env("DATABASE_URL", &disabled).env("SSL_CERT_FILE", trusted).output().expect("it runs");
     assert!(!String::from_utf8_lossy(&said.stdout).contains("listener_"), "{said:?}");
     assert_eq!(connections(&cluster).1, encrypted + 2);
@@ -67,11 +67,11 @@ fn the_options_for_tls_encrypt_the_connection_or_fail() {
 
 #[test]
 fn a_connection_string_in_the_wrong_place_shows_no_password() {
-    let (place, url) = (Place::empty("misplaced"), "postgres://ada:sesame@127.0.0.1:1/app");
+    let (fixture, url) = (Fixture::empty("misplaced"), "postgres://ada:sesame@127.0.0.1:1/app");
     let misplaced: [&[&str]; 4] =
         [&["status", url], &[url], &["jobs", "show", url], &["status", "port=1 password=sesame"]];
     for arguments in misplaced {
-        let ended = place.venturi(arguments);
+        let ended = fixture.venturi(arguments);
         assert!(
             ended.code == 2 && ended.err.contains("--database-url") && !ended.err.contains("sesame"),
             "{}",

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use test_support::cluster::Cluster;
 
-use super::place::Place;
+use super::fixture::Fixture;
 
 /// A running dashboard that ends with the test.
 struct Dashboard {
@@ -16,8 +16,8 @@ struct Dashboard {
 }
 
 impl Dashboard {
-    fn start(place: &Place, listen: &str, more: &[&str]) -> Self {
-        let mut command = place.command(&["ui", "--listen", listen]);
+    fn start(fixture: &Fixture, listen: &str, more: &[&str]) -> Self {
+        let mut command = fixture.command(&["ui", "--listen", listen]);
         let mut child = command.args(more).stdout(Stdio::piped()).spawn().expect("the binary runs");
         let mut line = String::new();
         BufReader::new(child.stdout.take().expect("a pipe")).read_line(&mut line).expect("it says its address");
@@ -52,13 +52,13 @@ impl Drop for Dashboard {
 
 #[test]
 fn the_dashboard_serves_this_machine_and_no_site_that_pretends_to_be_it() {
-    let place = Place::new();
-    let dashboard = Dashboard::start(&place, "127.0.0.1:0", &[]);
+    let fixture = Fixture::new();
+    let dashboard = Dashboard::start(&fixture, "127.0.0.1:0", &[]);
     let (status, page) = dashboard.ask("GET /overview", "host: localhost:7878");
     assert!(status.contains("200") && page.contains("There are no jobs yet"), "{status} {page}");
     let (status, _) = dashboard.ask("POST /kind", "host: localhost:7878");
     assert!(status.contains("303"), "{status}");
-    assert_eq!(place.venturi(&["status", "--json"]).json()["kinds"][0]["paused"], true);
+    assert_eq!(fixture.venturi(&["status", "--json"]).json()["kinds"][0]["paused"], true);
     let (status, page) = dashboard.ask("GET /overview", "host: evil.example");
     assert!(status.contains("403") && !page.contains("mail"), "{status} {page}");
     assert!(page.contains("open it as localhost") && page.contains("--allow-host"), "{page}");
@@ -66,12 +66,12 @@ fn the_dashboard_serves_this_machine_and_no_site_that_pretends_to_be_it() {
 
 #[test]
 fn the_dashboard_shows_several_schemas() {
-    let (north, south) = (Place::new(), Place::new());
-    let both = Place { url: north.url.clone(), schema: format!("{},{}", north.schema, south.schema) };
+    let (north, south) = (Fixture::new(), Fixture::new());
+    let both = Fixture { url: north.url.clone(), schema: format!("{},{}", north.schema, south.schema) };
     let dashboard = Dashboard::start(&both, "127.0.0.1:0", &[]);
     let host = "host: localhost";
     let (_, all) = dashboard.ask("GET /overview", host);
-    assert!([&north, &south].iter().all(|place| all.contains(&format!("{}/overview", place.schema))), "{all}");
+    assert!([&north, &south].iter().all(|fixture| all.contains(&format!("{}/overview", fixture.schema))), "{all}");
     let (status, _) = dashboard.ask(&format!("POST /{}/kind", south.schema), host);
     assert!(status.contains("303"), "{status}");
     assert_eq!(south.venturi(&["status", "--json"]).json()["kinds"][0]["paused"], true);
@@ -81,7 +81,7 @@ fn the_dashboard_shows_several_schemas() {
 #[test]
 fn the_dashboard_shows_several_servers() {
     let server = Cluster::start().expect("a second server");
-    let (east, west) = (Place::named("ui_servers"), Place::at("ui_servers", server.url()));
+    let (east, west) = (Fixture::named("ui_servers"), Fixture::at("ui_servers", server.url()));
     assert_eq!(west.venturi(&["migrate"]).code, 0);
     let dashboard = Dashboard::start(&east, "127.0.0.1:0", &["--database-url", &east.url, "--database-url", &west.url]);
     let (status, _) = dashboard.ask(&format!("POST /{}%402/kind", west.schema), "host: localhost");
@@ -92,15 +92,15 @@ fn the_dashboard_shows_several_servers() {
 
 #[test]
 fn on_other_addresses_changes_need_a_password_or_a_proxy() {
-    let place = Place::new();
+    let fixture = Fixture::new();
     let host = "host: jobs.example";
-    let open = Dashboard::start(&place, "0.0.0.0:0", &["--allow-host=jobs.example"]);
+    let open = Dashboard::start(&fixture, "0.0.0.0:0", &["--allow-host=jobs.example"]);
     assert!(open.ask("GET /overview", host).0.contains("200"));
     assert!(open.ask("POST /kind", host).0.contains("403"));
     let file = std::env::temp_dir().join(format!("venturi-ui-{}", std::process::id()));
     std::fs::write(&file, "secret\n").expect("a file");
     let locked = Dashboard::start(
-        &place,
+        &fixture,
         "0.0.0.0:0",
         &["--allow-host=jobs.example", "--password-file", &file.to_string_lossy()],
     );
@@ -109,11 +109,11 @@ fn on_other_addresses_changes_need_a_password_or_a_proxy() {
     assert!(status.contains("401") && answer.to_lowercase().contains("www-authenticate: basic"), "{status} {answer}");
     let known = "host: jobs.example\r\nauthorization: Basic YWRhOnNlY3JldA==";
     assert!(locked.ask("GET /overview", known).1.contains("ada") && locked.ask("POST /kind", known).0.contains("303"));
-    let mut without = place.command(&["ui", "--listen", "0.0.0.0:0"]);
+    let mut without = fixture.command(&["ui", "--listen", "0.0.0.0:0"]);
     let refused = without.env("VENTURI_UI_PASSWORD", "").output().expect("the binary runs");
     assert_eq!(refused.status.code(), Some(2), "an empty password would let all visitors in");
     let behind =
-        Dashboard::start(&place, "127.0.0.1:0", &["--allow-host=jobs.example", "--user-header", "x-forwarded-user"]);
+        Dashboard::start(&fixture, "127.0.0.1:0", &["--allow-host=jobs.example", "--user-header", "x-forwarded-user"]);
     assert!(behind.ask("GET /overview", host).0.contains("403"));
     assert!(behind.ask("GET /overview", "host: jobs.example\r\nx-forwarded-user: bo").1.contains("bo"));
 
@@ -130,11 +130,11 @@ fn on_other_addresses_changes_need_a_password_or_a_proxy() {
 #[test]
 fn on_a_standby_the_dashboard_shows_everything_and_says_why_it_changes_nothing() {
     let cluster = Cluster::start().expect("a server");
-    let place = Place::at("ui_standby", cluster.url());
-    assert_eq!(place.venturi(&["migrate"]).code, 0);
-    place.add_dead();
+    let fixture = Fixture::at("ui_standby", cluster.url());
+    assert_eq!(fixture.venturi(&["migrate"]).code, 0);
+    fixture.add_dead();
     let standby = cluster.start_standby().expect("a standby");
-    let dashboard = Dashboard::start(&place, "127.0.0.1:0", &["--database-url", &standby.url()]);
+    let dashboard = Dashboard::start(&fixture, "127.0.0.1:0", &["--database-url", &standby.url()]);
     let host = "host: localhost";
     for page in
         ["overview", "failures", "search?text=7", "jobs", "job?id=7", "workers", "limits", "schedules", "doctor"]

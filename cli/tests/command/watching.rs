@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use test_support::cluster::Cluster;
 
-use super::place::Place;
+use super::fixture::Fixture;
 
 /// A call waits ten seconds for a server that is away.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -24,8 +24,8 @@ struct Watching {
 }
 
 impl Watching {
-    fn start(place: &Place, more: &[&str]) -> Self {
-        let mut command = place.command(&["status", "--watch", "--interval", "100ms"]);
+    fn start(fixture: &Fixture, more: &[&str]) -> Self {
+        let mut command = fixture.command(&["status", "--watch", "--interval", "100ms"]);
         let mut child =
             command.args(more).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("the binary runs");
         let out = lines(child.stdout.take().expect("a pipe"));
@@ -61,9 +61,9 @@ fn first(lines: &Receiver<String>, fits: impl Fn(&str) -> bool) -> String {
 
 #[test]
 fn each_table_shows_its_time() {
-    let place = Place::new();
-    assert!(place.venturi(&["status", "--json"]).json()["at"].is_string(), "also of an empty queue");
-    let watching = Watching::start(&place, &[]);
+    let fixture = Fixture::new();
+    assert!(fixture.venturi(&["status", "--json"]).json()["at"].is_string(), "also of an empty queue");
+    let watching = Watching::start(&fixture, &[]);
     let dated = |line: &str| line.starts_with("20") && line.ends_with("Z, every 100ms");
     for _ in 0..2 {
         first(&watching.out, dated);
@@ -74,10 +74,10 @@ fn each_table_shows_its_time() {
 #[test]
 fn an_outage_is_reported_and_outlasted() {
     let cluster = Cluster::start().expect("a server");
-    let place = Place::at("outage", cluster.url());
-    assert_eq!(place.venturi(&["migrate"]).code, 0);
-    let programs = Watching::start(&place, &["--json"]);
-    let people = Watching::start(&place, &[]);
+    let fixture = Fixture::at("outage", cluster.url());
+    assert_eq!(fixture.venturi(&["migrate"]).code, 0);
+    let programs = Watching::start(&fixture, &["--json"]);
+    let people = Watching::start(&fixture, &[]);
     first(&programs.out, |line| line.contains("\"kinds\":[]"));
     first(&people.out, |line| line.contains("KIND"));
     cluster.stop_fast().expect("it stops");
@@ -85,15 +85,15 @@ fn an_outage_is_reported_and_outlasted() {
         first(&watching.err, |line| line.starts_with("venturi: "));
     }
     cluster.restart().expect("it starts again");
-    assert_eq!(place.venturi(&["enqueue", "mail"]).code, 0);
+    assert_eq!(fixture.venturi(&["enqueue", "mail"]).code, 0);
     first(&programs.out, |line| line.contains("\"mail\""));
     first(&people.out, |line| line.contains("mail"));
 }
 
 #[test]
 fn a_schema_that_is_dropped_is_reported_while_the_others_are_shown() {
-    let (north, south) = (Place::new(), Place::new());
-    let both = Place { url: north.url.clone(), schema: format!("{},{}", north.schema, south.schema) };
+    let (north, south) = (Fixture::new(), Fixture::new());
+    let both = Fixture { url: north.url.clone(), schema: format!("{},{}", north.schema, south.schema) };
     let watching = Watching::start(&both, &["--json"]);
     first(&watching.out, |line| line.contains(&north.schema) && line.contains(&south.schema));
     south.run("DROP SCHEMA {schema} CASCADE");
@@ -103,10 +103,10 @@ fn a_schema_that_is_dropped_is_reported_while_the_others_are_shown() {
 
 #[test]
 fn watching_ends_when_waiting_cannot_help() {
-    let place = Place::new();
-    let mut watching = Watching::start(&place, &["--json"]);
+    let fixture = Fixture::new();
+    let mut watching = Watching::start(&fixture, &["--json"]);
     first(&watching.out, |line| line.contains("\"kinds\""));
-    place.run("DROP SCHEMA {schema} CASCADE");
+    fixture.run("DROP SCHEMA {schema} CASCADE");
     first(&watching.err, |line| line.contains("`migrate`"));
     assert_eq!(watching.child.wait().expect("it ends").code(), Some(1));
 }

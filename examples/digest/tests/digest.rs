@@ -37,25 +37,25 @@ type Outcome<T = ()> = Result<T, Box<dyn Error>>;
 #[test]
 fn every_file_is_digested_once_and_left_out_while_it_does_not_change() -> Outcome {
     for front in FRONTS {
-        let mut place = Place::new(MANY_FILES)?;
-        place.add_awkward_files()?;
-        let files = place.count_files()?;
+        let mut fixture = Fixture::new(MANY_FILES)?;
+        fixture.add_awkward_files()?;
+        let files = fixture.count_files()?;
 
-        let first = place.start(front, &["--verify-all"])?.end()?;
+        let first = fixture.start(front, &["--verify-all"])?.end()?;
         assert_eq!(first.code, Some(0), "{first:?}");
         assert!(first.out.contains(&format!("{files} files have exactly one")), "{first:?}");
         assert!(first.out.contains(&format!("{files} files (all) against sha256sum and wc -l: 0 differ")), "{first:?}");
-        assert_eq!((place.rows()?, place.jobs("completed")?), (files, files));
+        assert_eq!((fixture.rows()?, fixture.jobs("completed")?), (files, files));
 
-        let second = place.start(front, &[])?.end()?;
+        let second = fixture.start(front, &[])?.end()?;
         assert_eq!(second.code, Some(0), "{second:?}");
         assert!(second.err.contains("0 jobs enqueued"), "{second:?}");
         assert!(second.out.contains(&format!("{files} files were left out")), "{second:?}");
 
-        fs::write(place.file(7), "changed\n")?;
-        let third = place.start(front, &["--verify-all"])?.end()?;
+        fs::write(fixture.file(7), "changed\n")?;
+        let third = fixture.start(front, &["--verify-all"])?.end()?;
         assert_eq!(third.code, Some(0), "{third:?}");
-        assert_eq!((place.rows()?, place.jobs("completed")?), (files, files + 1));
+        assert_eq!((fixture.rows()?, fixture.jobs("completed")?), (files, files + 1));
     }
     Ok(())
 }
@@ -63,10 +63,10 @@ fn every_file_is_digested_once_and_left_out_while_it_does_not_change() -> Outcom
 #[test]
 fn several_workers_share_the_files() -> Outcome {
     for front in FRONTS {
-        let mut place = Place::new(FILES)?;
-        let run = place.start(front, &["--workers", "3", "--concurrency", "4", "--verify-all"])?.end()?;
+        let mut fixture = Fixture::new(FILES)?;
+        let run = fixture.start(front, &["--workers", "3", "--concurrency", "4", "--verify-all"])?.end()?;
         assert_eq!(run.code, Some(0), "{run:?}");
-        assert_eq!((place.rows()?, place.jobs("completed")?), (FILES, FILES));
+        assert_eq!((fixture.rows()?, fixture.jobs("completed")?), (FILES, FILES));
     }
     Ok(())
 }
@@ -74,21 +74,21 @@ fn several_workers_share_the_files() -> Outcome {
 #[test]
 fn after_a_kill_the_next_run_leaves_exactly_one_row_per_file_and_no_second_job() -> Outcome {
     for (front, next) in [("blocking", "async"), ("async", "blocking")] {
-        let mut place = Place::new(FILES)?;
-        let mut held = place.hold_a_file(front)?;
+        let mut fixture = Fixture::new(FILES)?;
+        let mut held = fixture.hold_a_file(front)?;
         let holder = held.pid()?;
         let writer = held.hold()?;
-        let mut killed = place.start(front, &["--concurrency", "1"])?;
-        place.await_the_held(holder)?;
+        let mut killed = fixture.start(front, &["--concurrency", "1"])?;
+        fixture.await_the_held(holder)?;
         killed.child.kill()?;
         killed.end()?;
         writer.rollback()?;
 
-        let run = place.start(next, &["--verify-all"])?.end()?;
+        let run = fixture.start(next, &["--verify-all"])?.end()?;
         assert_eq!(run.code, Some(0), "{run:?}");
         assert!(run.err.contains("0 jobs enqueued"), "{run:?}");
-        assert_eq!((place.rows()?, place.jobs("completed")?, place.all_jobs()?), (FILES, FILES, FILES));
-        assert_eq!(place.stale_recovered()?, 1);
+        assert_eq!((fixture.rows()?, fixture.jobs("completed")?, fixture.all_jobs()?), (FILES, FILES, FILES));
+        assert_eq!(fixture.stale_recovered()?, 1);
     }
     Ok(())
 }
@@ -96,12 +96,12 @@ fn after_a_kill_the_next_run_leaves_exactly_one_row_per_file_and_no_second_job()
 #[test]
 fn an_interrupted_run_finishes_what_it_has_begun_and_the_next_one_does_the_rest() -> Outcome {
     for (front, signal) in [("blocking", "INT"), ("async", "INT"), ("blocking", "TERM"), ("async", "TERM")] {
-        let mut place = Place::new(FILES)?;
-        let mut held = place.hold_a_file(front)?;
+        let mut fixture = Fixture::new(FILES)?;
+        let mut held = fixture.hold_a_file(front)?;
         let holder = held.pid()?;
         let writer = held.hold()?;
-        let mut interrupted = place.start(front, &["--concurrency", "1"])?;
-        place.await_the_held(holder)?;
+        let mut interrupted = fixture.start(front, &["--concurrency", "1"])?;
+        fixture.await_the_held(holder)?;
         send(signal, interrupted.child.id())?;
         interrupted.await_text("stopping")?;
         assert_eq!(interrupted.child.try_wait()?, None, "it did not wait for the file in hand");
@@ -109,10 +109,10 @@ fn an_interrupted_run_finishes_what_it_has_begun_and_the_next_one_does_the_rest(
 
         let run = interrupted.end()?;
         assert_eq!(run.code, Some(130), "{run:?}");
-        assert_eq!((place.rows()?, place.jobs("claimed")?), (HELD + 1, 0), "{run:?}");
-        let rest = place.start(front, &["--verify-all"])?.end()?;
+        assert_eq!((fixture.rows()?, fixture.jobs("claimed")?), (HELD + 1, 0), "{run:?}");
+        let rest = fixture.start(front, &["--verify-all"])?.end()?;
         assert_eq!(rest.code, Some(0), "{rest:?}");
-        assert_eq!((place.rows()?, place.all_jobs()?), (FILES, FILES));
+        assert_eq!((fixture.rows()?, fixture.all_jobs()?), (FILES, FILES));
     }
     Ok(())
 }
@@ -120,14 +120,14 @@ fn an_interrupted_run_finishes_what_it_has_begun_and_the_next_one_does_the_rest(
 #[test]
 fn a_file_that_cannot_be_read_is_dead_with_a_reason() -> Outcome {
     for front in FRONTS {
-        let mut place = Place::new(FILES)?;
-        let mut held = place.hold_a_file(front)?;
+        let mut fixture = Fixture::new(FILES)?;
+        let mut held = fixture.hold_a_file(front)?;
         // These come after the held file, so they are still pending.
         let (gone, folder) = (held.path_of(HELD + 10)?, held.path_of(HELD + 20)?);
         let holder = held.pid()?;
         let writer = held.hold()?;
-        let run = place.start(front, &["--concurrency", "1"])?;
-        place.await_the_held(holder)?;
+        let run = fixture.start(front, &["--concurrency", "1"])?;
+        fixture.await_the_held(holder)?;
         fs::remove_file(&gone)?;
         fs::remove_file(&folder)?;
         fs::create_dir(&folder)?;
@@ -138,25 +138,25 @@ fn a_file_that_cannot_be_read_is_dead_with_a_reason() -> Outcome {
         assert!(run.out.contains("unreadable  2 files"), "{run:?}");
         assert!(run.out.contains(&format!("{}: No such file or directory", gone.display())), "{run:?}");
         assert!(run.out.contains(&format!("{}: it has become a directory", folder.display())), "{run:?}");
-        assert_eq!((place.rows()?, place.jobs("dead")?), (FILES - 2, 2));
+        assert_eq!((fixture.rows()?, fixture.jobs("dead")?), (FILES - 2, 2));
         // These errors are permanent, so each file has one run.
-        assert_eq!(place.all_runs()?, FILES);
+        assert_eq!(fixture.all_runs()?, FILES);
     }
     Ok(())
 }
 
 #[test]
 fn a_wrong_row_is_found_by_the_tools_and_a_lost_one_is_written_again() -> Outcome {
-    let mut place = Place::new(FILES)?;
-    assert_eq!(place.start("blocking", &[])?.end()?.code, Some(0));
-    let table = place.table();
-    place.client.execute(&format!("UPDATE {table} SET sha256 = sha256(path::bytea) WHERE path LIKE '%/7'"), &[])?;
-    place.client.execute(&format!("DELETE FROM {table} WHERE path LIKE '%/8'"), &[])?;
-    let run = place.start("blocking", &["--verify-all"])?.end()?;
+    let mut fixture = Fixture::new(FILES)?;
+    assert_eq!(fixture.start("blocking", &[])?.end()?.code, Some(0));
+    let table = fixture.table();
+    fixture.client.execute(&format!("UPDATE {table} SET sha256 = sha256(path::bytea) WHERE path LIKE '%/7'"), &[])?;
+    fixture.client.execute(&format!("DELETE FROM {table} WHERE path LIKE '%/8'"), &[])?;
+    let run = fixture.start("blocking", &["--verify-all"])?.end()?;
     assert_eq!(run.code, Some(1), "{run:?}");
     assert!(run.err.contains(" 1 jobs enqueued"), "{run:?}");
     assert!(run.out.contains("1 differ"), "{run:?}");
-    assert!(run.out.contains(&format!("{}: ", place.file(7).display())), "{run:?}");
+    assert!(run.out.contains(&format!("{}: ", fixture.file(7).display())), "{run:?}");
     Ok(())
 }
 
@@ -184,27 +184,27 @@ fn a_wrong_command_line_is_refused_with_the_reason() -> Outcome {
 }
 
 /// A folder with small files, and a schema for the test.
-struct Place {
+struct Fixture {
     folder: PathBuf,
     schema: String,
     url: String,
     client: Client,
 }
 
-impl Place {
+impl Fixture {
     fn new(files: usize) -> Outcome<Self> {
         static NEXT: AtomicUsize = AtomicUsize::new(0);
         let name = format!("digest_{}_{}", process::id(), NEXT.fetch_add(1, Ordering::Relaxed));
         let url = cluster::shared_url()?;
         let client = Client::connect(&url, NoTls)?;
         let folder = env::temp_dir().canonicalize()?.join(&name);
-        let place = Self { folder, schema: format!("{name} \"q\""), url, client };
+        let fixture = Self { folder, schema: format!("{name} \"q\""), url, client };
         for number in 0..files {
-            let file = place.file(number);
+            let file = fixture.file(number);
             fs::create_dir_all(file.parent().ok_or("no parent")?)?;
             fs::write(file, format!("{number}\n").repeat(number))?;
         }
-        Ok(place)
+        Ok(fixture)
     }
 
     /// The files are in ten folders.
@@ -312,7 +312,7 @@ impl Place {
     }
 }
 
-impl Drop for Place {
+impl Drop for Fixture {
     fn drop(&mut self) {
         let _ = fs::remove_dir_all(&self.folder);
         let (queue, own) = (self.queue(), quoted(&format!("{}_results", self.schema)));

@@ -9,7 +9,8 @@ BEGIN
     RETURN;
   END IF;
 
-  -- The place in its range for a number of a node's sequence. Citus keeps the node's group above the lower 48 bits.
+  -- The position in its range for a number of a node's sequence. Citus keeps the node's group above
+  -- the lower 48 bits.
   CREATE OR REPLACE FUNCTION {schema}.place_in_id_range(drawn bigint) RETURNS bigint
   LANGUAGE sql IMMUTABLE
   AS $node$ SELECT drawn % (1::bigint << 48) % id_range_size() $node$;

@@ -1,4 +1,4 @@
--- A claimed job is abandoned if its worker is no longer live. It keeps its place under each limit
+-- A claimed job is abandoned if its worker is no longer live. It keeps its permit under each limit
 -- until its lease ends. These functions only read, and recovery does not depend on them.
 
 -- True if the last heartbeat of this worker still counts.

@@ -16,7 +16,7 @@ const URL: &str = "DATABASE_URL";
 
 /// Without [`URL`], one of these must say where the database is. Otherwise a forgotten variable would lead to any
 /// local server.
-const PLACES: [&str; 4] = ["PGHOST", "PGHOSTADDR", "PGDATABASE", "PGSERVICE"];
+const LOCATION_VARIABLES: [&str; 4] = ["PGHOST", "PGHOSTADDR", "PGDATABASE", "PGSERVICE"];
 
 /// The variable with the home folder, and in it the password file, the service file and the folder of certificates.
 const HOME: [&str; 4] = if cfg!(windows) {
@@ -38,7 +38,7 @@ impl Environment {
     pub(in crate::connection) fn url(&self) -> Result<&str, Error> {
         let problem = match self.0.get(&OsString::from(URL)).map(|url| url.to_str()) {
             Some(Some(url)) if !url.trim().is_empty() => return Ok(url),
-            None if self.names_a_place() => return Ok(""),
+            None if self.names_a_location() => return Ok(""),
             None => "is not set",
             Some(Some(_)) => "is empty",
             Some(None) => "is not UTF-8",
@@ -48,8 +48,8 @@ impl Environment {
         )))
     }
 
-    pub(in crate::connection) fn names_a_place(&self) -> bool {
-        PLACES.iter().any(|name| self.get(name).is_some())
+    pub(in crate::connection) fn names_a_location(&self) -> bool {
+        LOCATION_VARIABLES.iter().any(|name| self.get(name).is_some())
     }
 
     /// A service that the string names counts before `inherited`, and that before all variables.

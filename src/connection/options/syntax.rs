@@ -52,8 +52,8 @@ impl Parts {
     fn url(&mut self, url: &str, is_jdbc: bool) -> Result<(), &'static str> {
         let (login, rest) = url.split_once('@').filter(|(before, _)| is_login(before)).unwrap_or(("", url));
         let (user, password) = login.split_once(':').unwrap_or((login, ""));
-        let (place, query) = rest.split_once('?').unwrap_or((rest, ""));
-        let (hosts, dbname) = place.split_once('/').unwrap_or((place, ""));
+        let (location, query) = rest.split_once('?').unwrap_or((rest, ""));
+        let (hosts, dbname) = location.split_once('/').unwrap_or((location, ""));
         let (hosts, ports): (Vec<_>, Vec<_>) =
             addresses(hosts).ok_or("a host has a wrong bracket")?.into_iter().unzip();
         let (host, port) = (hosts.join(","), ports.join(","));
@@ -65,8 +65,8 @@ impl Parts {
             }
         }
         // The password may begin with `@`, and the user may have one.
-        let has_password =
-            login.contains(':') || !login.is_empty() && place.rsplit_once('@').is_some_and(|(it, _)| it.contains(':'));
+        let has_password = login.contains(':')
+            || !login.is_empty() && location.rsplit_once('@').is_some_and(|(it, _)| it.contains(':'));
         self.is_ambiguous = has_password && dbname.contains('@') || password.contains('?') && password.contains('=');
         let mut may_be_secret = self.is_ambiguous;
         let options: Vec<&str> = query.split('&').filter(|option| !option.is_empty()).collect();
@@ -111,13 +111,13 @@ impl Parts {
 ///
 /// libpq ends the search at the first `/`. We go on, because generated passwords often have one.
 fn is_login(before: &str) -> bool {
-    let (place, query) = before.split_once('?').unwrap_or((before, ""));
-    let hosts = place.split('/').next().unwrap_or(place);
+    let (location, query) = before.split_once('?').unwrap_or((before, ""));
+    let hosts = location.split('/').next().unwrap_or(location);
     let is_port = |(_, port): &(&str, &str)| port.bytes().all(|byte| byte.is_ascii_digit());
     let may_be_hosts = addresses(hosts).is_some_and(|all| all.iter().all(is_port));
     let has_option =
         query.split('&').filter_map(|option| option.split_once('=')).any(|(name, _)| names::is_known(name));
-    let has_no_password = place.contains('/') && !before.contains(':') || before.starts_with('[');
+    let has_no_password = location.contains('/') && !before.contains(':') || before.starts_with('[');
     !(may_be_hosts && (has_option || has_no_password))
 }
 

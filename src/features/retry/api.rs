@@ -80,7 +80,7 @@ impl crate::r#async::Queue {
     ///
     /// **A completed job repeats all its effects.** For a job that has failed, prefer [`retry`](Self::retry).
     ///
-    /// The job keeps its ID, its age, and so its place in the order. Its runs are counted on, its failures
+    /// The job keeps its ID, its age, and so its position in the order. Its runs are counted on, its failures
     /// start from 0. A dead or cancelled job continues from its carry. A completed one starts from the beginning. Its
     /// former end becomes an entry of its journal, followed by an entry `requeued`.
     ///
@@ -113,7 +113,7 @@ impl crate::r#async::Queue {
 
     /// Makes a job ready that waits for its due time or its next try, and wakes a worker.
     ///
-    /// The job keeps its age, and so its place in the order. It also keeps its failures and its carry. If its kind
+    /// The job keeps its age, and so its position in the order. It also keeps its failures and its carry. If its kind
     /// is paused, it runs when the kind is resumed.
     ///
     /// It also ends the sleep of a workflow. A job that waits for a signal or for children runs, and waits on.
@@ -238,7 +238,7 @@ impl crate::blocking::Queue {
     ///
     /// **A completed job repeats all its effects.** For a job that has failed, prefer [`retry`](Self::retry).
     ///
-    /// The job keeps its ID, its age, and so its place in the order. Its runs are counted on, its failures
+    /// The job keeps its ID, its age, and so its position in the order. Its runs are counted on, its failures
     /// start from 0. A dead or cancelled job continues from its carry. A completed one starts from the beginning. Its
     /// former end becomes an entry of its journal, followed by an entry `requeued`.
     ///
@@ -271,7 +271,7 @@ impl crate::blocking::Queue {
 
     /// Makes a job ready that waits for its due time or its next try, and wakes a worker.
     ///
-    /// The job keeps its age, and so its place in the order. It also keeps its failures and its carry. If its kind
+    /// The job keeps its age, and so its position in the order. It also keeps its failures and its carry. If its kind
     /// is paused, it runs when the kind is resumed.
     ///
     /// It also ends the sleep of a workflow. A job that waits for a signal or for children runs, and waits on.

@@ -26,7 +26,8 @@ ended AS MATERIALIZED (
     AND NOT (SELECT is_open FROM open)
   ORDER BY f.parent, f.id LIMIT (SELECT 1000)),
 found AS (
-  SELECT j.id AS place, $5::bigint AS room, coalesce(octet_length(j.note), 0) + coalesce(octet_length(j.attachment::text), 0) AS bytes,
+  SELECT j.id AS sort_key, $5::bigint AS room,
+    coalesce(octet_length(j.note), 0) + coalesce(octet_length(j.attachment::text), 0) AS bytes,
     j.id, j.kind, j.priority, j.status, j.created_at, j.visible_at, j.claim_expires_at, j.cancel_requested_at, j.finished_at,
     j.claimed_by, j.run_count, j.failure_count, j.dedup_key, j.outcome, j.note, j.trace, j.start_by, j.claimed_at, j.lane,
     NULL::text AS once_key, NULL::bigint AS progress_done, NULL::bigint AS progress_total,
@@ -41,4 +42,4 @@ SELECT s.*, o.is_open, o.dead,
   (SELECT coalesce(NOT bool_and(a.has_room), false) OR count(*) >= 1000 FROM sized a) AS more
 FROM family o
 LEFT JOIN sized s ON s.has_room
-ORDER BY s.place
+ORDER BY s.sort_key

@@ -1,27 +1,27 @@
-//! The places that a carry may let later runs skip.
+//! The positions that a carry may let later runs skip.
 //!
-//! A replay does not come to such a place, although the job is past it. To `changed` it would look like a place beyond the marker.
-//! So whenever a run stores its carry, it also stores which places it had come to when it changed that carry.
+//! A replay does not come to such a position, although the job is past it. To `changed` it would look like a position beyond the marker.
+//! So whenever a run stores its carry, it also stores which positions it had come to when it changed that carry.
 
 use std::mem::take;
 
 use super::{Part, RunSteps};
 
-/// One entry names so many places, so that it is smaller than the result of a step may be.
-const PLACES_IN_ENTRY: usize = 1_000;
+/// One entry names so many positions, so that it is smaller than the result of a step may be.
+const POSITIONS_IN_ENTRY: usize = 1_000;
 
-/// The places of this run that no entry names yet.
+/// The positions of this run that no entry names yet.
 #[derive(Default)]
 pub(super) struct Carried {
     /// In the order in which the run has come to them.
-    places: Vec<String>,
+    positions: Vec<String>,
     /// The carry was last changed after so many of them.
     changed_after: usize,
 }
 
 impl Carried {
-    pub(super) fn visit(&mut self, place: &str) {
-        self.places.push(place.to_owned());
+    pub(super) fn visit(&mut self, position: &str) {
+        self.positions.push(position.to_owned());
     }
 }
 
@@ -29,19 +29,19 @@ impl RunSteps {
     /// The handler changes its carry, or stores a changed one by a checkpoint or a pause.
     pub(crate) fn note_carry(&self) {
         let carried = &mut self.state().carried;
-        carried.changed_after = carried.places.len();
+        carried.changed_after = carried.positions.len();
     }
 
     /// Call it before the carry is stored. It need not wait, because the worker sends a run's requests in order, and before its result.
     pub(crate) fn store_carried(&self) {
         let mut state = self.state();
         let changed_after = take(&mut state.carried.changed_after);
-        let mut places: Vec<String> = state.carried.places.drain(..changed_after).collect();
-        places.retain(|place| !state.past.places.is_carried(place));
+        let mut positions: Vec<String> = state.carried.positions.drain(..changed_after).collect();
+        positions.retain(|position| !state.past.positions.is_carried(position));
         drop(state);
-        for places in places.chunks(PLACES_IN_ENTRY) {
-            let Some(step) = places.last().map(|last| self.step(last)) else { continue };
-            if let Ok(entry) = step.part(&step.name, Part::Carried(places.to_vec())) {
+        for positions in positions.chunks(POSITIONS_IN_ENTRY) {
+            let Some(step) = positions.last().map(|last| self.step(last)) else { continue };
+            if let Ok(entry) = step.part(&step.name, Part::Carried(positions.to_vec())) {
                 drop(step.store(entry));
             }
         }

@@ -13,7 +13,7 @@ pub(crate) mod first_of;
 mod names;
 mod part;
 mod past;
-mod places;
+mod positions;
 mod reading;
 pub(crate) mod record;
 pub(crate) mod scheduler;
@@ -53,7 +53,7 @@ use names::Names;
 pub(crate) use names::{Use, check_name, used_twice};
 pub(crate) use part::Part;
 use past::Past;
-use places::Visits;
+use positions::Visits;
 use reading::Reading;
 use scheduler::{StepScheduler, Ticket};
 
@@ -77,7 +77,7 @@ pub(crate) struct State {
     names: Names,
     visits: Visits,
     carried: Carried,
-    /// This run has checked whether a stored place is still ahead of it.
+    /// This run has checked whether a stored position is still ahead of it.
     has_looked_ahead: bool,
     /// This run has stored a step, and that is committed.
     has_progressed: bool,

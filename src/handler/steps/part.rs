@@ -34,11 +34,11 @@ pub(crate) enum Part {
         /// An older worker has passed the wait without such an entry, so this one stands behind later steps.
         is_late: bool,
     },
-    /// A run has stored a step or paused before it came to this stored place.
+    /// A run has stored a step or paused before it came to this stored position.
     Ahead,
-    /// The carry may let later runs skip these places.
+    /// The carry may let later runs skip these positions.
     Carried(Vec<String>),
-    /// This place is in the work of the step with that name.
+    /// This position is in the work of the step with that name.
     Within(String),
     /// A run has failed because it could not decode this signal.
     Unreadable,
@@ -82,7 +82,7 @@ impl Part {
             Self::Due => tagged("due", true),
             Self::Took { nth, is_late } => tagged("took", (nth, is_late)),
             Self::Ahead => tagged("ahead", true),
-            Self::Carried(places) => tagged("carried", places),
+            Self::Carried(positions) => tagged("carried", positions),
             Self::Within(outer) => tagged("within", outer),
             Self::Unreadable => tagged("unreadable", true),
             Self::Changed(answer) => tagged("changed", answer),
@@ -138,6 +138,6 @@ pub(super) fn marker_note(name: &str) -> String {
     format!("{name}{MARKER}")
 }
 
-pub(super) fn is_marker(place: &str) -> bool {
-    place.ends_with(MARKER)
+pub(super) fn is_marker(position: &str) -> bool {
+    position.ends_with(MARKER)
 }

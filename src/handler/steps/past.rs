@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::time::SystemTime;
 
 use super::part::{Part, is_marker};
-use super::places::StoredPlaces;
+use super::positions::StoredPositions;
 use super::signals::{Signal, Signals};
 use super::winner::Winner;
 use crate::error::{Error, ErrorKind};
@@ -22,7 +22,7 @@ use crate::text::Json;
 pub(super) struct Past {
     results: BTreeMap<String, Json>,
     pub(super) signals: Signals,
-    pub(super) places: StoredPlaces,
+    pub(super) positions: StoredPositions,
     /// The answers of `changed`.
     markers: BTreeMap<String, bool>,
     deadlines: BTreeMap<(Cause, String), Deadline>,
@@ -79,13 +79,13 @@ impl Past {
             }
             (_, Some(json), Some(step)) => {
                 if let Some(part) = Part::decode(&json) {
-                    self.add_place_of(&step, &part);
+                    self.add_position_of(&step, &part);
                     self.add_part(step, part, Some(at));
                 }
             }
             (_, Some(result), None) => {
                 self.last_step = self.entries;
-                self.places.add(&name, self.entries);
+                self.positions.add(&name, self.entries);
                 if let Some(winner) = Winner::signal_in(&result) {
                     self.signals.take(&winner.name, winner.nth);
                 }
@@ -95,10 +95,10 @@ impl Past {
         }
     }
 
-    fn add_place_of(&mut self, step: &str, part: &Part) {
+    fn add_position_of(&mut self, step: &str, part: &Part) {
         match part {
-            Part::Failed { .. } => self.places.add(step, self.entries),
-            Part::Took { .. } => self.places.add_late(step, self.entries),
+            Part::Failed { .. } => self.positions.add(step, self.entries),
+            Part::Took { .. } => self.positions.add_late(step, self.entries),
             _ => {}
         }
     }
@@ -132,7 +132,7 @@ impl Past {
 
     fn add_wait(&mut self, wait: Wait, paused_at: SystemTime) {
         self.last_step = self.entries;
-        self.places.add(wait.step(), self.entries);
+        self.positions.add(wait.step(), self.entries);
         let Wait { cause, name, limit, until, .. } = wait;
         // An older worker stores no other entry for a requeued child.
         if cause == Cause::Children && self.ends.remove(&name).is_some() {
@@ -173,11 +173,11 @@ impl Past {
             }
             Part::Due => _ = self.deadlines.remove(&(Cause::Attempt, step)),
             Part::Took { nth, .. } => self.signals.end_wait(step, nth),
-            // Workers of schema 37 take a marker for a place.
+            // Workers of schema 37 take a marker for a position.
             Part::Ahead if is_marker(&step) => {}
-            Part::Ahead => _ = self.places.add_ahead(step),
-            Part::Carried(places) => self.places.add_carried(places),
-            Part::Within(outer) => self.places.add_nested(step, outer),
+            Part::Ahead => _ = self.positions.add_ahead(step),
+            Part::Carried(positions) => self.positions.add_carried(positions),
+            Part::Within(outer) => self.positions.add_nested(step, outer),
             Part::Unreadable => self.signals.mark_unreadable(step),
             Part::Changed(answer) => _ = self.markers.insert(step, answer),
             Part::Forgotten(Some((signal, nth))) => self.signals.forget(&signal, nth),

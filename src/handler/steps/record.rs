@@ -48,7 +48,7 @@ impl Record {
 
     pub(crate) fn children(&self) -> Vec<ChildrenStep> {
         let past = Past::of(self.0.iter().cloned());
-        let last = self.0.iter().rfind(|it| !places(it).is_empty());
+        let last = self.0.iter().rfind(|it| !positions(it).is_empty());
         let describe = |entry: &StepEntry| {
             let names = |it: &Wait| it.cause == Cause::Children && it.name == entry.name;
             let is_last = last.is_some_and(|last| last.id == entry.id || last.waits.iter().any(names));
@@ -66,7 +66,7 @@ impl Record {
     /// Removes the step and all later ones from this record, apart from those that have run beside it.
     pub(crate) fn cut(&mut self, step: &str, keeps_signals: bool) -> Result<Cut, Error> {
         let names = self.names_of(step);
-        let is_own = |entry: &StepEntry| places(entry).iter().any(|place| names.contains(place));
+        let is_own = |entry: &StepEntry| positions(entry).iter().any(|position| names.contains(position));
         let first = self.0.iter().position(is_own).ok_or_else(|| self.unknown(step))?;
         let beside = self.steps_beside(&names, self.0.iter().filter(|it| is_own(it)).map(|it| it.at).max());
         let later = self.0.get(first..).unwrap_or_default();
@@ -88,7 +88,7 @@ impl Record {
             }
             cut.entries.push(forget(entry, stays_taken)?);
             cut.children.extend(range(entry));
-            let steps = places(entry).into_iter().filter(|it| !beside.contains(*it) && seen.insert(*it));
+            let steps = positions(entry).into_iter().filter(|it| !beside.contains(*it) && seen.insert(*it));
             cut.steps.extend(steps.map(str::to_owned));
         }
         if !keeps_signals {
@@ -119,11 +119,11 @@ impl Record {
     /// That is not true of a step around it, which began earlier, too.
     fn steps_beside(&self, names: &BTreeSet<&str>, ended: Option<SystemTime>) -> BTreeSet<String> {
         let past = Past::of(self.0.iter().cloned());
-        let around = |step: &str| Vec::from_iter(past.places.around(step).map(String::as_str));
+        let around = |step: &str| Vec::from_iter(past.positions.around(step).map(String::as_str));
         let outer: BTreeSet<&str> = names.iter().flat_map(|name| around(name)).collect();
         let is_within =
             |step: &str, of: &BTreeSet<&str>| of.contains(step) || around(step).iter().any(|it| of.contains(it));
-        let early = self.0.iter().filter(|it| it.began_at.is_some() && it.began_at < ended).flat_map(places);
+        let early = self.0.iter().filter(|it| it.began_at.is_some() && it.began_at < ended).flat_map(positions);
         let beside: BTreeSet<&str> = early.filter(|step| !outer.contains(step) && !is_within(step, names)).collect();
         self.0.iter().filter_map(step_of).filter(|step| is_within(step, &beside)).map(str::to_owned).collect()
     }
@@ -178,7 +178,7 @@ impl Record {
                 // A job that still waits for it has not read it. A `first_of` stores its winner, so its waits don't count.
                 let waits = entry.waits.iter().filter(|it| it.cause == Cause::Signal && it.part_of.is_none());
                 let waits: Vec<&str> = waits.map(|it| &*it.name).collect();
-                if !places(entry).is_empty() {
+                if !positions(entry).is_empty() {
                     read.extend(come.iter().filter(|name| !waits.contains(name)));
                     come.retain(|name| waits.contains(name));
                 }
@@ -195,7 +195,7 @@ impl Record {
 
     fn unknown(&self, step: &str) -> Error {
         let mut seen = BTreeSet::new();
-        let stored = self.0.iter().rev().flat_map(places).filter(|it| seen.insert(*it)).take(MOST_NAMES);
+        let stored = self.0.iter().rev().flat_map(positions).filter(|it| seen.insert(*it)).take(MOST_NAMES);
         let mut stored: Vec<String> = stored.map(|name| format!("{name:?}")).collect();
         stored.reverse();
         let known = if stored.is_empty() {
@@ -216,7 +216,7 @@ fn part(entry: &StepEntry) -> Option<Part> {
 }
 
 /// The steps and waits that an entry says the job has come to.
-fn places(entry: &StepEntry) -> Vec<&str> {
+fn positions(entry: &StepEntry) -> Vec<&str> {
     match (entry.event, &entry.part_of) {
         (JournalEvent::Paused, _) => entry.waits.iter().map(Wait::step).collect(),
         (JournalEvent::Step | JournalEvent::Children, None) => vec![&entry.name],
@@ -258,7 +258,7 @@ fn taken_by(entry: &StepEntry) -> Option<(String, u32)> {
     }
 }
 
-/// The name of the signal, if the entry is a receipt that was written long after its wait. Its place in the journal says nothing.
+/// The name of the signal, if the entry is a receipt that was written long after its wait. Its position in the journal says nothing.
 fn late_receipt(entry: &StepEntry) -> Option<&str> {
     entry.part_of.as_deref().filter(|_| matches!(part(entry), Some(Part::Took { is_late: true, .. })))
 }

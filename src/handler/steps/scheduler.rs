@@ -48,7 +48,7 @@ struct Member {
 pub(crate) enum Rank {
     /// It works, or asks the server.
     Busy,
-    /// It has returned in an earlier run, at this place of the journal.
+    /// It has returned in an earlier run, at this position in the journal.
     Replayed(usize),
     OverSince(SystemTime),
     /// A step that is about to try again.
@@ -86,8 +86,8 @@ impl StepScheduler {
 
     /// Makes this member wait for the last one that has to go before it. Returns that one, with its waker.
     fn wait_for_next(&mut self, own: Ticket, stuck: &BTreeSet<Ticket>) -> Option<(Ahead, Option<Waker>)> {
-        let place = (self.members.get(&own)?.rank, own);
-        let mut ahead = self.line.range(..place.min((Rank::Blocked, 0))).rev().map(|(_, ticket)| *ticket);
+        let position = (self.members.get(&own)?.rank, own);
+        let mut ahead = self.line.range(..position.min((Rank::Blocked, 0))).rev().map(|(_, ticket)| *ticket);
         let ticket = ahead.find(|it| !stuck.contains(it) && self.members.get(it).is_some_and(|it| it.nested == 0))?;
         let member = self.members.get_mut(&ticket)?;
         member.waiters.insert(own);

@@ -14,7 +14,7 @@ use crate::text::Json;
 pub struct UnreadSignal {
     /// Its name.
     pub name: String,
-    /// Its place among the job's signals of that name, from 1.
+    /// Its position among the job's signals of that name, from 1.
     pub number: u32,
     /// When it was sent, by the database's clock.
     pub sent_at: SystemTime,

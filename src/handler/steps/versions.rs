@@ -19,21 +19,21 @@ impl RunSteps {
     pub(crate) fn report_unasked(&self) {
         let Some(crasher) = &self.0.crasher else { return };
         let state = self.state();
-        for step in state.past.places.names().filter(|name| !state.visits.contains(*name)) {
+        for step in state.past.positions.names().filter(|name| !state.visits.contains(*name)) {
             crasher.note_unasked(step);
         }
     }
 }
 
 impl State {
-    /// True if the run has come to this place, or has left a step around it.
-    fn has_reached(&self, place: &str) -> bool {
+    /// True if the run has come to this position, or has left a step around it.
+    fn has_reached(&self, position: &str) -> bool {
         let has_ended = |step: &String| self.visits.contains(step) && !self.admission.is_running(step);
-        self.visits.contains(place) || self.past.places.around(place).any(has_ended)
+        self.visits.contains(position) || self.past.positions.around(position).any(has_ended)
     }
 
-    fn furthest_place(&self) -> Option<(&str, usize)> {
-        self.past.places.furthest(|place| self.has_reached(place))
+    fn furthest_position(&self) -> Option<(&str, usize)> {
+        self.past.positions.furthest(|position| self.has_reached(position))
     }
 }
 
@@ -41,21 +41,23 @@ impl Step {
     /// True if an earlier run has stored a step or a wait beyond the point where this one is now.
     pub(crate) fn was_passed(&self, may_have_skipped: bool) -> bool {
         let state = self.steps.state();
-        let places = &state.past.places;
+        let positions = &state.past.positions;
         // A round may end with a sleep behind its checkpoint. That has no effect which the job would repeat.
-        let counts = |place: &str| {
-            !may_have_skipped || state.has_reached(place) || state.past.deadline(Cause::Sleep, place).is_none()
+        let counts = |position: &str| {
+            !may_have_skipped || state.has_reached(position) || state.past.deadline(Cause::Sleep, position).is_none()
         };
-        places.has_any_beyond(counts, |place| state.has_reached(place) || may_have_skipped && places.is_carried(place))
+        positions.has_any_beyond(counts, |position| {
+            state.has_reached(position) || may_have_skipped && positions.is_carried(position)
+        })
     }
 
-    /// True if such a place was stored after the entry with this number.
+    /// True if such a position was stored after the entry with this number.
     pub(crate) fn was_passed_after(&self, entry: usize) -> bool {
         let state = self.steps.state();
-        state.furthest_place().is_some_and(|(_, furthest)| furthest > entry)
+        state.furthest_position().is_some_and(|(_, furthest)| furthest > entry)
     }
 
-    /// Call it before the run stores a place. If the journal has places that the run has not come to, it stores that they are ahead.
+    /// Call it before the run stores a position. If the journal has positions that the run has not come to, it stores that they are ahead.
     ///
     /// It doesn't wait for the answer, because the handler's transaction may hold the last connection of a pooler.
     pub(crate) fn look_ahead(&self) {
@@ -63,10 +65,10 @@ impl Step {
         if std::mem::replace(&mut state.has_looked_ahead, true) {
             return;
         }
-        let Some(place) = state.furthest_place().map(|(name, _)| name.to_owned()) else { return };
-        let is_new = state.past.places.add_ahead(place.clone());
+        let Some(position) = state.furthest_position().map(|(name, _)| name.to_owned()) else { return };
+        let is_new = state.past.positions.add_ahead(position.clone());
         drop(state);
-        if let Some(Ok(entry)) = is_new.then(|| self.part(&place, Part::Ahead)) {
+        if let Some(Ok(entry)) = is_new.then(|| self.part(&position, Part::Ahead)) {
             drop(self.store(entry));
         }
     }
@@ -78,7 +80,7 @@ impl Step {
         if state.visits.insert(name.to_owned()) {
             state.carried.visit(name);
         }
-        let outer = outer.filter(|_| state.past.places.around(name).next().is_none());
+        let outer = outer.filter(|_| state.past.positions.around(name).next().is_none());
         drop(state);
         if let Some(Ok(entry)) = outer.map(|outer| self.part(name, Part::Within(outer.to_string()))) {
             // As in `look_ahead`, it doesn't wait for the answer.

@@ -8,7 +8,8 @@
 -- Locks: none.  Index: live_pkey, finished_pkey, output_pkey, kind_state_pkey, chain_link_pkey, chain_link_order, journal_step, once_pkey.
 -- A person may have written an id into both tables. Then the job has not ended, because it may still run.
 WITH found AS (
-  SELECT w.id, w.id AS place, $2::bigint AS room, coalesce(l.created_at, f.created_at) AS created_at, l.id IS NOT NULL AS is_live,
+  SELECT w.id, w.id AS sort_key, $2::bigint AS room,
+    coalesce(l.created_at, f.created_at) AS created_at, l.id IS NOT NULL AS is_live,
     coalesce(l.kind, f.kind, (SELECT o.kind FROM {schema}.output o WHERE o.job_id = w.id AND o.run_no = 0 AND o.last_no = 0)) AS kind,
     f.status, f.note, f.attachment, coalesce(octet_length(f.note), 0) + coalesce(octet_length(f.attachment::text), 0) AS bytes
   FROM unnest($1::bigint[]) AS w (id)

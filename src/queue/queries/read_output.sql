@@ -5,7 +5,7 @@
 --   has_room bool (false: its items did not fit, so ask again).
 -- Locks: none.  Index: output_pkey, live_children, finished_children; for a parent, those of done_with_children.
 WITH found AS (
-  SELECT r.reader, o.*, ARRAY[r.reader, o.run_no, o.last_no] AS place, $5::bigint AS room
+  SELECT r.reader, o.*, ARRAY[r.reader, o.run_no, o.last_no] AS sort_key, $5::bigint AS room
   FROM unnest($1::bigint[], $2::int[], $3::bigint[]) WITH ORDINALITY r (id, run, number, reader)
   CROSS JOIN LATERAL (
     SELECT r.id AS job_id, 0 AS run_no, 0::bigint AS last_no, NULL::int AS after_run, NULL::bigint AS after_no, now() AS at,
@@ -30,4 +30,4 @@ WITH found AS (
 SELECT s.reader, s.job_id, s.run_no, s.last_no, s.after_run, s.after_no, s.at, s.done AS progress_done, s.total AS progress_total, s.has_room,
   CASE WHEN s.has_room THEN s.items END AS items, CASE WHEN s.has_room THEN s.steps END AS steps
 FROM sized s
-ORDER BY s.place
+ORDER BY s.sort_key

@@ -22,7 +22,7 @@ DECLARE
   next         regclass;
   wait         interval;
   awaited      oid[];
-  place        int;
+  new_index    int;
 BEGIN
   LOOP
     try_ends := pg_catalog.clock_timestamp()
@@ -58,9 +58,11 @@ BEGIN
       END IF;
       -- The table moves before those that its users want next. If others take them the other way round, a repeat may succeed by luck.
       IF awaited = '{}' OR pg_catalog.random() < 0.5 THEN
-        tables := pg_catalog.array_remove(tables, next);
-        place  := coalesce((SELECT pg_catalog.min(pg_catalog.array_position(tables, w::regclass)) FROM pg_catalog.unnest(awaited) w), 1);
-        tables := tables[:place - 1] || next || tables[place:];
+        tables    := pg_catalog.array_remove(tables, next);
+        new_index := coalesce(
+          (SELECT pg_catalog.min(pg_catalog.array_position(tables, w::regclass))
+           FROM pg_catalog.unnest(awaited) w), 1);
+        tables    := tables[:new_index - 1] || next || tables[new_index:];
       END IF;
     END;
   END LOOP;

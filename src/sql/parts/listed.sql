@@ -16,7 +16,7 @@ job AS MATERIALIZED (
     {last_run}
     WHERE j.status = 'pending' OFFSET 0) r ON true),
 found AS (
-  SELECT j.id, -j.id AS place, a.room, coalesce(octet_length(j.note), 0)
+  SELECT j.id, -j.id AS sort_key, a.room, coalesce(octet_length(j.note), 0)
     + coalesce(octet_length(j.payload::text), 0) + coalesce(octet_length(j.carry::text), 0)
     + coalesce(octet_length(j.attachment::text), 0) AS bytes
   FROM job j, asked a),

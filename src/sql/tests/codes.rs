@@ -27,7 +27,7 @@ fn each_name_is_known() {
     for line in lines() {
         let rendered = render(&line, &schema);
         let mut left = rendered.split('{').skip(1).filter_map(|rest| rest.split_once('}'));
-        assert!(!left.any(|(place, _)| is_name(place)), "code.rs or hints.rs lacks a name in: {line}");
+        assert!(!left.any(|(placeholder, _)| is_name(placeholder)), "code.rs or hints.rs lacks a name in: {line}");
     }
 }
 

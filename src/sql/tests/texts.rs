@@ -85,7 +85,7 @@ fn each_head_names_its_text_and_explains_every_parameter() {
         for nth in (1..20).filter(|nth| body.contains(&format!("${nth}::")) || body.contains(&format!("${nth})"))) {
             assert!(head.contains(&format!("${nth} ")), "{name}: ${nth}");
         }
-        assert!(!body.contains('{') || body.contains("'{"), "{name}: every place is filled");
+        assert!(!body.contains('{') || body.contains("'{"), "{name}: every placeholder is filled");
         assert!(!body.trim_end().ends_with(';'), "{name}");
     }
 }
@@ -96,7 +96,7 @@ fn a_schema_is_spliced_in_once_and_quoted_wherever_it_stands() {
     let quoted = r#""a""b'c\d{schema}""#;
     assert_eq!(render("{schema}.t {other} {channel}", &schema), format!("{quoted}.t {{other}} {quoted}"));
     assert_eq!(render("E'{schema_in_text}.s'", &schema), r#"E'"a""b''c\\d{schema}".s'"#);
-    assert_eq!(render("no place } {", &schema), "no place } {");
+    assert_eq!(render("no placeholder } {", &schema), "no placeholder } {");
 }
 
 #[test]

@@ -139,7 +139,7 @@ fn report_of(payload: &str, carry: Option<&str>) -> RunReport {
 }
 
 fn end_of(script: &str) -> RunEnd {
-    report_of(&format!("{script:?}"), None).end.without_place()
+    report_of(&format!("{script:?}"), None).end.without_location()
 }
 
 fn panicked(text: &str) -> RunEnd {

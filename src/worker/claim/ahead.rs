@@ -25,10 +25,10 @@ use crate::worker::queries::claim_reply::ClaimReply;
 use crate::worker::runs::window_size::SLOW_RUN;
 
 /// How long a permit lasts. Only a probe takes a suspect, and learns of a new rate.
-const PERMIT: Duration = Duration::from_millis(100);
+const GRANT: Duration = Duration::from_millis(100);
 
 /// The same while a kind may have jobs that the permit does not cover.
-const PERMIT_BESIDE_OTHERS: Duration = Duration::from_millis(20);
+const GRANT_BESIDE_OTHERS: Duration = Duration::from_millis(20);
 
 /// A probe may have to wait for an exchange, and carries results itself.
 const TIME_FOR_PROBE: Duration = Duration::from_millis(50);
@@ -46,7 +46,7 @@ pub(super) struct FetchingAhead {
     /// The last search of all priorities has left jobs behind.
     has_backlog: bool,
     /// By floor.
-    permits: [Option<Permit>; 3],
+    grants: [Option<Grant>; 3],
     /// The last probe has given no permit.
     was_refused: bool,
     /// The claims differ too much in size to count as one each. So their shares are counted apart, in jobs.
@@ -56,7 +56,7 @@ pub(super) struct FetchingAhead {
     growth_on_second: usize,
 }
 
-struct Permit {
+struct Grant {
     given_at: Instant,
     /// The kinds of the probe that may wait in the window.
     kinds: Vec<usize>,
@@ -65,13 +65,13 @@ struct Permit {
 impl FetchingAhead {
     pub(super) fn new(rules: &Rules) -> Self {
         let priorities = PriorityQuotas::new(rules.config.priority_ratio, rules.seed);
-        let (has_backlog, permits, was_refused, growth_on_work, growth_on_second) = Default::default();
-        Self { has_backlog, permits, was_refused, priorities, growth_on_work, growth_on_second }
+        let (has_backlog, grants, was_refused, growth_on_work, growth_on_second) = Default::default();
+        Self { has_backlog, grants, was_refused, priorities, growth_on_work, growth_on_second }
     }
 
     /// Ordinary claims have to find a backlog again.
     pub(super) fn end(&mut self) {
-        (self.has_backlog, self.permits) = Default::default();
+        (self.has_backlog, self.grants) = Default::default();
     }
 
     /// The exchange in flight on this connection will add so many jobs to those that the worker holds.
@@ -129,30 +129,30 @@ impl Claimer {
 
     /// The second connection would be idle during each probe. So it goes on, unless it might overtake another kind.
     pub(super) fn permitted_on_second(&self, cx: &WorkerContext) -> Option<Vec<usize>> {
-        self.permitted_for(cx, Floor::None, PERMIT + TIME_FOR_PROBE)
+        self.permitted_for(cx, Floor::None, GRANT + TIME_FOR_PROBE)
     }
 
     /// The kinds that a claim with this floor may fetch ahead. `None` if a probe has to come first.
     pub(super) fn permitted_kinds(&self, cx: &WorkerContext, floor: Floor) -> Option<Vec<usize>> {
-        self.permitted_for(cx, floor, PERMIT)
+        self.permitted_for(cx, floor, GRANT)
     }
 
     /// `lasts` is the lifetime of the permit while no other kind has jobs.
     fn permitted_for(&self, cx: &WorkerContext, floor: Floor, mut lasts: Duration) -> Option<Vec<usize>> {
-        let permit = self.ahead.permits.get(floor.index())?.as_ref()?;
+        let grant = self.ahead.grants.get(floor.index())?.as_ref()?;
         let mut permitted = Vec::new();
         for kind in 0..cx.rules.kinds.len() {
             let is_named = matches!(self.readiness.state(kind, cx.now), State::Named { .. });
             if !is_named && !self.has_backlog(cx, kind) {
                 continue;
-            } else if permit.kinds.contains(&kind) && self.may_wait(cx, kind) {
+            } else if grant.kinds.contains(&kind) && self.may_wait(cx, kind) {
                 permitted.push(kind);
             } else {
-                lasts = PERMIT_BESIDE_OTHERS;
+                lasts = GRANT_BESIDE_OTHERS;
             }
         }
         let has_backlog = permitted.iter().any(|kind| self.has_backlog(cx, *kind));
-        (has_backlog && cx.since(permit.given_at) < lasts).then_some(permitted)
+        (has_backlog && cx.since(grant.given_at) < lasts).then_some(permitted)
     }
 
     /// Learns from a search of the work connection. `leaves_jobs` says that old jobs are left which may start.
@@ -173,10 +173,10 @@ impl Claimer {
             self.ahead.has_backlog = leaves_jobs;
         }
         if scope.purpose == Purpose::Probe {
-            let permit = self.permit_of(cx, scope, reply);
-            self.ahead.was_refused = permit.is_none();
-            if let Some(of_floor) = self.ahead.permits.get_mut(scope.floor.index()) {
-                *of_floor = permit;
+            let grant = self.grant_of(cx, scope, reply);
+            self.ahead.was_refused = grant.is_none();
+            if let Some(of_floor) = self.ahead.grants.get_mut(scope.floor.index()) {
+                *of_floor = grant;
             }
         }
     }
@@ -188,7 +188,7 @@ impl Claimer {
         self.ahead.priorities.portion_claimed(floor, paid, got, portion);
     }
 
-    fn permit_of(&self, cx: &WorkerContext, scope: &Scope, reply: &ClaimReply) -> Option<Permit> {
+    fn grant_of(&self, cx: &WorkerContext, scope: &Scope, reply: &ClaimReply) -> Option<Grant> {
         let excluded = reply.lanes.iter().flat_map(|seen| lanes::indexes(cx, &seen.with_rate_or_order));
         let excluded = Vec::from_iter(excluded);
         let searched = scope.kinds.iter().map(|it| it.kind);
@@ -199,7 +199,7 @@ impl Claimer {
             kind.is_some_and(|kind| kinds.contains(&kind) && !cx.rules.needs_record(kind, job))
         };
         let leaves_no_other = reply.jobs.iter().any(could_wait) || reply.size() < scope.want && !reply.saw_more();
-        leaves_no_other.then_some(Permit { given_at: cx.now, kinds })
+        leaves_no_other.then_some(Grant { given_at: cx.now, kinds })
     }
 
     /// A slow kind would block the slots for which the others wait.

@@ -38,7 +38,7 @@ pub(super) struct Limit {
     /// It has had jobs in shared lanes, where other kinds may wait.
     pub(super) shares_lanes: bool,
     /// As in [`LanesReply::places`].
-    places: Option<u32>,
+    permits: Option<u32>,
     waiting: Waiting,
     /// The mean of its latest runs.
     pub(super) run_time: Duration,
@@ -113,7 +113,7 @@ impl KindLimits {
         let limit = self.0.get_mut(kind)?;
         let nth = indexes(cx, &seen.limited).position(|it| it == kind);
         limit.is_limited = nth.is_some();
-        limit.places = nth.and_then(|nth| *seen.places.get(nth)?).map(i32::unsigned_abs);
+        limit.permits = nth.and_then(|nth| *seen.permits.get(nth)?).map(i32::unsigned_abs);
         limit.uses_lanes |= limit.is_limited;
         limit.has_queued_jobs &= jobs.iter().any(|job| job.waited() >= BACKLOG_AGE);
 
@@ -142,7 +142,7 @@ impl KindLimits {
 impl Limit {
     /// True if running jobs of this kind count for a limit in all, or under several names.
     pub(super) fn counts(self) -> bool {
-        self.places.is_some()
+        self.permits.is_some()
     }
 
     /// True if a new job of this kind overtakes no other one, as far as this worker knows.
@@ -153,7 +153,7 @@ impl Limit {
     /// True if a job is likely to wait for the end of a running one.
     pub(super) fn may_hold_back(self) -> bool {
         // `places` is 0 under a declared `in_all(0)`, even if an operator has raised that.
-        self.has_queued_jobs || self.places.is_some_and(|places| places <= 1 || self.waiting != Waiting::Nothing)
+        self.has_queued_jobs || self.permits.is_some_and(|permits| permits <= 1 || self.waiting != Waiting::Nothing)
     }
 
     /// True if workers try the jobs that wait in turns, so that they don't queue for the lock of the kind.
@@ -165,21 +165,21 @@ impl Limit {
     fn is_wide(self, cx: &WorkerContext, kind: usize) -> bool {
         let workers = cx.ranks.of_kind(kind).workers();
         let slots = u32::try_from(cx.rules.config.concurrency).unwrap_or(u32::MAX);
-        let fits = |places: u32| (2..=slots / 2).contains(&(places / workers));
+        let fits = |permits: u32| (2..=slots / 2).contains(&(permits / workers));
         self.waiting == Waiting::TheEndOfAJob
             && workers > 1
             && self.run_time >= 2 * BEAT
-            && self.places.is_some_and(fits)
+            && self.permits.is_some_and(fits)
     }
 
     /// When to search once the limit may have room again.
     pub(super) fn refill_at(self, cx: &WorkerContext, kind: usize) -> Instant {
-        let Some(places) = self.places.filter(|_| self.is_wide(cx, kind)) else { return cx.now };
+        let Some(permits) = self.permits.filter(|_| self.is_wide(cx, kind)) else { return cx.now };
         // The outbox comes first, because it may ask for the same search.
         let beat = later(cx.ranks.of_kind(kind).next_beat(cx, BEAT, cx.now), BEAT / 4);
         // Only workers with such jobs search, so one that has most of them has to stand in for the others.
         let running = u32::try_from(cx.runs.of_kind(kind)).unwrap_or(u32::MAX).max(1);
-        beat.min(cx.after(BEAT * places / running * 3 / 2))
+        beat.min(cx.after(BEAT * permits / running * 3 / 2))
     }
 
     fn next_try(self, cx: &WorkerContext, kind: usize, wait: Duration, gap: Option<Duration>) -> Instant {

@@ -31,8 +31,8 @@ impl Floor {
     ///
     /// In the first `ratio²` starts, the last of each group is chosen. Later a random one is, so that no lane gets all turns.
     pub(super) fn of_start(nth: u64, ratio: u64) -> Self {
-        let is_chosen = |place: u64, salt: u64| {
-            place % ratio == if nth < ratio * ratio { ratio - 1 } else { mix((place / ratio) ^ salt) % ratio }
+        let is_chosen = |position: u64, salt: u64| {
+            position % ratio == if nth < ratio * ratio { ratio - 1 } else { mix((position / ratio) ^ salt) % ratio }
         };
         match (is_chosen(nth, 0), is_chosen(nth / ratio, u64::MAX)) {
             (false, _) => Self::None,

@@ -122,7 +122,7 @@ impl Claimer {
         is_stream: bool,
     ) -> Option<Duration> {
         // Without former names, a wake of all kinds is for a shared lane that was locked. The next search will probably get it.
-        let tries_again = (seen.busy || seen.more) && !seen.places.contains(&Some(1));
+        let tries_again = (seen.busy || seen.more) && !seen.permits.contains(&Some(1));
         let is_deferred = |name: &&String| tries_again && *name == ALL;
         if seen.wakes.iter().any(|name| is_deferred(&name)) {
             self.handover.keep_shared_lane(cx);

@@ -76,7 +76,7 @@ impl Method {
             ("{for_fetch_ahead}", include_str!("parts/for_fetch_ahead.sql")),
             ("{stale}", include_str!("parts/stale.sql")),
         ];
-        parts.iter().fold(template.to_owned(), |sql, (place, part)| with_part(&sql, place, part))
+        parts.iter().fold(template.to_owned(), |sql, (placeholder, part)| with_part(&sql, placeholder, part))
     }
 }
 

@@ -76,7 +76,7 @@ pub(crate) struct LanesReply {
     /// The kinds that have limits.
     pub(crate) limited: Vec<String>,
     /// For each of them, as `parts/limited_kinds.sql` says. `None` means that any number of its jobs may run.
-    pub(crate) places: Vec<Option<i32>>,
+    pub(crate) permits: Vec<Option<i32>>,
     /// For each of them, the seconds between two starts under its rate in all. Empty without `free_in`.
     pub(crate) gaps: Vec<Option<f64>>,
     /// The kinds in which it has left work. `None` if that is not known.
@@ -178,7 +178,7 @@ fn lanes(row: &Row) -> Result<LanesReply, ReadError> {
         free_in: wait(row, "free_in")?,
         more: get(row, "more")?,
         limited: get(row, "limited_kinds")?,
-        places: get(row, "places")?,
+        permits: get(row, "places")?,
         gaps: get::<Option<_>>(row, "gaps")?.unwrap_or_default(),
         // The empty name stands for shared lanes, in which any kind may wait.
         waiting: waiting.filter(|kinds| !kinds.iter().any(String::is_empty)),

@@ -1,7 +1,7 @@
 //! The text of the SQL type `claim_cursor`, which says where a claim through lanes can begin to read.
 //!
-//! Its arrays have three places for each name of the claim, one for each priority, and a last one for shared lanes. The next claim may
-//! have other names. So the worker keeps the places by name, and puts a cursor together for each claim.
+//! Its arrays have three elements for each name of the claim, one for each priority, and a last one for shared lanes. The next claim may
+//! have other names. So the worker keeps the positions by name, and puts a cursor together for each claim.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -19,15 +19,15 @@ pub(crate) type JobBounds = [Option<SystemTime>; 3];
 
 #[derive(Debug, Default)]
 pub(crate) struct LaneCursor {
-    names: BTreeMap<&'static str, Places>,
+    names: BTreeMap<&'static str, Positions>,
     unpaid: String,
-    /// The last claim's backlog refers to a place, so it is valid only for the same names.
+    /// The last claim's backlog refers to an index, so it is valid only for the same names.
     backlog: Option<(Vec<&'static str>, String)>,
 }
 
 /// The fields of `claim_cursor` for one name. Times are seconds since 1970.
 #[derive(Clone, Debug, Default)]
-struct Places {
+struct Positions {
     changes: [Option<i64>; 3],
     open: Vec<i64>,
     turns: [Option<f64>; 3],
@@ -49,7 +49,7 @@ impl LaneCursor {
         self.unpaid = next().to_owned();
         self.backlog = parts.next().map(|backlog| (names.to_vec(), backlog.to_owned()));
         for (nth, name) in names.iter().chain([&SHARED]).enumerate() {
-            let places = Places {
+            let positions = Positions {
                 changes: of_name(&changes, nth),
                 open: open.clone(),
                 turns: of_name(&turns, nth),
@@ -58,28 +58,28 @@ impl LaneCursor {
                 old_ages: of_name(&old_ages, nth),
                 old_turns: of_name(&old_turns, nth),
             };
-            self.names.insert(name, places);
+            self.names.insert(name, positions);
         }
     }
 
     /// The first jobs of this name that its last claim has seen.
     pub(crate) fn job_bounds(&self, name: &str) -> JobBounds {
-        let jobs = self.names.get(name).map(|places| places.jobs).unwrap_or_default();
+        let jobs = self.names.get(name).map(|positions| positions.jobs).unwrap_or_default();
         jobs.map(|seconds| SystemTime::UNIX_EPOCH.checked_add(Duration::try_from_secs_f64(seconds?).ok()?))
     }
 
     /// No change of this name has a lower transaction ID. `None` until deleted rows have made a search slow.
     pub(crate) fn first_change(&self, name: &str) -> Option<i64> {
-        let places = self.names.get(name)?;
-        places.changes.into_iter().chain(places.open.iter().copied().map(Some)).min()?
+        let positions = self.names.get(name)?;
+        positions.changes.into_iter().chain(positions.open.iter().copied().map(Some)).min()?
     }
 
     /// The cursor for a claim of these names. One without bounds is read from the beginning, also its turns.
     /// No change can hide behind the cursor, so its changes are read again only if `rereads` says so.
     pub(crate) fn write(&self, names: &[(&'static str, Option<JobBounds>)], rereads: impl Fn(&str) -> bool) -> String {
         let shared = (SHARED, names.iter().find_map(|(_, bounds)| bounds.and(Some([None; 3]))));
-        let all: Vec<Places> =
-            names.iter().chain([&shared]).map(|(name, bounds)| self.places(name, *bounds, rereads(name))).collect();
+        let all: Vec<Positions> =
+            names.iter().chain([&shared]).map(|(name, bounds)| self.positions(name, *bounds, rereads(name))).collect();
         let open: BTreeSet<i64> = all.iter().flat_map(|it| it.open.iter().copied()).collect();
         let fields = [
             literal(all.iter().flat_map(|it| it.changes)),
@@ -99,15 +99,15 @@ impl LaneCursor {
         }
     }
 
-    fn places(&self, name: &str, bounds: Option<JobBounds>, rereads: bool) -> Places {
+    fn positions(&self, name: &str, bounds: Option<JobBounds>, rereads: bool) -> Positions {
         let known = self.names.get(name).cloned().unwrap_or_default();
         let seconds = |at: Option<SystemTime>| Some(at?.duration_since(SystemTime::UNIX_EPOCH).ok()?.as_secs_f64());
         match bounds {
-            Some(bounds) => Places { jobs: bounds.map(seconds), ..known },
+            Some(bounds) => Positions { jobs: bounds.map(seconds), ..known },
             None if rereads => {
-                Places { changes: [None; 3], open: Vec::new(), turns: [None; 3], jobs: [None; 3], ..known }
+                Positions { changes: [None; 3], open: Vec::new(), turns: [None; 3], jobs: [None; 3], ..known }
             }
-            None => Places { turns: [None; 3], jobs: [None; 3], ..known },
+            None => Positions { turns: [None; 3], jobs: [None; 3], ..known },
         }
     }
 }
@@ -127,11 +127,11 @@ fn array<T: FromStr>(text: &str) -> BTreeMap<usize, T> {
     let (subscripts, elements) = text.split_once('{').unwrap_or_default();
     let first: usize = subscripts.split(['[', ':']).nth(1).and_then(|it| it.parse::<u16>().ok()).unwrap_or(1).into();
     let elements = (first..).zip(elements.trim_end_matches('}').split(','));
-    elements.filter_map(|(place, element)| Some((place, element.parse().ok()?))).collect()
+    elements.filter_map(|(index, element)| Some((index, element.parse().ok()?))).collect()
 }
 
 fn of_name<T: Copy>(array: &BTreeMap<usize, T>, nth: usize) -> [Option<T>; 3] {
-    [1, 2, 3].map(|place| array.get(&(3 * nth + place)).copied())
+    [1, 2, 3].map(|index| array.get(&(3 * nth + index)).copied())
 }
 
 /// An array as a field of a row. It is NULL if all its elements are.
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_keeps_its_places_in_a_claim_with_other_names() {
+    fn a_name_keeps_its_positions_in_a_claim_with_other_names() {
         let written = cursor().write(&[("b", Some(cursor().job_bounds("b")))], |_| true);
         let jobs_and_laneless = r#""{2.5,NULL,3,NULL,NULL,NULL}","{NULL,8.25,NULL,NULL,NULL,NULL}""#;
         assert_eq!(written, format!(r#"("{{4,5,6,7,NULL,NULL}}","{{9}}",,{jobs_and_laneless},,,-10)"#));

@@ -64,7 +64,7 @@ fn workers_that_die_at_any_time_never_run_more_jobs_of_a_lane_than_allowed() {
                 assert!(world.server.running_in("a", Some("1")) <= 2, "{seed}");
                 !world.all_finished()
             }),
-            "{seed}: the places of dead workers come back with their leases"
+            "{seed}: the permits of dead workers come back with their leases"
         );
     }
 }
@@ -86,7 +86,7 @@ fn a_worker_waits_for_a_rate_without_asking() {
 }
 
 #[test]
-fn an_idle_worker_hears_of_a_place_that_a_busy_one_cannot_use() {
+fn an_idle_worker_hears_of_a_permit_that_a_busy_one_cannot_use() {
     let mut world = World::new(1);
     // The first job of the lane is short, and all others take long.
     world.behave(|_, id| Behaviour::takes(if id.job == 1 { ms(500) } else { S(20) }));
@@ -220,7 +220,7 @@ fn slow_jobs_start_at_their_rate() {
 }
 
 #[test]
-fn a_place_that_becomes_free_right_after_another_one_is_announced_too() {
+fn a_permit_that_becomes_free_right_after_another_one_is_announced_too() {
     let mut world = World::new(1);
     // The first jobs of the two lanes end 30 ms apart.
     world.behave(|_, id| Behaviour::takes(if id.job <= 2 { ms(2_500 + 30 * id.job.unsigned_abs()) } else { S(600) }));
@@ -256,7 +256,7 @@ fn the_end_of_a_job_that_started_before_its_limit_lets_the_next_one_start() {
 }
 
 #[test]
-fn an_idle_worker_hears_of_a_place_that_has_to_wait_for_a_rate() {
+fn an_idle_worker_hears_of_a_permit_that_has_to_wait_for_a_rate() {
     let mut world = World::new(1);
     world.behave(|_, id| Behaviour::takes(if id.job == 1 { S(2) } else { S(600) }));
     let rule = || KindRule { lease: S(900), ..limited(Limits::none().in_all(1).rate_in_all(1, S(4))) };

@@ -16,24 +16,24 @@ fn number(name: &str, usual: u64) -> u64 {
     std::env::var(name).map_or(usual, |text| text.parse().unwrap_or_else(|_| panic!("{name}={text}")))
 }
 
-/// Runs the stories of these seeds with `tell`, and adds up the figures. Each thread has its own `place`. If some
+/// Runs the stories of these seeds with `tell`, and adds up the figures. Each thread has its own `fixture`. If some
 /// stories fail, returns the texts of the first ones.
 pub(crate) fn try_each<P>(
     seeds: Range<u64>,
     progress: bool,
-    place: impl Fn() -> P + Sync,
+    fixture: impl Fn() -> P + Sync,
     tell: impl Fn(&mut P, u64) -> Result<Figures, String> + Sync,
 ) -> Result<Figures, String> {
     let (next, failed) = (AtomicU64::new(seeds.start), Mutex::new(BTreeMap::new()));
     let totals = Mutex::new(Figures::new());
     let work = || {
-        let mut place = place();
+        let mut fixture = fixture();
         loop {
             let seed = next.fetch_add(1, Ordering::Relaxed);
             if seed >= seeds.end || failed.lock().unwrap().len() >= ENOUGH {
                 return;
             }
-            match tell(&mut place, seed) {
+            match tell(&mut fixture, seed) {
                 Ok(figures) => add(&mut totals.lock().unwrap(), figures),
                 Err(text) => _ = failed.lock().unwrap().insert(seed, text),
             }

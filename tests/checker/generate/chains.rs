@@ -41,7 +41,7 @@ impl Generator {
             until_ended: self.chance(70),
             via: self.uses(F::FormerNames, 100).then_some(Via::Sql),
             program: vec![self.effect(), Op::ContinueAs(program)],
-            ..self.placed()
+            ..self.empty_task()
         };
         let mut actions = vec![Action::Enqueue(batch.clone())];
         for _ in 0..self.pick(&[2, 4, 6]) {
@@ -80,7 +80,13 @@ impl Generator {
             _ => {
                 let state = if self.chance(70) { Op::Die } else { Op::Sleep(NEVER) };
                 let (count, delay) = self.pick(&[(1, 0), (2, 0), (2, NEVER)]);
-                Op::Children(Batch { count, delay, undelayed: 1, program: vec![state, Op::Step(0)], ..self.placed() })
+                Op::Children(Batch {
+                    count,
+                    delay,
+                    undelayed: 1,
+                    program: vec![state, Op::Step(0)],
+                    ..self.empty_task()
+                })
             }
         };
         vec![state, self.effect()]

@@ -9,8 +9,8 @@ impl Generator {
             self.repeat_transactions(action);
         }
         // Some scenes at the start rely on undisturbed workers.
-        let place = |it: &mut Self| workload.actions.len() - it.below(workload.actions.len() / 2 + 1).max(1);
-        let (chat, versions, repair) = (place(self), place(self), place(self));
+        let index = |it: &mut Self| workload.actions.len() - it.below(workload.actions.len() / 2 + 1).max(1);
+        let (chat, versions, repair) = (index(self), index(self), index(self));
         if self.uses(F::Series, 100) {
             let story = self.chat();
             workload.actions.insert(chat, story);
@@ -51,10 +51,10 @@ impl Generator {
     /// So many transactions open the outbox. The actions behind them then meet the relay.
     fn add_frequent_commits(&mut self, workload: &mut Workload) {
         if self.uses(F::FrequentCommits, 100) {
-            let commits = Batch { count: 60, via: Some(Via::Sql), ..self.placed() };
+            let commits = Batch { count: 60, via: Some(Via::Sql), ..self.empty_task() };
             let is_enqueue = |action: &Action| matches!(action, Action::Enqueue(_));
-            let place = workload.actions.iter().rposition(is_enqueue).unwrap_or(workload.actions.len() - 1);
-            workload.actions.insert(place, Action::Enqueue(commits));
+            let index = workload.actions.iter().rposition(is_enqueue).unwrap_or(workload.actions.len() - 1);
+            workload.actions.insert(index, Action::Enqueue(commits));
         }
     }
 
@@ -86,7 +86,7 @@ impl Generator {
         }
         let nested = (0..program.len()).step_by(2).filter(|_| self.chance(20)).collect();
         let rollbacks = usize::from(self.uses(F::RepeatedTransactions, 80));
-        let batch = Batch { count: self.pick(&[1, 2]), program, nested, rollbacks, ..self.placed() };
+        let batch = Batch { count: self.pick(&[1, 2]), program, nested, rollbacks, ..self.empty_task() };
         let mut actions = vec![Action::Enqueue(batch)];
         for _ in 0..self.pick(&[2, 4, 6]) {
             actions.push(self.pause());
@@ -115,8 +115,14 @@ impl Generator {
             program.insert(0, Op::Try(Tries { most: 3, fails: 1, is_permanent: false }));
             nested.extend((0..program.len()).filter(|_| self.chance(50)));
         }
-        let batch =
-            Batch { count: self.pick(&[1, 3]), program, nested, is_versioned: true, changes_types, ..self.placed() };
+        let batch = Batch {
+            count: self.pick(&[1, 3]),
+            program,
+            nested,
+            is_versioned: true,
+            changes_types,
+            ..self.empty_task()
+        };
         let mut actions = Vec::new();
         for version in [Some(true), Some(false), None] {
             actions.push(Action::Enqueue(batch.clone()));
@@ -136,9 +142,9 @@ impl Generator {
 
     /// A parent and its child die, and are requeued together.
     fn failed_import(&mut self) -> Action {
-        let children = Batch { count: self.pick(&[1, 2]), program: vec![Op::Step(0), Op::Die], ..self.placed() };
+        let children = Batch { count: self.pick(&[1, 2]), program: vec![Op::Step(0), Op::Die], ..self.empty_task() };
         let wait = if self.chance(50) { Op::Children(children) } else { Op::ChildrenOrCancel(children) };
-        let parent = Batch { count: 1, program: vec![wait, Op::Die, Op::Step(0)], ..self.placed() };
+        let parent = Batch { count: 1, program: vec![wait, Op::Die, Op::Step(0)], ..self.empty_task() };
         let repairs =
             (0..3).map(|nth| Action::Repair(self.pick(&[Status::Dead, Status::Dead, Status::Cancelled]), nth));
         let mut actions = vec![Action::Enqueue(parent.clone()), Action::Rest];

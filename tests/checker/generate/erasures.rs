@@ -21,7 +21,7 @@ impl Generator {
 
     fn erased_customer(&mut self) -> Action {
         let (first_lane, shared) = (self.pick(&[0, 0, 1, OWN_LANE]), self.uses(F::SharedLanes, 70));
-        let home = Batch { lanes: 1, first_lane, shared, ..self.placed() };
+        let home = Batch { lanes: 1, first_lane, shared, ..self.empty_task() };
         let keyed = Batch { count: 3, once_keys: 3, first_once_key: FIRST_KEY, ..home.clone() };
         let mut actions = vec![Action::Enqueue(keyed.clone())];
         for _ in 0..self.pick(&[2, 4, 6]) {
@@ -70,7 +70,7 @@ impl Generator {
             2..5 => Batch { program: vec![self.family(1)], ..own },
             5 => {
                 let children = Batch { program: vec![self.last_line()], ..own };
-                Batch { program: vec![Op::Children(children), self.last_line()], ..self.placed() }
+                Batch { program: vec![Op::Children(children), self.last_line()], ..self.empty_task() }
             }
             6 if self.uses(F::Handovers, 100) => {
                 let last = vec![self.last_line()];
@@ -87,7 +87,7 @@ impl Generator {
     /// Children in any lane, with at most so many generations below them. Some outlive their parent.
     fn family(&mut self, generations: usize) -> Op {
         let line = if generations > 0 && self.chance(40) { self.family(generations - 1) } else { self.last_line() };
-        let mut children = Batch { count: self.pick(&[1, 3]), program: vec![line], ..self.placed() };
+        let mut children = Batch { count: self.pick(&[1, 3]), program: vec![line], ..self.empty_task() };
         if self.uses(F::Delays, 50) {
             (children.delay, children.undelayed) = (NEVER, 1);
         }

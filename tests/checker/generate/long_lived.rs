@@ -43,7 +43,7 @@ impl Generator {
             via: self.uses(F::FormerNames, 100).then_some(Via::Sql),
             padding: self.pick(&[0, 0, 1_100]),
             program,
-            ..self.placed()
+            ..self.empty_task()
         };
         let mut actions = vec![Action::Enqueue(batch.clone())];
         for _ in 0..self.pick(&[3, 5, 8]) {
@@ -93,13 +93,13 @@ impl Generator {
 
     pub(super) fn child_that_is_left_behind(&mut self) -> Op {
         let program = vec![if self.chance(50) { Op::Sleep(self.time()) } else { Op::Work(20) }];
-        let children = Some(Batch { count: self.pick(&[1, 3]), program, ..self.placed() });
+        let children = Some(Batch { count: self.pick(&[1, 3]), program, ..self.empty_task() });
         Op::FirstOf(Race { children, timeout: Some(1), ..Race::default() })
     }
 
     fn child_that_continues(&mut self) -> Action {
-        let child = Batch { program: vec![Op::ContinueAs(Vec::new())], ..self.placed() };
-        Action::Enqueue(Batch { program: vec![Op::Children(child)], ..self.placed() })
+        let child = Batch { program: vec![Op::ContinueAs(Vec::new())], ..self.empty_task() };
+        Action::Enqueue(Batch { program: vec![Op::Children(child)], ..self.empty_task() })
     }
 
     /// Together the failures are more than any kind has attempts.
@@ -109,16 +109,16 @@ impl Generator {
             program.push(Op::Fail(failures));
             program.push(match self.below(6) {
                 0 => Op::Sleep(self.pick(&[1, 50, NEVER])),
-                1 => Op::Children(self.placed()),
+                1 => Op::Children(self.empty_task()),
                 2 => self.child_that_is_left_behind(),
                 _ => self.effect(),
             });
         }
-        Action::Enqueue(Batch { count: self.pick(&[1, 3]), program, ..self.placed() })
+        Action::Enqueue(Batch { count: self.pick(&[1, 3]), program, ..self.empty_task() })
     }
 
     fn loss_after_a_step(&mut self, workers: usize) -> Action {
-        let batch = Batch { program: vec![Op::Fail(1), self.effect(), Op::GateInRun(2)], ..self.placed() };
+        let batch = Batch { program: vec![Op::Fail(1), self.effect(), Op::GateInRun(2)], ..self.empty_task() };
         Action::Repeat(1, vec![Action::Enqueue(batch), Action::Rest, Action::Kill(self.below(workers)), Action::Rest])
     }
 }

@@ -186,7 +186,7 @@ impl Generator {
 
     /// Slow jobs take all that the slots and limits allow.
     fn backlog(&mut self) -> Action {
-        let batch = Batch { count: 20, via: Some(Via::Bulk), program: vec![Op::Gate], ..self.placed() };
+        let batch = Batch { count: 20, via: Some(Via::Bulk), program: vec![Op::Gate], ..self.empty_task() };
         Action::Repeat(1, vec![Action::Enqueue(batch), Action::Rest])
     }
 
@@ -200,7 +200,7 @@ impl Generator {
         } else {
             (8, 3)
         };
-        let batch = Batch { kind, count, via: Some(Via::Bulk), ..self.placed() };
+        let batch = Batch { kind, count, via: Some(Via::Bulk), ..self.empty_task() };
         Action::Repeat(
             times,
             vec![Action::OpenGate, Action::Enqueue(batch), Action::Wait(self.pick(&[0, 5, 15])), call],
@@ -228,7 +228,7 @@ impl Generator {
             3 => ScheduleCall::Remove,
             _ => {
                 // A schedule cannot change its kind.
-                let task = Batch { kind: 0, program: self.choose(OPS).into_iter().collect(), ..self.placed() };
+                let task = Batch { kind: 0, program: self.choose(OPS).into_iter().collect(), ..self.empty_task() };
                 ScheduleCall::Set { task, overlaps: self.chance(50) }
             }
         })
@@ -270,7 +270,7 @@ impl Generator {
     }
 
     /// One task that does nothing, with a kind, lanes and priorities.
-    fn placed(&mut self) -> Batch {
+    fn empty_task(&mut self) -> Batch {
         let shared = self.uses(F::SharedLanes, 60);
         let lanes = if shared || self.uses(F::Lanes, 80) { self.pick(&[1, 1, 2, 5, LARGEST_BATCH]) } else { 0 };
         let priorities = if self.uses(F::Priorities, 70) { self.pick(&[1, 3]) } else { 0 };
@@ -287,7 +287,7 @@ impl Generator {
 
     /// `depth` is the number of ancestors.
     fn batch(&mut self, depth: usize) -> Batch {
-        let mut batch = self.placed();
+        let mut batch = self.empty_task();
         batch.delay = if self.uses(F::Delays, 40) { self.time() } else { 0 };
         batch.start_within = self.uses(F::Deadlines, 40).then(|| self.time());
         if depth == 0 {

@@ -18,15 +18,20 @@ impl Generator {
         (worker.share, worker.strict_priority) = (Some(Share::AtMostOne), true);
         let (kind, priorities) = (worker.kinds[0], self.pick(&[[0, 2], [1, 0]]).into());
         let jobs =
-            Batch { kind, count: 20, priorities, via: Some(Via::Sql), program: vec![Op::Work(3)], ..self.placed() };
+            Batch { kind, count: 20, priorities, via: Some(Via::Sql), program: vec![Op::Work(3)], ..self.empty_task() };
         let meanwhile = vec![Action::Enqueue(jobs), Action::Wait(300)];
         workload.actions.splice(..0, [Action::Downtime(meanwhile), Action::Rest]);
     }
 
     /// The same lanes get jobs under both names before, during and after the deployment. A reset and a rollback may follow.
     fn rename(&mut self) -> Action {
-        let jobs =
-            Batch { count: 6, lanes: self.pick(&[0, 1, 1, 3]), first_lane: 0, via: Some(Via::Sql), ..self.placed() };
+        let jobs = Batch {
+            count: 6,
+            lanes: self.pick(&[0, 1, 1, 3]),
+            first_lane: 0,
+            via: Some(Via::Sql),
+            ..self.empty_task()
+        };
         let order = Caps { ordered: true, stops: self.chance(60), ..Caps::default() };
         let caps = if self.chance(50) { order } else { self.caps() };
         let mut actions = Vec::from_iter(self.chance(70).then_some(Action::Limit(jobs.kind, None, Some(caps))));

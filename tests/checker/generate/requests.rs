@@ -29,8 +29,8 @@ impl Generator {
             // Only a worker that listens empties the outbox.
             let is_heard = !self.on.contains(&F::NoNotifications);
             let scene = self.pick(&Scene::ALL).actions(job, self.kind(), is_heard && self.uses(F::OpenOutbox, 70));
-            let place = if self.chance(70) { 0 } else { self.below(workload.actions.len()) };
-            workload.actions.insert(place, Action::Repeat(1, scene));
+            let index = if self.chance(70) { 0 } else { self.below(workload.actions.len()) };
+            workload.actions.insert(index, Action::Repeat(1, scene));
         }
     }
 }

@@ -29,7 +29,7 @@ impl Generator {
 
     /// Delayed jobs become due while no worker runs. In an ordered lane, a later job may have begun to wait before that.
     pub(super) fn downtime(&mut self) -> Action {
-        let plain = Batch { count: self.pick(&[1, 3]), ..self.placed() };
+        let plain = Batch { count: self.pick(&[1, 3]), ..self.empty_task() };
         let delayed = Batch { delay: self.pick(&[50, 400]), ..plain.clone() };
         let mut actions = Vec::new();
         if self.uses(F::Order, 70) {
@@ -139,7 +139,7 @@ impl Generator {
         let (via, merging) =
             self.pick(&[(Some(Via::Sql), None), (None, Some(Merging::Keep)), (Some(Via::Commit), Some(Merging::Both))]);
         let (delay, at_most) = (200, Some(self.pick(&[250, 900])));
-        let batch = Batch { count: 2, dedup_keys: 2, delay, at_most, via, merging, ..self.placed() };
+        let batch = Batch { count: 2, dedup_keys: 2, delay, at_most, via, merging, ..self.empty_task() };
         Action::Repeat(self.pick(&[3, 8]), vec![Action::Enqueue(batch), Action::Wait(self.pick(&[10, 60]))])
     }
 
@@ -156,7 +156,7 @@ impl Generator {
 
     /// More lanes than a claim locks. Their changes pile up while slow jobs hold the slots. Then they are a backlog of short jobs.
     fn bulks_to_the_same_lanes(&mut self) -> Action {
-        let bulk = Batch { count: 230, lanes: 230, via: Some(Via::Bulk), ..self.placed() };
+        let bulk = Batch { count: 230, lanes: 230, via: Some(Via::Bulk), ..self.empty_task() };
         let mut actions = vec![self.backlog()];
         actions
             .extend((0..3).map(|_| Action::Enqueue(Batch { first_lane: self.pick(&[0, 0, 7, 90]), ..bulk.clone() })));
@@ -166,7 +166,7 @@ impl Generator {
 
     /// More changes than a claim locks lanes, with a new lane in their middle.
     fn flood_of_single_enqueues(&mut self) -> Action {
-        let half = Batch { count: 130, lanes: self.pick(&[2, 40, 130]), via: Some(Via::Sql), ..self.placed() };
+        let half = Batch { count: 130, lanes: self.pick(&[2, 40, 130]), via: Some(Via::Sql), ..self.empty_task() };
         let hidden = Batch { count: 1, lanes: 1, first_lane: 500, ..half.clone() };
         let other_half = Batch { first_lane: self.pick(&[0, 130]), ..half.clone() };
         let mut actions = vec![self.backlog()];
@@ -177,7 +177,7 @@ impl Generator {
 
     /// Slow jobs take the slots again before claims have checked the lanes of the cancelled ones.
     fn flood_of_empty_lanes(&mut self) -> Action {
-        let bulk = Batch { count: 500, lanes: 500, via: Some(Via::Bulk), ..self.placed() };
+        let bulk = Batch { count: 500, lanes: 500, via: Some(Via::Bulk), ..self.empty_task() };
         let cancel = Action::All(Verb::Cancel, Some(Status::Pending), bulk.kind);
         let hidden = Batch { count: 1, lanes: 1, first_lane: 600, ..bulk.clone() };
         let slow = Batch { count: 20, lanes: 2, program: vec![Op::Work(50)], ..bulk.clone() };

@@ -88,7 +88,7 @@ impl Generator {
         } else if batch.dedup_keys + batch.once_keys == 0 && self.uses(F::UniqueKeys, 15) {
             (batch.once_keys, batch.until_ended) = (self.pick(&[1, 3, 300]), true);
         }
-        // Lines are known by their places, so it is the last one. Nothing may follow a completion.
+        // Lines are known by their indexes, so it is the last one. Nothing may follow a completion.
         if batch.count <= 60 && batch.program.last() != Some(&Op::CompleteIn) && self.uses(F::Cooldowns, 40) {
             let time = self.pick(&[30, 30, 300, NEVER]);
             batch.program.push(if self.chance(70) { Op::CoolLane(time) } else { Op::CoolKind(time) });

@@ -64,7 +64,7 @@ impl Generator {
     }
 
     fn story(&mut self, nth: usize) -> Action {
-        let mut batch = Batch { count: self.pick(&[1, 1, 2]), program: self.program(0), ..self.placed() };
+        let mut batch = Batch { count: self.pick(&[1, 1, 2]), program: self.program(0), ..self.empty_task() };
         if self.uses(F::DedupKeys, 50) {
             batch.dedup_keys = 2;
         } else if self.uses(F::SignalRoutes, 80) {
@@ -166,6 +166,6 @@ impl Generator {
             _ => self.choose(OPS).into_iter().collect(),
         };
         let delay = if self.chance(20) { self.time() } else { 0 };
-        Batch { count: self.pick(&[1, 1, 2]), delay, program, ..self.placed() }
+        Batch { count: self.pick(&[1, 1, 2]), delay, program, ..self.empty_task() }
     }
 }

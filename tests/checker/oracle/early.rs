@@ -1,4 +1,4 @@
-//! Nothing is early: no job starts before its due time or its place in the order.
+//! Nothing is early: no job starts before its due time or its position in the order.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use super::history::{History, Run, Time, group};
 use super::workload::{Action, Verb, ms};
 use super::{Breach, Check, lost};
 
-/// A delayed job keeps its place if it is committed by this time after it is due.
+/// A delayed job keeps its position if it is committed by this time after it is due.
 const LATE_COMMIT: Duration = Duration::from_secs(10);
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {

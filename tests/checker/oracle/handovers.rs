@@ -40,12 +40,12 @@ fn was_cancelled_in_time(history: &History, run: &Run) -> bool {
 
 fn takes_its_place(history: &History, before: &Run, first: &Run) -> Option<Breach> {
     let keeps_priority = (0..3).all(|nth| !history.was_called(Verb::SetPriority(nth), first.kind, first.job));
-    let place =
+    let inherited =
         |run: &Run| (run.kind, run.claim.lane.clone(), keeps_priority.then_some(run.priority), run.trace.clone());
     let is_new =
         first.number > 1 || first.failures == 0 && first.claim.stored_steps.iter().all(|it| !it.contains("line "));
-    let what = || format!("it follows {:?} with {:?} and {:?}", place(before), place(first), first.claim);
-    (place(before) != place(first) || !is_new).then(|| Check::Handover.of(first.job, what()))
+    let what = || format!("it follows {:?} with {:?} and {:?}", inherited(before), inherited(first), first.claim);
+    (inherited(before) != inherited(first) || !is_new).then(|| Check::Handover.of(first.job, what()))
 }
 
 /// The unfinished children have moved on when the successor is there.

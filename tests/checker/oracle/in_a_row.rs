@@ -100,12 +100,12 @@ fn reset_by(history: &History, run: &Run, is_certain: impl Fn(&Line) -> bool) ->
 /// True if this very run has stored a step or children in this line, and has gone on.
 fn is_stored(history: &History, run: &Run, line: &Line) -> bool {
     let has_new_children = line.op.children().is_some_and(|batch| batch.count > 0)
-        && line.owner == line.place
+        && line.owner == line.index
         && visits_before(history, run, line).next().is_none();
     line.passed.is_some() && (line.worked && !matches!(line.op, Op::Try(_)) || has_new_children)
 }
 
 fn visits_before<'a>(history: &'a History, run: &'a Run, line: &'a Line) -> impl Iterator<Item = &'a Line> {
     let earlier = history.runs_of(run.job).filter(|it| it.number < run.number && it.claim.life == run.claim.life);
-    earlier.filter_map(|it| it.lines.get(line.place)).filter(|it| it.name == line.name)
+    earlier.filter_map(|it| it.lines.get(line.index)).filter(|it| it.name == line.name)
 }

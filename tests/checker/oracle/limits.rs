@@ -57,10 +57,10 @@ fn rate(history: &History, runs: &[&Run], scope: &str, limit: fn(&Caps) -> Optio
         policy.map(|it| it.rates(&run.claim.lane, limit)).unwrap_or_default()
     };
     let mut windows =
-        (0..runs.len()).flat_map(|place| rates_of(runs[place]).into_iter().map(move |rate| (place, rate)));
-    windows.find_map(|(place, rate)| {
-        let first = runs[place];
-        let window = runs.get(place..=place + rate.starts as usize)?;
+        (0..runs.len()).flat_map(|index| rates_of(runs[index]).into_iter().map(move |rate| (index, rate)));
+    windows.find_map(|(index, rate)| {
+        let first = runs[index];
+        let window = runs.get(index..=index + rate.starts as usize)?;
         let last = window.last().filter(|last| last.claim.at < first.claim.at + ms(rate.period))?;
         let has_stayed = |run: &&Run| {
             let mut policies = history.policies[run.kind].between(first.claim.at, run.began);

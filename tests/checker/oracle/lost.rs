@@ -44,8 +44,8 @@ fn carry_is_kept(history: &History, run: &Run) -> Option<Breach> {
             && earlier.is_settled_as(JournalEvent::Retried)
             && !history.workers[earlier.worker].spec.times_out;
         let drops_changes = earlier.stopped_at() == Some(&Op::Panic) || earlier.is_settled_as(JournalEvent::Paused);
-        for (place, line) in earlier.lines.iter().enumerate() {
-            let carry = Some((earlier.number, place, float((run.job, earlier.number, place)).to_bits()));
+        for (index, line) in earlier.lines.iter().enumerate() {
+            let carry = Some((earlier.number, index, float((run.job, earlier.number, index)).to_bits()));
             match line.op {
                 Op::Checkpoint if line.passed.is_some() => allowed = vec![carry],
                 Op::Carry if has_failed => allowed = vec![carry],
@@ -55,7 +55,7 @@ fn carry_is_kept(history: &History, run: &Run) -> Option<Breach> {
             }
         }
     }
-    let carry = run.carry.map(|(number, place, float)| (number, place, float.to_bits()));
+    let carry = run.carry.map(|(number, index, float)| (number, index, float.to_bits()));
     let what = || format!("run {} began with the carry {carry:?}, not with one of {allowed:?}", run.number);
     (!allowed.contains(&carry)).then(|| Check::CarryKept.of(run.job, what()))
 }
@@ -151,7 +151,7 @@ fn family_is_shown(history: &History, job: &JobRow) -> Option<Breach> {
     let life = history.runs_of(job.id).next_back().map(|run| run.claim.life);
     let lines = history.runs_of(job.id).filter(|run| Some(run.claim.life) == life).flat_map(|run| &run.lines);
     let (mut least, mut most) = (0, 0);
-    for lines in group(lines, |&line| (line.owner == line.place).then_some(&line.name)).values() {
+    for lines in group(lines, |&line| (line.owner == line.index).then_some(&line.name)).values() {
         let count = lines[0].op.children().map_or(0, |batch| batch.count);
         most += count;
         least += if job.status == Status::Completed && lines.iter().any(|it| it.passed.is_some()) { count } else { 0 };

@@ -31,7 +31,7 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
 fn reads(history: &History) -> BTreeMap<Option<i64>, Vec<Read<'_>>> {
     let mut all = BTreeMap::<_, Vec<_>>::new();
     let lines = history.runs.values().flat_map(|run| run.lines.iter().map(move |line| (run, line)));
-    for visits in group(lines, |(run, line)| line.op.hears().then_some((run.job, run.claim.life, line.place))).values()
+    for visits in group(lines, |(run, line)| line.op.hears().then_some((run.job, run.claim.life, line.index))).values()
     {
         let (run, line) = visits[0];
         all.entry(conversation_of(run)).or_default().push(Read {

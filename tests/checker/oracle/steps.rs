@@ -128,14 +128,14 @@ fn has_its_attempts(history: &History, visits: &[Visit<'_>], tries: Tries) -> Op
 fn requeue_gives_attempts(visits: &[Visit<'_>]) -> Option<Breach> {
     let may_store = |op: &Op| op.is_step() || op.is_wait() || *op == Op::StepIn;
     let is_last = |(run, line): &&Visit<'_>| {
-        run.lines.iter().all(|it| !(matches!(it.op, Op::Together(..)) || it.place > line.place && may_store(&it.op)))
+        run.lines.iter().all(|it| !(matches!(it.op, Op::Together(..)) || it.index > line.index && may_store(&it.op)))
     };
-    let (run, line) = visits.iter().enumerate().find_map(|(place, (run, line))| {
-        let (before, mut same) = (&visits[..place], visits[..place].iter().filter(|(_, it)| value(it) == value(line)));
+    let (run, line) = visits.iter().enumerate().find_map(|(index, (run, line))| {
+        let (before, mut same) = (&visits[..index], visits[..index].iter().filter(|(_, it)| value(it) == value(line)));
         let is_old = has_failed(line) && same.any(|(earlier, _)| earlier.claim.requeues < run.claim.requeues);
         // Each timeout has the same text, so a new one looks like the old one.
         let has_tried =
-            visits[..=place].iter().any(|(it, line)| line.worked && it.claim.requeues == run.claim.requeues);
+            visits[..=index].iter().any(|(it, line)| line.worked && it.claim.requeues == run.claim.requeues);
         let is_new_timeout = has_tried && value(line).is_some_and(|text| text.contains("timed out"));
         (is_old && !is_new_timeout && before.iter().all(|it| is_last(&it))).then_some((run, line))
     })?;

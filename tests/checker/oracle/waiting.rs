@@ -100,9 +100,9 @@ fn gets_turns(history: &History, lane: &[&Run], rivals: &[&Vec<&Run>], most: usi
     let mut lane = lane.to_vec();
     lane.sort_by_key(|run| run.claim.at);
     // The first turns tell enough.
-    lane.iter().enumerate().take(20).find_map(|(place, run)| {
+    lane.iter().enumerate().take(20).find_map(|(index, run)| {
         let task = history.enqueue_of(run).filter(|task| task.batch.delay == 0 && run.number == 1)?;
-        let since = lane[..place].last().map_or(task.ended, |last| last.claim.at.max(task.ended));
+        let since = lane[..index].last().map_or(task.ended, |last| last.claim.at.max(task.ended));
         let turns = rivals
             .iter()
             .map(|runs| runs.iter().filter(|it| it.claim.at > since && it.claim.at < run.claim.at).count())

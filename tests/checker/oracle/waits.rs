@@ -65,7 +65,7 @@ fn signal_arrives(history: &History, visits: &[Visit<'_>]) -> Option<Breach> {
     let (sent, (_, value)) = (history.signals_for(run, line).next(), line.passed.as_ref()?);
     // After the timeout, a signal is still accepted for a `first_of` with the same name.
     let is_late = |it: &Signal| timeout(history, visits).is_some_and(|(earliest, _)| it.ended > earliest);
-    let sent = sent.filter(|it| !(value == TIMED_OUT && line.owner != line.place && is_late(it)));
+    let sent = sent.filter(|it| !(value == TIMED_OUT && line.owner != line.index && is_late(it)));
     if value != sent.map_or(TIMED_OUT, |it| &it.value) {
         return Some(Check::SignalArrives.of(run.job, format!("{} got {value}, and {sent:?} was accepted", line.name)));
     }

@@ -142,7 +142,7 @@ fn the_lane_goes_on_when_its_postponed_job_is_cancelled_or_run_now() {
 }
 
 #[test]
-fn a_delayed_job_gets_no_place_and_a_deadline_moves() {
+fn a_delayed_job_gets_no_position_and_a_deadline_moves() {
     on_both(|site| {
         site.queue.set_limits("import", None, Limits::none().ordered()).unwrap();
         let task = Submit::new(import("text", Does::Passes)).lane("a").delay(HOUR).start_within(HOUR);

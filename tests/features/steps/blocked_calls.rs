@@ -15,7 +15,7 @@ fn call<'a, T: 'a>(call: impl Future<Output = Result<T, Error>> + 'a) -> Call<'a
     call.map_ok(drop).boxed_local()
 }
 
-impl Place {
+impl Fixture {
     /// A future can begin a call without waiting for it. A blocking queue has the same engine.
     fn patient_queue(&self) -> Queue {
         Queue::builder(&self.schema.database()).timeout(PATIENCE).lazy()
@@ -40,30 +40,30 @@ impl Place {
 
 #[test]
 fn senders_that_wait_for_a_transaction_keep_their_order_and_delay_no_other_call() {
-    let place = Place::new(Front::Futures);
-    let (queue, job) = (place.patient_queue(), place.start(&[Op::Chat]));
+    let fixture = Fixture::new(Front::Futures);
+    let (queue, job) = (fixture.patient_queue(), fixture.start(&[Op::Chat]));
     let messages = Vec::from_iter(2..=20);
     let calls = messages.iter().map(|message| call(queue.push_signal(job, "message", message, None))).collect();
-    place.assert_only_these_wait(&queue, &format!("SELECT push_signal({job}, 'message', '1')"), calls);
-    place.work();
-    assert_eq!(place.take_notes(), Vec::from_iter((1..=20).map(|message| message.to_string())));
+    fixture.assert_only_these_wait(&queue, &format!("SELECT push_signal({job}, 'message', '1')"), calls);
+    fixture.work();
+    assert_eq!(fixture.take_notes(), Vec::from_iter((1..=20).map(|message| message.to_string())));
 }
 
 #[test]
 fn no_call_that_waits_for_a_row_or_a_table_delays_another_call() {
-    let place = Place::new(Front::Futures);
-    let queue = place.patient_queue();
-    let [waiting, ended, cancelled] = [place.start(&[Op::Chat]), place.start(&[]), place.start(&[])];
-    place.queue.cancel(cancelled).expect("an answer");
-    place.work();
+    let fixture = Fixture::new(Front::Futures);
+    let queue = fixture.patient_queue();
+    let [waiting, ended, cancelled] = [fixture.start(&[Op::Chat]), fixture.start(&[]), fixture.start(&[])];
+    fixture.queue.cancel(cancelled).expect("an answer");
+    fixture.work();
     let schedule = |name| Schedule::every(name, DAY).expect("an interval").of(Flow(Vec::new()));
     let (daily, change) = (schedule("daily"), ScheduleChange::new().cron("@yearly"));
     for schedule in [&daily, &schedule("old")] {
-        place.queue.set_schedule(schedule).expect("a schedule");
+        fixture.queue.set_schedule(schedule).expect("a schedule");
     }
-    place.queue.pause_kind("other").expect("a pause");
-    place.queue.set_limits("other", None, Limits::none().in_all(1)).expect("limits");
-    place.value("INSERT INTO kind_state (kind, cools_until) VALUES ('cool', 'infinity')");
+    fixture.queue.pause_kind("other").expect("a pause");
+    fixture.queue.set_limits("other", None, Limits::none().in_all(1)).expect("limits");
+    fixture.value("INSERT INTO kind_state (kind, cools_until) VALUES ('cool', 'infinity')");
     let calls = vec![
         call(queue.signal(waiting, "paid", &1)),
         call(queue.run_now(waiting)),
@@ -85,5 +85,5 @@ fn no_call_that_waits_for_a_row_or_a_table_delays_another_call() {
         call(queue.throughput()),
     ];
     let locks = "SELECT FROM live, finished, kind_state, limits, schedule FOR UPDATE; LOCK throughput";
-    place.assert_only_these_wait(&queue, locks, calls);
+    fixture.assert_only_these_wait(&queue, locks, calls);
 }

@@ -30,7 +30,7 @@ impl Drop for Stop<'_> {
     }
 }
 
-impl Place {
+impl Fixture {
     /// Two clients make this call in one transaction after another. None of their calls may fail.
     fn beside_requests(&self, call: &str, meanwhile: impl FnOnce()) {
         let (is_over, calls) = (&AtomicBool::new(false), &AtomicU32::new(0));
@@ -78,29 +78,29 @@ fn each_end_of_a_run_is_stored_while_senders_overlap() {
     ];
     for (front, call) in test_support::front_ends([(Front::Threads, PUSH), (Front::Futures, PUSH_OR_START)]) {
         for (end, is_stored) in &ends {
-            let place = Place::new(front);
-            let job = place.start_keyed(std::slice::from_ref(end));
-            place.beside_requests(call, || place.beside_worker(1, || place.wait_until(job, is_stored)));
+            let fixture = Fixture::new(front);
+            let job = fixture.start_keyed(std::slice::from_ref(end));
+            fixture.beside_requests(call, || fixture.beside_worker(1, || fixture.wait_until(job, is_stored)));
         }
     }
 }
 
 #[test]
 fn each_change_of_an_operator_reaches_the_job_of_a_busy_dedup_key() {
-    both(|place| {
-        let job = place.retrying_job(failing().dedup_key("feed"));
+    both(|fixture| {
+        let job = fixture.retrying_job(failing().dedup_key("feed"));
         let wait_a_day = "UPDATE live SET state = 1, visible_at = now() + interval '1 day'";
-        place.beside_requests(ENQUEUE, || {
-            assert_eq!(call!(place.set_priority(job, Priority::High)), ChangeOutcome::Changed);
-            assert_eq!(call!(place.set_priority_all(JobFilter::new(), Priority::Low)).changed, 1);
-            assert_eq!(call!(place.retry(job)), RetryOutcome::Ready);
-            place.value(wait_a_day);
-            let retried = call!(place.retry_all(JobFilter::new()));
+        fixture.beside_requests(ENQUEUE, || {
+            assert_eq!(call!(fixture.set_priority(job, Priority::High)), ChangeOutcome::Changed);
+            assert_eq!(call!(fixture.set_priority_all(JobFilter::new(), Priority::Low)).changed, 1);
+            assert_eq!(call!(fixture.retry(job)), RetryOutcome::Ready);
+            fixture.value(wait_a_day);
+            let retried = call!(fixture.retry_all(JobFilter::new()));
             assert_eq!((retried.ready, retried.skipped), (1, 0));
-            place.value(wait_a_day);
-            assert_eq!(call!(place.run_now_all(JobFilter::new())).ready, 1);
-            assert_eq!(place.statuses(), "pending", "the requests have waited, and stored no second job");
-            assert_eq!(call!(place.cancel(job)), CancelOutcome::Cancelled);
+            fixture.value(wait_a_day);
+            assert_eq!(call!(fixture.run_now_all(JobFilter::new())).ready, 1);
+            assert_eq!(fixture.statuses(), "pending", "the requests have waited, and stored no second job");
+            assert_eq!(call!(fixture.cancel(job)), CancelOutcome::Cancelled);
         });
     });
 }
@@ -108,33 +108,36 @@ fn each_change_of_an_operator_reaches_the_job_of_a_busy_dedup_key() {
 #[test]
 fn an_operator_reaches_a_dead_chat_while_senders_overlap() {
     for (front, call) in test_support::front_ends([(Front::Threads, PUSH_OR_START), (Front::Futures, PUSH)]) {
-        let changes: [fn(&Place, JobId) -> bool; 5] = [
-            |place, job| matches!(call!(place.retry(job)), RetryOutcome::Requeued { .. }),
-            |place, _| call!(place.retry_all(JobFilter::new())).requeued == 1,
-            |place, _| call!(place.requeue_all(JobFilter::new())).requeued == 1,
-            |place, _| call!(place.cancel_all(JobFilter::new())).dead == 1,
-            |place, _| call!(place.delete_all(JobFilter::new().status(JobStatus::Dead))).deleted == 1,
+        let changes: [fn(&Fixture, JobId) -> bool; 5] = [
+            |fixture, job| matches!(call!(fixture.retry(job)), RetryOutcome::Requeued { .. }),
+            |fixture, _| call!(fixture.retry_all(JobFilter::new())).requeued == 1,
+            |fixture, _| call!(fixture.requeue_all(JobFilter::new())).requeued == 1,
+            |fixture, _| call!(fixture.cancel_all(JobFilter::new())).dead == 1,
+            |fixture, _| call!(fixture.delete_all(JobFilter::new().status(JobStatus::Dead))).deleted == 1,
         ];
         for (nth, change) in changes.into_iter().enumerate() {
-            let place = Place::new(front);
-            let job = place.start_keyed(&[dies()]);
-            place.work();
-            place.beside_requests(call, || assert!(change(&place, job), "change {nth} beside {call}"));
+            let fixture = Fixture::new(front);
+            let job = fixture.start_keyed(&[dies()]);
+            fixture.work();
+            fixture.beside_requests(call, || assert!(change(&fixture, job), "change {nth} beside {call}"));
         }
     }
 }
 
 #[test]
 fn the_calls_of_a_queue_get_the_key_and_the_series_that_transactions_share() {
-    both(|place| {
+    both(|fixture| {
         let chat = || Submit::new(Flow(Vec::new())).once_until_ended(KEY);
-        place.beside_requests(PUSH_OR_START, || {
-            assert_eq!(call!(place.push_or_start(chat(), "message", &1, None)), SignalOutcome::Sent);
-            assert_eq!(place.push_by_key(1, "own"), SignalOutcome::Sent);
-            assert_eq!(call!(place.enqueue(chat())).effect, Effect::Repeated);
+        fixture.beside_requests(PUSH_OR_START, || {
+            assert_eq!(call!(fixture.push_or_start(chat(), "message", &1, None)), SignalOutcome::Sent);
+            assert_eq!(fixture.push_by_key(1, "own"), SignalOutcome::Sent);
+            assert_eq!(call!(fixture.enqueue(chat())).effect, Effect::Repeated);
         });
-        place.beside_requests(ENQUEUE, || {
-            assert_eq!(call!(place.enqueue(Submit::new(Flow(Vec::new())).dedup_key("feed"))).effect, Effect::Replaced);
+        fixture.beside_requests(ENQUEUE, || {
+            assert_eq!(
+                call!(fixture.enqueue(Submit::new(Flow(Vec::new())).dedup_key("feed"))).effect,
+                Effect::Replaced
+            );
         });
     });
 }
@@ -142,17 +145,17 @@ fn the_calls_of_a_queue_get_the_key_and_the_series_that_transactions_share() {
 #[test]
 fn an_erasure_reaches_a_waiting_or_dead_chat_while_senders_overlap() {
     for (front, end) in [(Front::Threads, Op::Nap(DAY)), (Front::Futures, dies())] {
-        let place = Place::new(front);
-        call!(place.enqueue(Submit::new(Flow(vec![end.clone()])).once_until_ended(KEY).lane("acme")));
-        place.work();
-        place.beside_requests(PUSH, || assert!(call!(place.erase_lane("acme")).is_complete()));
-        assert_eq!(place.value("SELECT count(*) FROM jobs"), "0");
+        let fixture = Fixture::new(front);
+        call!(fixture.enqueue(Submit::new(Flow(vec![end.clone()])).once_until_ended(KEY).lane("acme")));
+        fixture.work();
+        fixture.beside_requests(PUSH, || assert!(call!(fixture.erase_lane("acme")).is_complete()));
+        assert_eq!(fixture.value("SELECT count(*) FROM jobs"), "0");
     }
 }
 
 /// Notes that somebody has just missed the row of this job, and never gets it.
-fn want(place: &Place, job: &str) {
-    place.value(&format!(
+fn want(fixture: &Fixture, job: &str) {
+    fixture.value(&format!(
         "DELETE FROM wanted_lock;
          SELECT want_job({job});
          UPDATE wanted_lock SET until = now() + interval '1 day'"
@@ -160,15 +163,15 @@ fn want(place: &Place, job: &str) {
 }
 
 /// Whether this call sleeps for such a note.
-fn gives_way(place: &Place, client: &mut Client, job: JobId, call: &str) -> bool {
-    want(place, &job.to_string());
+fn gives_way(fixture: &Fixture, client: &mut Client, job: JobId, call: &str) -> bool {
+    want(fixture, &job.to_string());
     let process: i32 = client.query_one("SELECT pg_backend_pid()", &[]).expect("a row").get(0);
     let sleeps = format!("SELECT count(*) FROM pg_stat_activity WHERE pid = {process} AND wait_event = 'PgSleep'");
     std::thread::scope(|scope| {
         let request = scope.spawn(|| client.batch_execute(call).expect("no call fails"));
         let mut has_slept = false;
         until("the call's end", || {
-            has_slept = has_slept || place.value(&sleeps) == "1";
+            has_slept = has_slept || fixture.value(&sleeps) == "1";
             request.is_finished()
         });
         has_slept
@@ -178,14 +181,14 @@ fn gives_way(place: &Place, client: &mut Client, job: JobId, call: &str) -> bool
 #[test]
 fn a_sender_gives_way_only_for_a_moment_and_never_to_itself() {
     test_support::not_on_citus!("it watches the session that sleeps");
-    let place = Place::new(Front::Threads);
-    let (job, mut client) = (place.start_keyed(&[Op::Chat]), place.session());
-    assert!(gives_way(&place, &mut client, job, &format!("BEGIN; {PUSH}")));
-    assert!(!gives_way(&place, &mut client, job, &format!("{PUSH}; COMMIT")), "it holds the row already");
+    let fixture = Fixture::new(Front::Threads);
+    let (job, mut client) = (fixture.start_keyed(&[Op::Chat]), fixture.session());
+    assert!(gives_way(&fixture, &mut client, job, &format!("BEGIN; {PUSH}")));
+    assert!(!gives_way(&fixture, &mut client, job, &format!("{PUSH}; COMMIT")), "it holds the row already");
     client.batch_execute("SET statement_timeout = '2s'").expect("it is set");
-    assert!(gives_way(&place, &mut client, job, PUSH));
+    assert!(gives_way(&fixture, &mut client, job, PUSH));
     assert_eq!(
-        place.queue.push_signal(venturi::Recipient::key::<Flow>(KEY), "own", &1, None).expect("sent"),
+        fixture.queue.push_signal(venturi::Recipient::key::<Flow>(KEY), "own", &1, None).expect("sent"),
         SignalOutcome::Sent
     );
 }
@@ -194,11 +197,11 @@ fn a_sender_gives_way_only_for_a_moment_and_never_to_itself() {
 #[test]
 fn a_sender_that_holds_a_wanted_job_does_not_give_way_for_another_one() {
     test_support::not_on_citus!("it watches the session that sleeps");
-    let place = Place::new(Front::Threads);
-    let ([held, next], mut client) = ([(); 2].map(|()| place.start(&[Op::Chat])), place.session());
+    let fixture = Fixture::new(Front::Threads);
+    let ([held, next], mut client) = ([(); 2].map(|()| fixture.start(&[Op::Chat])), fixture.session());
     client.batch_execute(&format!("BEGIN; SELECT push_signal({held}, 'debit', '1')")).expect("it is sent");
     let call = format!("SELECT want_job({held}); SELECT push_signal({next}, 'credit', '1')");
-    assert!(!gives_way(&place, &mut client, next, &call));
+    assert!(!gives_way(&fixture, &mut client, next, &call));
 }
 
 #[test]
@@ -225,11 +228,11 @@ fn senders_give_way_again_as_soon_as_a_long_transaction_has_ended() {
 
 #[test]
 fn a_task_that_coalesces_stores_a_second_job_instead_of_waiting() {
-    let place = Place::new(Front::Threads);
-    let enqueue = || place.value("SELECT enqueue('flow', '[]', on_duplicate => 'coalesce')");
+    let fixture = Fixture::new(Front::Threads);
+    let enqueue = || fixture.value("SELECT enqueue('flow', '[]', on_duplicate => 'coalesce')");
     let first = enqueue();
     assert_eq!(enqueue(), first);
-    want(&place, &first);
+    want(&fixture, &first);
     assert_ne!(enqueue(), first);
 }
 
@@ -239,17 +242,17 @@ mod slow {
 
     #[test]
     fn the_job_of_a_killed_worker_is_recovered_while_senders_overlap() {
-        let place = Place::new(Front::Threads);
-        let job = place.start_keyed(&[Op::Nap(DAY)]);
-        place.value(
+        let fixture = Fixture::new(Front::Threads);
+        let job = fixture.start_keyed(&[Op::Nap(DAY)]);
+        fixture.value(
             "UPDATE live
              SET state = 2, run_count = 1, claimed_by = 'killed', claimed_at = now(), claim_expires_at = now()",
         );
-        let worker = venturi::blocking::Worker::builder(place.notes).database(place.schema.database());
+        let worker = venturi::blocking::Worker::builder(fixture.notes).database(fixture.schema.database());
         let worker = worker.register::<Flow>().lease(Duration::from_secs(30)).build().expect("a worker");
-        place.beside_requests(PUSH, || {
+        fixture.beside_requests(PUSH, || {
             let _running = crate::features::site::Running::start(|stop| drop(worker.run(stop).expect("it ends")));
-            place.wait_until(job, |job| job.run_count > 1);
+            fixture.wait_until(job, |job| job.run_count > 1);
         });
     }
 }

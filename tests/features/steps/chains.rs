@@ -16,13 +16,13 @@ pub(super) fn dies() -> Op {
     Op::DieUntil("paid".to_owned())
 }
 
-/// Calls a method of the queue of the place's front-end.
+/// Calls a method of the queue of the fixture's front-end.
 macro_rules! call {
-    ($place:ident.$($method:tt)*) => {
-        match $place.front {
-            Front::Threads => $place.queue.$($method)*,
+    ($fixture:ident.$($method:tt)*) => {
+        match $fixture.front {
+            Front::Threads => $fixture.queue.$($method)*,
             Front::Futures => futures_lite::future::block_on(async {
-                venturi::r#async::Queue::connect(&$place.schema.database()).await?.$($method)*.await
+                venturi::r#async::Queue::connect(&$fixture.schema.database()).await?.$($method)*.await
             }),
         }
         .expect("an answer")
@@ -30,7 +30,7 @@ macro_rules! call {
 }
 pub(super) use call;
 
-impl Place {
+impl Fixture {
     pub(super) fn delete_completed(&self) {
         self.queue.cleanup(Cleanup::new().completed(Duration::ZERO)).expect("an answer");
     }
@@ -38,68 +38,68 @@ impl Place {
 
 #[test]
 fn a_cancel_with_the_first_id_ends_the_chain() {
-    both(|place| {
+    both(|fixture| {
         for has_retention in [false, true] {
-            let first = place.start(&in_month_3(&[Op::Nap(DAY), step("month 3")]));
-            assert_eq!(place.work(), [Completed, Completed, Paused]);
+            let first = fixture.start(&in_month_3(&[Op::Nap(DAY), step("month 3")]));
+            assert_eq!(fixture.work(), [Completed, Completed, Paused]);
             if has_retention {
-                place.delete_completed();
+                fixture.delete_completed();
             }
-            assert_eq!(call!(place.cancel(first)), CancelOutcome::Cancelled);
-            assert_eq!(call!(place.cancel(first)), CancelOutcome::AlreadyFinished);
-            place.pass(2 * DAY);
-            assert_eq!((place.work(), place.take_notes()), (vec![], names(["month 1", "month 2"]).to_vec()));
+            assert_eq!(call!(fixture.cancel(first)), CancelOutcome::Cancelled);
+            assert_eq!(call!(fixture.cancel(first)), CancelOutcome::AlreadyFinished);
+            fixture.pass(2 * DAY);
+            assert_eq!((fixture.work(), fixture.take_notes()), (vec![], names(["month 1", "month 2"]).to_vec()));
         }
     });
 }
 
 #[test]
 fn a_signal_a_retry_a_wait_and_a_follower_reach_the_current_job_after_retention() {
-    both(|place| {
+    both(|fixture| {
         let rest = [Op::Nap(DAY), message("a"), dies(), Op::Emit("bye".to_owned()), Op::Attach(7)];
-        let first = place.start(&in_month_3(&rest));
-        place.work();
-        place.delete_completed();
-        assert_eq!(place.push(first, "message", 1, None), SignalOutcome::Sent);
-        assert_eq!(call!(place.run_now(first)), RunNowOutcome::Ready);
-        assert_eq!(place.work(), [Dead]);
-        assert!(matches!(call!(place.wait::<Flow>(first, DAY)), Ended::Dead(_)));
-        place.notes.note("paid");
-        assert!(matches!(call!(place.retry(first)), RetryOutcome::Requeued { .. }));
-        assert_eq!(place.work(), [Completed]);
-        assert_eq!(call!(place.wait::<Flow>(first, DAY)), Ended::Completed(7));
-        assert_eq!(read(place.queue.follow::<Flow>(first)).0, ["bye", "Ended(Completed(7))"]);
+        let first = fixture.start(&in_month_3(&rest));
+        fixture.work();
+        fixture.delete_completed();
+        assert_eq!(fixture.push(first, "message", 1, None), SignalOutcome::Sent);
+        assert_eq!(call!(fixture.run_now(first)), RunNowOutcome::Ready);
+        assert_eq!(fixture.work(), [Dead]);
+        assert!(matches!(call!(fixture.wait::<Flow>(first, DAY)), Ended::Dead(_)));
+        fixture.notes.note("paid");
+        assert!(matches!(call!(fixture.retry(first)), RetryOutcome::Requeued { .. }));
+        assert_eq!(fixture.work(), [Completed]);
+        assert_eq!(call!(fixture.wait::<Flow>(first, DAY)), Ended::Completed(7));
+        assert_eq!(read(fixture.queue.follow::<Flow>(first)).0, ["bye", "Ended(Completed(7))"]);
     });
 }
 
 #[test]
 fn a_repeated_event_counts_once_in_a_chain_without_a_key() {
-    both(|place| {
-        let first = place.start(&[message("a"), then(&[Op::Chat])]);
-        assert_eq!(place.push(first, "message", 1, Some("one")), SignalOutcome::Sent);
-        place.work();
-        place.delete_completed();
-        assert_eq!(place.push(first, "message", 1, Some("one")), SignalOutcome::NotNeeded);
-        assert_eq!(place.push(first, "message", 2, Some("two")), SignalOutcome::Sent);
+    both(|fixture| {
+        let first = fixture.start(&[message("a"), then(&[Op::Chat])]);
+        assert_eq!(fixture.push(first, "message", 1, Some("one")), SignalOutcome::Sent);
+        fixture.work();
+        fixture.delete_completed();
+        assert_eq!(fixture.push(first, "message", 1, Some("one")), SignalOutcome::NotNeeded);
+        assert_eq!(fixture.push(first, "message", 2, Some("two")), SignalOutcome::Sent);
     });
 }
 
 #[test]
 fn a_bulk_cancel_reaches_chains_that_have_handed_over_since_it_was_decided() {
-    both(|place| {
+    both(|fixture| {
         let poller = [then(&[Op::Nap(DAY)])];
-        let ids = [0; 5].map(|_| place.start(&poller));
+        let ids = [0; 5].map(|_| fixture.start(&poller));
         let filter = JobFilter::new().kind("flow").up_to(ids[3]).limit(1);
-        let mut done = call!(place.cancel_all(filter.clone()));
+        let mut done = call!(fixture.cancel_all(filter.clone()));
         let mut cancelled = done.cancelled;
-        place.work();
-        place.delete_completed();
+        fixture.work();
+        fixture.delete_completed();
         while let Some(next) = done.next {
-            done = call!(place.cancel_all(filter.clone().after(next.to_string().parse().expect("a cursor"))));
+            done = call!(fixture.cancel_all(filter.clone().after(next.to_string().parse().expect("a cursor"))));
             assert!(done.cancelled <= 1, "{done:?}");
             cancelled += done.cancelled;
         }
-        assert_eq!((cancelled, &*place.statuses()), (4, "cancelled cancelled cancelled cancelled pending"));
+        assert_eq!((cancelled, &*fixture.statuses()), (4, "cancelled cancelled cancelled cancelled pending"));
     });
 }
 
@@ -116,16 +116,16 @@ impl venturi::blocking::Handler<()> for Poller {
 
 #[test]
 fn no_poller_outruns_a_bulk_cancel() {
-    let place = Place::new(Front::Threads);
-    place.value("SELECT count(enqueue('poller')) FROM generate_series(1, 3000)");
-    let worker = venturi::blocking::Worker::builder(()).database(place.schema.database()).register::<Poller>();
+    let fixture = Fixture::new(Front::Threads);
+    fixture.value("SELECT count(enqueue('poller')) FROM generate_series(1, 3000)");
+    let worker = venturi::blocking::Worker::builder(()).database(fixture.schema.database()).register::<Poller>();
     let worker = worker.build().expect("a worker");
     let shutdown = venturi::CancellationToken::new();
     let (done, going_on) = std::thread::scope(|scope| {
         scope.spawn(|| worker.run(shutdown.clone()).expect("it ends"));
-        test_support::wait::until("a handover", || place.value("SELECT count(*) FROM finished") != "0");
-        let done = place.queue.cancel_all(JobFilter::new().kind("poller"));
-        let going_on = place.value("SELECT count(*) FROM live WHERE cancel_requested_at IS NULL");
+        test_support::wait::until("a handover", || fixture.value("SELECT count(*) FROM finished") != "0");
+        let done = fixture.queue.cancel_all(JobFilter::new().kind("poller"));
+        let going_on = fixture.value("SELECT count(*) FROM live WHERE cancel_requested_at IS NULL");
         shutdown.cancel();
         (done.expect("an answer"), going_on)
     });
@@ -139,30 +139,30 @@ pub(super) struct Renamed(pub(super) Vec<Op>);
 
 #[test]
 fn a_unique_chain_stays_one_after_a_rename() {
-    both(|place| {
-        let first = place.start_keyed(&in_month_3(&[Op::Nap(DAY)]));
-        place.work();
+    both(|fixture| {
+        let first = fixture.start_keyed(&in_month_3(&[Op::Nap(DAY)]));
+        fixture.work();
         let submit = |key| Submit::new(Renamed(Vec::new())).once_until_ended(key);
-        let again = call!(place.enqueue(submit(KEY)));
+        let again = call!(fixture.enqueue(submit(KEY)));
         assert_eq!((again.id, again.effect), (first, Effect::Repeated), "no worker has declared the name yet");
-        let many = call!(place.enqueue_many([submit(KEY), submit("other")]));
+        let many = call!(fixture.enqueue_many([submit(KEY), submit("other")]));
         assert_eq!([many[0].effect, many[1].effect], [Effect::Repeated, Effect::Inserted]);
-        assert_eq!(call!(place.cancel_by_key::<Renamed>(KEY)), CancelOutcome::Cancelled);
-        let next = call!(place.enqueue(submit(KEY)));
+        assert_eq!(call!(fixture.cancel_by_key::<Renamed>(KEY)), CancelOutcome::Cancelled);
+        let next = call!(fixture.enqueue(submit(KEY)));
         assert_eq!(next.effect, Effect::Inserted);
-        assert_eq!(place.start_keyed(&[]), next.id, "a producer with the old name finds it");
-        assert_eq!(call!(place.retry(first)), RetryOutcome::Conflict(next.id));
+        assert_eq!(fixture.start_keyed(&[]), next.id, "a producer with the old name finds it");
+        assert_eq!(call!(fixture.retry(first)), RetryOutcome::Conflict(next.id));
     });
 }
 
 #[test]
 fn a_cancel_by_key_ends_the_jobs_of_both_names() {
-    both(|place| {
+    both(|fixture| {
         for kind in ["flow", "stream"] {
-            place.value(&format!("SELECT enqueue('{kind}', '[]', once_key => '{KEY}', until_ended => true)"));
+            fixture.value(&format!("SELECT enqueue('{kind}', '[]', once_key => '{KEY}', until_ended => true)"));
         }
-        assert_eq!(call!(place.cancel_by_key::<Renamed>(KEY)), CancelOutcome::Cancelled);
-        assert_eq!(place.statuses(), "cancelled cancelled");
+        assert_eq!(call!(fixture.cancel_by_key::<Renamed>(KEY)), CancelOutcome::Cancelled);
+        assert_eq!(fixture.statuses(), "cancelled cancelled");
     });
 }
 
@@ -178,44 +178,44 @@ impl venturi::blocking::Handler<&'static Notes> for Report {
     }
 }
 
-fn write_reports(place: &Place) {
-    let worker = venturi::blocking::Worker::builder(place.notes).database(place.schema.database());
+fn write_reports(fixture: &Fixture) {
+    let worker = venturi::blocking::Worker::builder(fixture.notes).database(fixture.schema.database());
     worker.register::<Report>().build().and_then(venturi::blocking::Worker::drain).expect("it ends");
 }
 
 #[test]
 fn a_successor_without_a_lane_takes_that_of_its_task() {
     for (lane, expected) in [("NULL", "{NULL,acme,acme}"), ("'own'", "{own,own,own}")] {
-        let place = Place::new(Front::Threads);
-        place.value(&format!("SELECT enqueue('report', '1', lane => {lane})"));
-        write_reports(&place);
-        assert_eq!(place.value("SELECT array_agg(lane ORDER BY id) FROM jobs"), expected);
-        let erased = place.queue.erase_lane("acme").expect("an answer");
+        let fixture = Fixture::new(Front::Threads);
+        fixture.value(&format!("SELECT enqueue('report', '1', lane => {lane})"));
+        write_reports(&fixture);
+        assert_eq!(fixture.value("SELECT array_agg(lane ORDER BY id) FROM jobs"), expected);
+        let erased = fixture.queue.erase_lane("acme").expect("an answer");
         assert_eq!(erased.total(), if lane == "NULL" { 3 } else { 0 }, "an erasure takes the whole chain");
     }
 }
 
 #[test]
 fn each_job_of_a_scheduled_chain_is_for_the_time_of_the_schedule() {
-    let place = Place::new(Front::Threads);
-    place.value(
+    let fixture = Fixture::new(Front::Threads);
+    fixture.value(
         "INSERT INTO schedule (name, kind, payload, times, paused_at) VALUES ('daily', 'report', '1', '@daily', now())",
     );
-    let first = place.queue.run_schedule_now("daily").expect("a job");
-    place.pass(DAY);
-    write_reports(&place);
-    assert_eq!(place.take_notes(), vec![format!("{:?}", place.job(first).created_at); 3]);
+    let first = fixture.queue.run_schedule_now("daily").expect("a job");
+    fixture.pass(DAY);
+    write_reports(&fixture);
+    assert_eq!(fixture.take_notes(), vec![format!("{:?}", fixture.job(first).created_at); 3]);
 }
 
 #[test]
 fn a_handover_reads_no_schedule_of_other_jobs() {
     test_support::not_on_citus!("it reads the counters of the coordinator");
-    let place = Place::with_schema(Front::Threads, SpareSchema::fresh());
-    let first = place.start(&[]);
-    place.value(
+    let fixture = Fixture::with_schema(Front::Threads, SpareSchema::fresh());
+    let first = fixture.start(&[]);
+    fixture.value(
         "INSERT INTO schedule (name, kind, times, last_job) SELECT n, 'flow', '@daily', -n FROM generate_series(1, 500) n",
     );
-    let rows = place.value(&format!(
+    let rows = fixture.value(&format!(
         "DO $$ BEGIN PERFORM hand_over({first}, 'flow', '[]', false); END $$;
          SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_xact_user_tables WHERE relid = 'schedule'::regclass"
     ));
@@ -224,69 +224,69 @@ fn a_handover_reads_no_schedule_of_other_jobs() {
 
 #[test]
 fn the_warning_says_why_a_completed_job_has_no_successor() {
-    let place = Place::new(Front::Threads);
-    place.start(&[Op::CompleteIn, then(&[])]);
-    let notes = place.notes;
+    let fixture = Fixture::new(Front::Threads);
+    fixture.start(&[Op::CompleteIn, then(&[])]);
+    let notes = fixture.notes;
     let observer = move |observed: &venturi::Observed<'_>| _ = notes.note(observed.event.to_string());
-    let worker = venturi::blocking::Worker::builder(notes).database(place.schema.database()).observer(observer);
+    let worker = venturi::blocking::Worker::builder(notes).database(fixture.schema.database()).observer(observer);
     worker.register::<Flow>().build().and_then(venturi::blocking::Worker::drain).expect("it ends");
-    let lines = place.notes();
+    let lines = fixture.notes();
     assert!(lines.iter().any(|line| line.contains("is discarded: continue_as: complete_in")), "{lines:?}");
 }
 
 #[test]
 fn only_the_chain_rows_of_deleted_jobs_are_forgotten() {
     test_support::not_on_citus!("it calls a function on the coordinator that is meant for the node");
-    let place = Place::new(Front::Threads);
-    let first = place.start(&in_month_3(&[Op::Nap(90 * DAY)]));
-    place.work();
-    place.delete_completed();
-    assert_eq!(place.value("SELECT forget_links(10)"), "0");
-    place.pass(2 * DAY);
-    assert_eq!([0; 2].map(|_| place.value("SELECT forget_links(10)")), ["3", "0"]);
-    assert_eq!(place.value("SELECT count(*) FROM chain_link"), "1");
-    assert_eq!(call!(place.cancel(first)), CancelOutcome::Cancelled);
+    let fixture = Fixture::new(Front::Threads);
+    let first = fixture.start(&in_month_3(&[Op::Nap(90 * DAY)]));
+    fixture.work();
+    fixture.delete_completed();
+    assert_eq!(fixture.value("SELECT forget_links(10)"), "0");
+    fixture.pass(2 * DAY);
+    assert_eq!([0; 2].map(|_| fixture.value("SELECT forget_links(10)")), ["3", "0"]);
+    assert_eq!(fixture.value("SELECT count(*) FROM chain_link"), "1");
+    assert_eq!(call!(fixture.cancel(first)), CancelOutcome::Cancelled);
 }
 
 #[test]
 fn a_cancel_by_key_also_ends_the_chains_of_earlier_periods() {
-    both(|place| {
+    both(|fixture| {
         let subscribe = |ops: &[Op]| {
             let task = Submit::new(Flow(ops.to_vec())).once("plan", DAY);
-            let job = place.queue.enqueue(task).expect("enqueued").id;
-            place.work();
-            place.pass(2 * DAY);
+            let job = fixture.queue.enqueue(task).expect("enqueued").id;
+            fixture.work();
+            fixture.pass(2 * DAY);
             job
         };
         subscribe(&[then(&[Op::Nap(30 * DAY)])]);
         subscribe(&[dies()]);
         subscribe(&[step("last")]);
         // A worker deletes the keys that have expired.
-        place.beside_worker(1, || {
+        fixture.beside_worker(1, || {
             let has_expired = "SELECT count(*) FROM once WHERE expires_at < now()";
-            test_support::wait::until("the worker's cleanup", || place.value(has_expired) == "0");
+            test_support::wait::until("the worker's cleanup", || fixture.value(has_expired) == "0");
         });
-        assert_eq!(call!(place.cancel_by_key::<Flow>("plan")), CancelOutcome::Cancelled);
-        assert_eq!(call!(place.retry_all(JobFilter::new())).requeued, 0);
-        assert_eq!(place.statuses(), "completed cancelled dead completed");
-        assert_eq!(call!(place.cancel_by_key::<Flow>("plan")), CancelOutcome::AlreadyFinished);
+        assert_eq!(call!(fixture.cancel_by_key::<Flow>("plan")), CancelOutcome::Cancelled);
+        assert_eq!(call!(fixture.retry_all(JobFilter::new())).requeued, 0);
+        assert_eq!(fixture.statuses(), "completed cancelled dead completed");
+        assert_eq!(call!(fixture.cancel_by_key::<Flow>("plan")), CancelOutcome::AlreadyFinished);
     });
 }
 
 #[test]
 fn a_child_that_has_lost_a_race_comes_back_with_the_job_that_was_cancelled_with_it() {
     for (front, hands_over) in [(Front::Threads, true), (Front::Futures, false)] {
-        let place = Place::new(front);
+        let fixture = Fixture::new(front);
         let rest = if hands_over { then(&[Op::Nap(DAY)]) } else { Op::Nap(DAY) };
-        let job = place.start(&[Op::Race(vec![Flow(vec![Op::Nap(DAY)])], false), rest]);
-        place.work();
-        place.signal(job, "yes", 1);
-        place.work();
-        let before = place.statuses();
-        call!(place.cancel(job));
-        assert!(!place.statuses().contains("pending"));
-        let retried = call!(place.retry(job));
+        let job = fixture.start(&[Op::Race(vec![Flow(vec![Op::Nap(DAY)])], false), rest]);
+        fixture.work();
+        fixture.signal(job, "yes", 1);
+        fixture.work();
+        let before = fixture.statuses();
+        call!(fixture.cancel(job));
+        assert!(!fixture.statuses().contains("pending"));
+        let retried = call!(fixture.retry(job));
         assert!(matches!(retried, RetryOutcome::Requeued { children: 1, left_behind: 0, .. }), "{retried:?}");
-        assert_eq!(place.statuses(), before);
+        assert_eq!(fixture.statuses(), before);
     }
 }

@@ -10,11 +10,11 @@ fn a_family_reads_its_children_once_and_stores_steps_without_a_transaction_block
     venturi::blocking::migrate(&database).expect("a schema");
     let queue = venturi::blocking::Queue::connect(&database).expect("a queue");
     server.set("log_statement", "all").expect("a setting");
-    for place in fronts().into_iter().map(Place::new) {
+    for fixture in fronts().into_iter().map(Fixture::new) {
         let before = server.log().expect("a log").len();
         queue.enqueue(Flow(vec![step("a"), step("b"), Op::Spawn(vec![Flow(Vec::new())])])).expect("enqueued");
-        place.work_with(database.clone(), place.notes);
-        assert_eq!(place.take_notes(), ["a", "b", "completed"]);
+        fixture.work_with(database.clone(), fixture.notes);
+        assert_eq!(fixture.take_notes(), ["a", "b", "completed"]);
 
         let log = server.log().expect("a log").split_off(before);
         let blocks = |name: &str| log.matches(&format!(": -- {name}: its end")).count();

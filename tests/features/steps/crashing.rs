@@ -7,16 +7,16 @@ use super::*;
 
 /// Checks that "charge" is noted once, and that the job completes.
 fn crash(front: Front, atomic_steps: bool, ops: &[Op]) -> Result<CrashReport, CrashFailure> {
-    let place = Place::new(front);
-    let test = CrashTest::within(&place.schema.database());
+    let fixture = Fixture::new(front);
+    let test = CrashTest::within(&fixture.schema.database());
     if atomic_steps { test.atomic_steps() } else { test }.run(|schema| {
-        place.take_notes();
+        fixture.take_notes();
         let queue = venturi::blocking::Queue::connect(&schema.database())?;
         let job = queue.enqueue(Flow(ops.to_vec()))?.id;
-        place.work_with(schema.database(), place.notes);
+        fixture.work_with(schema.database(), fixture.notes);
         let end = queue.job(job)?.map(|it| (it.status, it.failure_count));
         assert!(matches!(end, Some((JobStatus::Completed, 0 | 1))), "only the crash is a failure: {end:?}");
-        let charges = place.take_notes().iter().filter(|it| *it == "charge").count();
+        let charges = fixture.take_notes().iter().filter(|it| *it == "charge").count();
         assert!(charges == 1, "{charges} charges");
         Ok(())
     })
@@ -58,11 +58,11 @@ fn a_right_handler_is_interrupted_before_and_after_each_step_and_commit() {
 
 #[test]
 fn atomic_steps_drop_no_step_that_runs_beside_another() {
-    let place = Place::new(Front::Futures);
-    let report = CrashTest::within(&place.schema.database()).atomic_steps().run(|schema| {
+    let fixture = Fixture::new(Front::Futures);
+    let report = CrashTest::within(&fixture.schema.database()).atomic_steps().run(|schema| {
         venturi::blocking::Queue::connect(&schema.database())?.enqueue(joined::Joined::TwoSteps)?;
-        place.work_with(schema.database(), place.notes);
-        assert_eq!(place.take_notes(), ["mail"]);
+        fixture.work_with(schema.database(), fixture.notes);
+        assert_eq!(fixture.take_notes(), ["mail"]);
         Ok(())
     });
     // Either step may be stored first, and only the other one is a point.

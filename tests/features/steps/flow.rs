@@ -363,7 +363,7 @@ pub(super) fn step(name: &str) -> Op {
     Op::Do(name.to_owned())
 }
 
-impl Place {
+impl Fixture {
     pub(super) fn start(&self, ops: &[Op]) -> JobId {
         self.queue.enqueue(Flow(ops.to_vec())).expect("enqueued").id
     }

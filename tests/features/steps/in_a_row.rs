@@ -26,7 +26,7 @@ impl venturi::r#async::Handler<&'static Notes> for Patient {
     }
 }
 
-impl Place {
+impl Fixture {
     fn start_patient(&self, ops: &[Op]) -> JobId {
         self.queue.enqueue(Patient(Flow(ops.to_vec()))).expect("enqueued").id
     }
@@ -42,59 +42,59 @@ const MINUTES: Duration = Duration::from_secs(120);
 
 #[test]
 fn a_new_step_resets_the_count_and_the_backoff() {
-    both(|place| {
+    both(|fixture| {
         // A step of its own, one in a transaction, and children.
         for progress in [step("reply"), Op::Repeat(0), Op::Race(vec![Flow(vec![Op::Nap(9 * DAY)])], false)] {
-            let job = place.start_patient(&[Op::FailIn(vec![1, 2]), progress, Op::FailIn(vec![3, 4, 5])]);
-            place.signal(job, "yes", 1);
-            assert_eq!(place.run_after(MINUTES, job), Some((Retried, 1)));
-            assert_eq!(place.run_after(MINUTES, job), Some((Retried, 2)));
-            assert_eq!(place.run_after(MINUTES, job), None, "the second delay is a day");
-            assert_eq!(place.run_after(DAY, job).map(|(_, failures)| failures), Some(1));
-            assert_eq!(place.run_after(MINUTES, job), Some((Retried, 2)), "a replayed step is no new one");
-            place.take_notes();
-            assert_eq!(place.run_after(2 * DAY, job), Some((Dead, 3)));
-            assert_eq!(place.take_notes().last().map(String::as_str), Some("last: true"));
+            let job = fixture.start_patient(&[Op::FailIn(vec![1, 2]), progress, Op::FailIn(vec![3, 4, 5])]);
+            fixture.signal(job, "yes", 1);
+            assert_eq!(fixture.run_after(MINUTES, job), Some((Retried, 1)));
+            assert_eq!(fixture.run_after(MINUTES, job), Some((Retried, 2)));
+            assert_eq!(fixture.run_after(MINUTES, job), None, "the second delay is a day");
+            assert_eq!(fixture.run_after(DAY, job).map(|(_, failures)| failures), Some(1));
+            assert_eq!(fixture.run_after(MINUTES, job), Some((Retried, 2)), "a replayed step is no new one");
+            fixture.take_notes();
+            assert_eq!(fixture.run_after(2 * DAY, job), Some((Dead, 3)));
+            assert_eq!(fixture.take_notes().last().map(String::as_str), Some("last: true"));
         }
     });
 }
 
 #[test]
 fn a_pause_resets_the_count_only_for_such_a_kind() {
-    both(|place| {
+    both(|fixture| {
         let ops = [Op::FailIn(vec![1, 2]), Op::Nap(9 * DAY)];
-        let (patient, other) = (place.start_patient(&ops), place.start(&ops));
+        let (patient, other) = (fixture.start_patient(&ops), fixture.start(&ops));
         for _ in 0..3 {
-            place.pass(2 * DAY);
-            place.work();
+            fixture.pass(2 * DAY);
+            fixture.work();
         }
-        assert_eq!([patient, other].map(|job| place.job(job).failure_count), [0, 2]);
-        assert!(place.spans(patient).contains(&format!("run 3: {}", Paused.as_str())));
+        assert_eq!([patient, other].map(|job| fixture.job(job).failure_count), [0, 2]);
+        assert!(fixture.spans(patient).contains(&format!("run 3: {}", Paused.as_str())));
     });
 }
 
 #[test]
 fn a_step_whose_transaction_is_rolled_back_resets_nothing() {
-    both(|place| {
-        let job = place.start_patient(&[Op::RollBack]);
-        let ends = [(); 3].map(|()| place.run_after(2 * DAY, job));
+    both(|fixture| {
+        let job = fixture.start_patient(&[Op::RollBack]);
+        let ends = [(); 3].map(|()| fixture.run_after(2 * DAY, job));
         assert_eq!(ends, [(Retried, 1), (Retried, 2), (Dead, 3)].map(Some));
     });
 }
 
 #[test]
 fn a_program_without_the_code_forgives_a_lost_run_that_has_stored_a_step() {
-    let place = Place::new(Front::Threads);
-    place.start_patient(&[]);
-    assert_eq!(place.work(), [Completed], "a worker has declared the kind");
-    let jobs = [(); 2].map(|()| place.start_patient(&[]));
-    place.value(&format!(
+    let fixture = Fixture::new(Front::Threads);
+    fixture.start_patient(&[]);
+    assert_eq!(fixture.work(), [Completed], "a worker has declared the kind");
+    let jobs = [(); 2].map(|()| fixture.start_patient(&[]));
+    fixture.value(&format!(
         "UPDATE live SET state = 2, run_count = 3, failure_count = 2, claimed_by = 'gone', claim_expires_at = now() - interval '1 hour';
          INSERT INTO journal (job_id, run_no, event, note, attachment) VALUES ({}, 3, 13, 'new', '1'), ({}, 2, 13, 'old', '1')",
         jobs[0], jobs[1]
     ));
-    place.queue.recover_stale().expect("an answer");
-    let states = jobs.map(|job| place.job(job)).map(|job| (job.status, job.failure_count));
+    fixture.queue.recover_stale().expect("an answer");
+    let states = jobs.map(|job| fixture.job(job)).map(|job| (job.status, job.failure_count));
     assert_eq!(states, [(JobStatus::Pending, 1), (JobStatus::Dead, 3)]);
-    assert_eq!(place.run_after(MINUTES, jobs[0]), Some((Completed, 1)), "it has the first delay");
+    assert_eq!(fixture.run_after(MINUTES, jobs[0]), Some((Completed, 1)), "it has the first delay");
 }

@@ -161,7 +161,7 @@ impl Notes {
     }
 }
 
-impl Place {
+impl Fixture {
     /// Runs a worker until `stop` is cancelled. Without a token, it runs all jobs that are due.
     pub(super) fn worker(&self, timeout: Duration, stop: Option<CancellationToken>) -> std::thread::JoinHandle<()> {
         // No notification tells it what has happened to its job.
@@ -220,126 +220,130 @@ impl Place {
 
 #[test]
 fn no_step_begins_after_a_timeout() {
-    both(|place| {
+    both(|fixture| {
         for charge in CHARGES {
-            let job = place.interrupt(Order(Held::UntilTimeout, charge), Duration::from_millis(50), |job| {
-                place.queue.pause_kind(Order::KIND).expect("an answer");
-                place.notes.note("go");
-                until("the failure", || place.status(job).0 != JobStatus::Claimed);
+            let job = fixture.interrupt(Order(Held::UntilTimeout, charge), Duration::from_millis(50), |job| {
+                fixture.queue.pause_kind(Order::KIND).expect("an answer");
+                fixture.notes.note("go");
+                until("the failure", || fixture.status(job).0 != JobStatus::Claimed);
             });
-            assert_eq!((place.effects(), job.status, job.failure_count), (vec![], JobStatus::Pending, 1), "{charge:?}");
-            place.queue.cancel(job.id).expect("an answer");
-            place.queue.resume_kind(Order::KIND).expect("an answer");
+            assert_eq!(
+                (fixture.effects(), job.status, job.failure_count),
+                (vec![], JobStatus::Pending, 1),
+                "{charge:?}"
+            );
+            fixture.queue.cancel(job.id).expect("an answer");
+            fixture.queue.resume_kind(Order::KIND).expect("an answer");
         }
     });
 }
 
 #[test]
 fn no_step_begins_after_a_lost_claim_that_the_worker_has_not_noticed() {
-    both(|place| {
+    both(|fixture| {
         for charge in CHARGES {
-            place.interrupt(Order(Held::AfterReserve, charge), DAY, |job| {
-                let expire = format!("UPDATE {}.live SET claim_expires_at = now()", place.schema.name());
-                place.client().batch_execute(&expire).expect("an answer");
+            fixture.interrupt(Order(Held::AfterReserve, charge), DAY, |job| {
+                let expire = format!("UPDATE {}.live SET claim_expires_at = now()", fixture.schema.name());
+                fixture.client().batch_execute(&expire).expect("an answer");
                 // This recovers the job, with a delay.
-                place.worker(DAY, None).join().expect("no panic");
-                place.pass(DAY);
-                place.complete_elsewhere(job);
-                place.end_first_run();
+                fixture.worker(DAY, None).join().expect("no panic");
+                fixture.pass(DAY);
+                fixture.complete_elsewhere(job);
+                fixture.end_first_run();
             });
-            assert_eq!(place.effects(), ["reserve", "charge", "ship"], "{charge:?}");
+            assert_eq!(fixture.effects(), ["reserve", "charge", "ship"], "{charge:?}");
         }
     });
 }
 
 #[test]
 fn no_step_begins_after_a_cancel_and_the_running_one_is_stored() {
-    both(|place| {
+    both(|fixture| {
         for charge in CHARGES {
-            let job = place.interrupt(Order(Held::InReserve, charge), DAY, |job| {
-                assert_eq!(place.queue.cancel(job).expect("an answer"), CancelOutcome::Requested);
-                place.end_first_run();
+            let job = fixture.interrupt(Order(Held::InReserve, charge), DAY, |job| {
+                assert_eq!(fixture.queue.cancel(job).expect("an answer"), CancelOutcome::Requested);
+                fixture.end_first_run();
             });
-            assert_eq!(place.effects(), ["reserve"], "{charge:?}");
+            assert_eq!(fixture.effects(), ["reserve"], "{charge:?}");
             assert_eq!((job.status, job.failure_count), (JobStatus::Cancelled, 0));
-            place.queue.requeue(job.id).expect("an answer");
-            place.complete_elsewhere(job.id);
-            assert_eq!(place.effects(), ["reserve", "charge", "ship"], "{charge:?}");
+            fixture.queue.requeue(job.id).expect("an answer");
+            fixture.complete_elsewhere(job.id);
+            assert_eq!(fixture.effects(), ["reserve", "charge", "ship"], "{charge:?}");
         }
     });
 }
 
 #[test]
 fn at_shutdown_a_job_pauses_between_steps_and_resumes_at_once() {
-    both(|place| {
+    both(|fixture| {
         for charge in CHARGES {
-            let job = place.interrupt(Order(Held::InReserve, charge), DAY, drop);
-            assert_eq!(place.effects(), ["reserve"], "{charge:?}");
+            let job = fixture.interrupt(Order(Held::InReserve, charge), DAY, drop);
+            assert_eq!(fixture.effects(), ["reserve"], "{charge:?}");
             assert_eq!((job.status, job.failure_count), (JobStatus::Pending, 0));
-            place.complete_elsewhere(job.id);
-            assert_eq!(place.effects(), ["reserve", "charge", "ship"], "{charge:?}");
+            fixture.complete_elsewhere(job.id);
+            assert_eq!(fixture.effects(), ["reserve", "charge", "ship"], "{charge:?}");
         }
     });
 }
 
 #[test]
 fn at_shutdown_a_running_step_finishes_with_its_nested_steps() {
-    both(|place| {
-        let job = place.interrupt(Order(Held::InReserve, Charge::Nested), DAY, drop);
-        assert_eq!(place.effects(), ["reserve", "charge"]);
-        place.complete_elsewhere(job.id);
-        assert_eq!(place.effects(), ["reserve", "charge", "ship"]);
+    both(|fixture| {
+        let job = fixture.interrupt(Order(Held::InReserve, Charge::Nested), DAY, drop);
+        assert_eq!(fixture.effects(), ["reserve", "charge"]);
+        fixture.complete_elsewhere(job.id);
+        assert_eq!(fixture.effects(), ["reserve", "charge", "ship"]);
     });
 }
 
 #[test]
 fn at_shutdown_a_permanent_error_is_still_the_last_attempt_of_its_step() {
-    both(|place| {
-        let job = place.interrupt(Flow(vec![Op::Decline, step("undo")]), DAY, drop);
+    both(|fixture| {
+        let job = fixture.interrupt(Flow(vec![Op::Decline, step("undo")]), DAY, drop);
         assert_eq!(job.status, JobStatus::Pending);
-        place.complete_elsewhere(job.id);
-        assert_eq!(place.notes(), ["held", "go", "undo"]);
+        fixture.complete_elsewhere(job.id);
+        assert_eq!(fixture.notes(), ["held", "go", "undo"]);
     });
 }
 
 #[test]
 fn the_pause_at_shutdown_drops_no_concurrent_step() {
-    let place = Place::new(Front::Futures);
-    let job = place.interrupt(Concurrent::Joined, DAY, drop);
-    assert_eq!(place.effects(), ["charge"]);
-    place.complete_elsewhere(job.id);
-    assert_eq!(place.effects(), ["charge", "ship"]);
+    let fixture = Fixture::new(Front::Futures);
+    let job = fixture.interrupt(Concurrent::Joined, DAY, drop);
+    assert_eq!(fixture.effects(), ["charge"]);
+    fixture.complete_elsewhere(job.id);
+    assert_eq!(fixture.effects(), ["charge", "ship"]);
 }
 
 #[test]
 fn a_cancel_drops_no_concurrent_step() {
-    let place = Place::new(Front::Futures);
+    let fixture = Fixture::new(Front::Futures);
     for task in [Concurrent::Joined, Concurrent::Nested] {
-        let job = place.interrupt(task, DAY, |job| {
-            place.queue.cancel(job).expect("an answer");
-            place.end_first_run();
+        let job = fixture.interrupt(task, DAY, |job| {
+            fixture.queue.cancel(job).expect("an answer");
+            fixture.end_first_run();
         });
-        assert_eq!((place.effects(), job.status), (vec!["charge".to_owned()], JobStatus::Cancelled));
-        place.queue.requeue(job.id).expect("an answer");
-        place.complete_elsewhere(job.id);
-        assert_eq!(place.effects(), ["charge", "ship"]);
+        assert_eq!((fixture.effects(), job.status), (vec!["charge".to_owned()], JobStatus::Cancelled));
+        fixture.queue.requeue(job.id).expect("an answer");
+        fixture.complete_elsewhere(job.id);
+        assert_eq!(fixture.effects(), ["charge", "ship"]);
     }
 }
 
 #[test]
 fn a_refused_step_and_a_wait_within_another_step_do_not_wait_for_each_other() {
-    let place = Place::new(Front::Futures);
-    let job = place.interrupt(Concurrent::Sleeps, DAY, |job| {
-        place.queue.cancel(job).expect("an answer");
-        place.end_first_run();
+    let fixture = Fixture::new(Front::Futures);
+    let job = fixture.interrupt(Concurrent::Sleeps, DAY, |job| {
+        fixture.queue.cancel(job).expect("an answer");
+        fixture.end_first_run();
     });
-    assert_eq!((place.effects(), job.status), (vec!["charge".to_owned()], JobStatus::Cancelled));
+    assert_eq!((fixture.effects(), job.status), (vec!["charge".to_owned()], JobStatus::Cancelled));
 }
 
 #[test]
 fn at_shutdown_a_step_begins_if_a_running_one_cannot_finish_without_it() {
-    let place = Place::new(Front::Futures);
-    let job = place.interrupt(Concurrent::Alternating, DAY, drop);
-    assert_eq!(place.effects(), ["charge", "ship"]);
+    let fixture = Fixture::new(Front::Futures);
+    let job = fixture.interrupt(Concurrent::Alternating, DAY, drop);
+    assert_eq!(fixture.effects(), ["charge", "ship"]);
     assert_eq!(job.status, JobStatus::Completed);
 }

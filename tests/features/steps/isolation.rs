@@ -73,23 +73,23 @@ impl Serial {
 #[test]
 fn steps_and_completions_take_no_predicate_lock_that_other_jobs_conflict_with() {
     test_support::not_on_citus!("it looks for the node's statements or locks on the coordinator");
-    both(|place| {
+    both(|fixture| {
         let tasks = [Serial::Complete, Serial::Step, Serial::TwoStepsAndComplete];
-        place.queue.enqueue_many(tasks).expect("enqueued");
+        fixture.queue.enqueue_many(tasks).expect("enqueued");
         // The planner would read such small tables as a whole.
-        place.value("ANALYZE live, journal, finished, wake");
-        let database = place.schema.database();
-        let drained = match place.front {
+        fixture.value("ANALYZE live, journal, finished, wake");
+        let database = fixture.schema.database();
+        let drained = match fixture.front {
             Front::Threads => {
-                let worker = venturi::blocking::Worker::builder(place.notes).register::<Serial>();
+                let worker = venturi::blocking::Worker::builder(fixture.notes).register::<Serial>();
                 worker.database(database).build().and_then(venturi::blocking::Worker::drain)
             }
             Front::Futures => tokio::runtime::Runtime::new().expect("a runtime").block_on(async {
-                let worker = venturi::r#async::Worker::builder(place.notes).register::<Serial>();
+                let worker = venturi::r#async::Worker::builder(fixture.notes).register::<Serial>();
                 worker.database(database).build()?.drain().await
             }),
         };
-        assert_eq!(place.notes(), ["none"; 3], "{drained:?}");
+        assert_eq!(fixture.notes(), ["none"; 3], "{drained:?}");
     });
 }
 
@@ -139,18 +139,18 @@ impl venturi::blocking::Handler<&'static Notes> for Slow {
 #[test]
 fn a_completion_that_conflicts_with_a_renewal_names_the_lease_and_a_remedy_that_works() {
     test_support::not_on_citus!("it looks for the node's statements or locks on the coordinator");
-    let place = Place::new(Front::Threads);
-    let [late, first] = [false, true].map(|first| place.queue.enqueue(Slow(first)).expect("enqueued").id);
-    let database = place.database_with(&format!("application_name={}", place.schema.name()));
-    let worker = venturi::blocking::Worker::builder(place.notes).register::<Slow>().database(database);
+    let fixture = Fixture::new(Front::Threads);
+    let [late, first] = [false, true].map(|first| fixture.queue.enqueue(Slow(first)).expect("enqueued").id);
+    let database = fixture.database_with(&format!("application_name={}", fixture.schema.name()));
+    let worker = venturi::blocking::Worker::builder(fixture.notes).register::<Slow>().database(database);
     worker
         .concurrency(1)
         .lease(Duration::from_secs(6))
         .build()
         .and_then(venturi::blocking::Worker::drain)
         .expect("it ends");
-    let (status, error) = place.status(late);
+    let (status, error) = fixture.status(late);
     assert_eq!(status, JobStatus::Dead);
     assert!(error.contains("lease") && error.contains("first statement") && !error.contains("dedup"), "{error}");
-    assert_eq!(place.status(first).0, JobStatus::Completed);
+    assert_eq!(fixture.status(first).0, JobStatus::Completed);
 }

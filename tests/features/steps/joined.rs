@@ -181,132 +181,139 @@ impl Joined {
     }
 }
 
-fn started(task: Joined) -> (Place, JobId) {
-    let place = Place::new(Front::Futures);
-    let job = place.queue.enqueue(task).expect("enqueued").id;
-    (place, job)
+fn started(task: Joined) -> (Fixture, JobId) {
+    let fixture = Fixture::new(Front::Futures);
+    let job = fixture.queue.enqueue(task).expect("enqueued").id;
+    (fixture, job)
 }
 
 #[test]
 fn joined_sleeps_pass_together() {
     for task in [Joined::TwoSleeps, Joined::ManySleeps] {
-        let (place, _) = started(task);
-        assert_eq!(place.work(), [Paused]);
-        place.pass(DAY);
-        assert_eq!(place.work(), [Completed], "{task:?}");
+        let (fixture, _) = started(task);
+        assert_eq!(fixture.work(), [Paused]);
+        fixture.pass(DAY);
+        assert_eq!(fixture.work(), [Completed], "{task:?}");
     }
 }
 
 #[test]
 fn each_signal_of_a_select_wakes_the_job_and_the_winner_stays() {
     test_support::not_on_citus!("it changes rows in a way that only the node could");
-    let (place, job) = started(Joined::TwoSignals);
-    assert_eq!(place.work(), [Paused]);
-    place.signal(job, "b", 1);
-    assert_eq!(place.work(), [Paused]);
-    place.signal(job, "a", 1);
+    let (fixture, job) = started(Joined::TwoSignals);
+    assert_eq!(fixture.work(), [Paused]);
+    fixture.signal(job, "b", 1);
+    assert_eq!(fixture.work(), [Paused]);
+    fixture.signal(job, "a", 1);
     // As if its transaction had begun earlier.
-    place.value("UPDATE journal SET at = at - interval '1 hour' WHERE note = 'a'");
-    place.pass(DAY);
-    assert_eq!((place.work(), place.take_notes()), (vec![Completed], names(["b", "b"]).into()));
+    fixture.value("UPDATE journal SET at = at - interval '1 hour' WHERE note = 'a'");
+    fixture.pass(DAY);
+    assert_eq!((fixture.work(), fixture.take_notes()), (vec![Completed], names(["b", "b"]).into()));
 }
 
 #[test]
 fn children_end_a_select_with_a_sleep_and_the_winner_stays() {
-    let (place, _) = started(Joined::ChildrenOrSleep);
-    place.work();
-    place.pass(2 * DAY);
-    assert_eq!((place.work(), place.take_notes()), (vec![Completed], names(["children", "children"]).into()));
+    let (fixture, _) = started(Joined::ChildrenOrSleep);
+    fixture.work();
+    fixture.pass(2 * DAY);
+    assert_eq!((fixture.work(), fixture.take_notes()), (vec![Completed], names(["children", "children"]).into()));
 }
 
 #[test]
 fn a_wait_drops_no_running_step() {
     for task in [Joined::MailAndSignal, Joined::SleepInStepAndMail] {
-        let (place, job) = started(task);
-        assert_eq!(place.work(), [Paused]);
-        place.signal(job, "a", 1);
-        place.pass(DAY);
-        assert_eq!((place.work(), place.take_notes()), (vec![Completed], names(["mail"]).into()), "{task:?}");
+        let (fixture, job) = started(task);
+        assert_eq!(fixture.work(), [Paused]);
+        fixture.signal(job, "a", 1);
+        fixture.pass(DAY);
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Completed], names(["mail"]).into()), "{task:?}");
     }
 }
 
 #[test]
 fn a_wait_returns_after_a_step_that_began_while_its_position_was_stored() {
-    let (place, job) = started(Joined::LateStepAndSignals);
-    place.signal(job, "a", 1);
-    assert_eq!((place.work(), place.take_notes()), (vec![Completed], names(["step", "wait"]).into()));
+    let (fixture, job) = started(Joined::LateStepAndSignals);
+    fixture.signal(job, "a", 1);
+    assert_eq!((fixture.work(), fixture.take_notes()), (vec![Completed], names(["step", "wait"]).into()));
 }
 
 #[test]
 fn a_wait_hides_no_error_beside_it() {
-    let place = Place::new(Front::Futures);
+    let fixture = Fixture::new(Front::Futures);
     for task in [
         Joined::FailingStepAndSleep,
         Joined::FailingStepBeforeSleep,
         Joined::OwnErrorAndSleep,
         Joined::LateErrorAndSleep,
     ] {
-        let job = place.queue.enqueue(task).expect("enqueued").id;
-        assert_eq!((place.work(), place.status(job).1), (vec![Dead], "it fails".to_owned()), "{task:?}");
+        let job = fixture.queue.enqueue(task).expect("enqueued").id;
+        assert_eq!((fixture.work(), fixture.status(job).1), (vec![Dead], "it fails".to_owned()), "{task:?}");
     }
     for (task, end) in [
         (Joined::ReplacedErrorAndSleep, Dead),
         (Joined::HandledErrorAndSleep, Paused),
         (Joined::NestedErrorAndSleep, Paused),
     ] {
-        let job = place.queue.enqueue(task).expect("enqueued").id;
-        assert_eq!(place.work(), [end], "{task:?}");
-        assert!(place.status(job).1.contains("it fails"), "{task:?}: {:?}", place.status(job));
+        let job = fixture.queue.enqueue(task).expect("enqueued").id;
+        assert_eq!(fixture.work(), [end], "{task:?}");
+        assert!(fixture.status(job).1.contains("it fails"), "{task:?}: {:?}", fixture.status(job));
     }
 }
 
 #[test]
 fn a_step_that_has_lost_against_a_signal_is_not_tried_again() {
-    let (place, job) = started(Joined::AttemptsOrSignal);
-    assert!(!place.work().contains(&Retried));
-    place.signal(job, "a", 1);
-    place.work();
-    place.pass(DAY);
-    assert_eq!(place.work(), [Completed]);
-    assert_eq!(place.take_notes(), ["attempt", "attempt", "attempt", "a", "a"]);
+    let (fixture, job) = started(Joined::AttemptsOrSignal);
+    assert!(!fixture.work().contains(&Retried));
+    fixture.signal(job, "a", 1);
+    fixture.work();
+    fixture.pass(DAY);
+    assert_eq!(fixture.work(), [Completed]);
+    assert_eq!(fixture.take_notes(), ["attempt", "attempt", "attempt", "a", "a"]);
 }
 
 #[test]
 fn a_wait_that_would_drop_an_unpolled_step_fails_in_the_first_run() {
-    let (place, job) = started(Joined::SleepBesideUnpolledStep);
-    assert_eq!(place.work(), [Dead]);
-    assert!(place.status(job).1.contains("the step \"mail\" has begun and is not polled"), "{:?}", place.status(job));
+    let (fixture, job) = started(Joined::SleepBesideUnpolledStep);
+    assert_eq!(fixture.work(), [Dead]);
+    assert!(
+        fixture.status(job).1.contains("the step \"mail\" has begun and is not polled"),
+        "{:?}",
+        fixture.status(job)
+    );
 }
 
 #[test]
 fn a_wait_that_stays_for_all_rounds_of_a_loop_lets_each_new_one_go_first() {
-    let (place, job) = started(Joined::Rounds);
-    place.signal(job, "a", 1);
-    assert_eq!(place.work(), [Paused]);
-    assert_eq!(place.job(job).waits().map(|(_, name)| name).collect::<Vec<_>>(), ["deadline", "b"]);
-    place.signal(job, "b", 1);
+    let (fixture, job) = started(Joined::Rounds);
+    fixture.signal(job, "a", 1);
+    assert_eq!(fixture.work(), [Paused]);
+    assert_eq!(fixture.job(job).waits().map(|(_, name)| name).collect::<Vec<_>>(), ["deadline", "b"]);
+    fixture.signal(job, "b", 1);
     for end in [Paused, Completed] {
-        place.take_notes();
-        place.pass(2 * DAY);
-        assert_eq!((place.work(), place.take_notes()), (vec![end], names(["a", "b", "deadline", "settled"]).into()));
+        fixture.take_notes();
+        fixture.pass(2 * DAY);
+        assert_eq!(
+            (fixture.work(), fixture.take_notes()),
+            (vec![end], names(["a", "b", "deadline", "settled"]).into())
+        );
     }
 }
 
 #[test]
 fn a_signal_that_has_won_against_a_requeued_child_stays_the_winner() {
     for task in [Joined::DeadChildOrSignal, Joined::DeadChildOfRaceOrSignal] {
-        let (place, job) = started(task);
-        assert_eq!(place.work(), [Paused, Dead, Dead]);
-        place.notes.note("repaired");
-        place.queue.pause_kind(Measure::KIND).expect("an answer");
-        place.queue.requeue_all(JobFilter::new()).expect("an answer");
-        place.signal(job, "a", 1);
-        place.work();
-        place.queue.resume_kind(Measure::KIND).expect("an answer");
-        place.work();
-        place.pass(DAY);
+        let (fixture, job) = started(task);
+        assert_eq!(fixture.work(), [Paused, Dead, Dead]);
+        fixture.notes.note("repaired");
+        fixture.queue.pause_kind(Measure::KIND).expect("an answer");
+        fixture.queue.requeue_all(JobFilter::new()).expect("an answer");
+        fixture.signal(job, "a", 1);
+        fixture.work();
+        fixture.queue.resume_kind(Measure::KIND).expect("an answer");
+        fixture.work();
+        fixture.pass(DAY);
         assert_eq!(
-            (place.work(), place.take_notes()),
+            (fixture.work(), fixture.take_notes()),
             (vec![Completed], names(["repaired", "a", "a"]).into()),
             "{task:?}"
         );
@@ -315,32 +322,32 @@ fn a_signal_that_has_won_against_a_requeued_child_stays_the_winner() {
 
 #[test]
 fn the_end_of_another_wait_shortens_no_backoff() {
-    let (place, _) = started(Joined::AttemptsAndNap);
-    place.work();
-    place.pass(DAY);
-    assert_eq!((place.work(), place.take_notes().len()), (vec![Paused], 3));
-    place.pass(9 * DAY);
-    assert_eq!((place.work(), place.take_notes().len()), (vec![Paused], 1));
+    let (fixture, _) = started(Joined::AttemptsAndNap);
+    fixture.work();
+    fixture.pass(DAY);
+    assert_eq!((fixture.work(), fixture.take_notes().len()), (vec![Paused], 3));
+    fixture.pass(9 * DAY);
+    assert_eq!((fixture.work(), fixture.take_notes().len()), (vec![Paused], 1));
 }
 
 #[test]
 fn a_late_signal_does_not_move_the_timeout_of_its_wait() {
-    let (place, job) = started(Joined::TwoTimeouts);
-    place.work();
+    let (fixture, job) = started(Joined::TwoTimeouts);
+    fixture.work();
     for signal in ["b", "a"] {
-        place.pass(DAY / 12);
-        place.signal(job, signal, 1);
+        fixture.pass(DAY / 12);
+        fixture.signal(job, signal, 1);
     }
-    place.work();
-    assert_eq!(place.take_notes(), ["a"]);
+    fixture.work();
+    assert_eq!(fixture.take_notes(), ["a"]);
 }
 
 #[test]
 fn a_requeue_from_a_step_keeps_the_step_beside_it_but_not_the_one_around_it() {
-    let place = Place::new(Front::Futures);
-    let job = place.queue.enqueue(Joined::ChargeAndDraft).expect("enqueued").id;
-    assert_eq!((place.work(), place.take_notes()), (vec![Dead], names(["draft", "capture", "publish"]).to_vec()));
-    let done = place.queue.requeue_workflow(job, RequeueOptions::new().from_step("draft")).expect("an answer");
+    let fixture = Fixture::new(Front::Futures);
+    let job = fixture.queue.enqueue(Joined::ChargeAndDraft).expect("enqueued").id;
+    assert_eq!((fixture.work(), fixture.take_notes()), (vec![Dead], names(["draft", "capture", "publish"]).to_vec()));
+    let done = fixture.queue.requeue_workflow(job, RequeueOptions::new().from_step("draft")).expect("an answer");
     assert_eq!(done.forgotten_steps, ["draft", "order", "publish"]);
-    assert_eq!((place.work(), place.take_notes()), (vec![Dead], names(["draft", "publish"]).to_vec()));
+    assert_eq!((fixture.work(), fixture.take_notes()), (vec![Dead], names(["draft", "publish"]).to_vec()));
 }

@@ -24,7 +24,7 @@ impl venturi::blocking::Handler<&'static Notes> for Limited {
     }
 }
 
-impl Place {
+impl Fixture {
     /// Starts a worker while another session has this lock. `meanwhile` gets a function that releases it.
     fn under_lock(&self, lock: &str, meanwhile: impl FnOnce(&mut dyn FnMut())) {
         let mut holder = self.client();
@@ -59,17 +59,17 @@ impl Place {
 
 #[test]
 fn a_locked_parent_holds_up_no_other_parent_and_resumes_after_the_lock() {
-    both(|place| {
-        place.queue.pause_kind(Measure::KIND).expect("an answer");
-        let [locked, free] = [place.enqueue_parent(), place.enqueue_parent()];
-        place.work();
-        place.queue.resume_kind(Measure::KIND).expect("an answer");
-        place.under_lock(&format!("SELECT FROM live WHERE id = {} FOR UPDATE", locked.get()), |release| {
-            place.wait_for_end(free);
-            place.wait_for_end(place.enqueue_parent());
-            assert_eq!(place.status(locked).0, JobStatus::Pending);
+    both(|fixture| {
+        fixture.queue.pause_kind(Measure::KIND).expect("an answer");
+        let [locked, free] = [fixture.enqueue_parent(), fixture.enqueue_parent()];
+        fixture.work();
+        fixture.queue.resume_kind(Measure::KIND).expect("an answer");
+        fixture.under_lock(&format!("SELECT FROM live WHERE id = {} FOR UPDATE", locked.get()), |release| {
+            fixture.wait_for_end(free);
+            fixture.wait_for_end(fixture.enqueue_parent());
+            assert_eq!(fixture.status(locked).0, JobStatus::Pending);
             release();
-            place.wait_for_end(locked);
+            fixture.wait_for_end(locked);
         });
     });
 }
@@ -77,14 +77,14 @@ fn a_locked_parent_holds_up_no_other_parent_and_resumes_after_the_lock() {
 #[test]
 fn locked_limits_and_schedules_hold_up_only_what_needs_them() {
     test_support::not_on_citus!("it takes a lock on the coordinator that the node doesn't see");
-    both(|place| {
-        let limited = place.queue.enqueue(Limited).expect("enqueued").id;
-        place.under_lock("LOCK limits, schedule, throughput, once IN SHARE MODE", |release| {
-            place.wait_for_end(place.enqueue_parent());
-            assert_eq!(place.status(limited).0, JobStatus::Pending, "its limit is not stored yet");
+    both(|fixture| {
+        let limited = fixture.queue.enqueue(Limited).expect("enqueued").id;
+        fixture.under_lock("LOCK limits, schedule, throughput, once IN SHARE MODE", |release| {
+            fixture.wait_for_end(fixture.enqueue_parent());
+            assert_eq!(fixture.status(limited).0, JobStatus::Pending, "its limit is not stored yet");
             release();
-            place.wait_for_end(limited);
-            until("the schedule", || place.queue.schedules().expect("an answer").len() == 1);
+            fixture.wait_for_end(limited);
+            until("the schedule", || fixture.queue.schedules().expect("an answer").len() == 1);
         });
     });
 }
@@ -92,25 +92,25 @@ fn locked_limits_and_schedules_hold_up_only_what_needs_them() {
 #[test]
 fn limits_that_fail_at_their_commit_hold_up_no_other_kind() {
     test_support::not_on_citus!("it changes rows in a way that only the node could");
-    both(|place| {
+    both(|fixture| {
         let fail = "CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'no'; END $$; \
                     CREATE CONSTRAINT TRIGGER fail AFTER INSERT ON limits INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION fail(); \
                     COMMIT";
-        place.under_lock(fail, |_| place.wait_for_end(place.enqueue_parent()));
+        fixture.under_lock(fail, |_| fixture.wait_for_end(fixture.enqueue_parent()));
     });
 }
 
 #[test]
 fn a_whole_page_of_locked_schedules_hides_no_other() {
     test_support::not_on_citus!("it changes rows in a way that only the node could");
-    both(|place| {
+    both(|fixture| {
         let every_second =
             |name: String| Schedule::every(name, Duration::from_secs(1)).expect("an interval").of(Limited);
-        (0..=100).for_each(|nth| place.queue.set_schedule(&every_second(format!("{nth:03}"))).expect("stored"));
+        (0..=100).for_each(|nth| fixture.queue.set_schedule(&every_second(format!("{nth:03}"))).expect("stored"));
         let lock = "UPDATE schedule SET next_at = now() - interval '1 minute' + name::int * interval '1 ms'; COMMIT; \
                     BEGIN; SELECT FROM schedule WHERE name < '100' FOR UPDATE";
-        place.under_lock(lock, |_| {
-            until("a job", || !place.queue.jobs(JobFilter::new()).expect("a page").jobs.is_empty())
+        fixture.under_lock(lock, |_| {
+            until("a job", || !fixture.queue.jobs(JobFilter::new()).expect("a page").jobs.is_empty())
         });
     });
 }

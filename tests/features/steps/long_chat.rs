@@ -174,7 +174,7 @@ impl Sender {
 }
 
 struct Scene {
-    place: Place,
+    fixture: Fixture,
     /// All sessions that touch the tables have this URL, so that the test can wait for their ends.
     url: String,
     /// As the test has last seen it.
@@ -184,31 +184,31 @@ struct Scene {
 
 impl Scene {
     fn new(front: Front) -> Self {
-        let place = Place::with_schema(front, SpareSchema::fresh());
-        place.value(
+        let fixture = Fixture::with_schema(front, SpareSchema::fresh());
+        fixture.value(
             "CREATE TABLE failed (message int PRIMARY KEY);
              CREATE TABLE reply (nth serial, message int, job bigint, round int, PRIMARY KEY (job, round))",
         );
-        let joint = if place.notes.url.contains('?') { '&' } else { '?' };
-        let url = format!("{}{joint}application_name={}", place.notes.url, place.schema.name());
-        let client = Mutex::new(place.session());
-        Self { place, url, replies: AtomicI32::new(0), client }
+        let joint = if fixture.notes.url.contains('?') { '&' } else { '?' };
+        let url = format!("{}{joint}application_name={}", fixture.notes.url, fixture.schema.name());
+        let client = Mutex::new(fixture.session());
+        Self { fixture, url, replies: AtomicI32::new(0), client }
     }
 
     fn desk(&self) -> Desk {
-        Desk::new(&self.url, self.place.schema.name(), DAY)
+        Desk::new(&self.url, self.fixture.schema.name(), DAY)
     }
 
     fn sender(&self) -> Sender {
         let database = self.desk().database();
-        match self.place.front {
+        match self.fixture.front {
             Front::Threads => Sender::Blocking(venturi::blocking::Queue::connect(&database).expect("a queue")),
             Front::Futures => Sender::Async(block_on(venturi::r#async::Queue::connect(&database)).expect("a queue")),
         }
     }
 
     fn process(&self) -> Process {
-        let orders = (&self.url, self.place.schema.name(), matches!(self.place.front, Front::Futures));
+        let orders = (&self.url, self.fixture.schema.name(), matches!(self.fixture.front, Front::Futures));
         let mut command = Command::new(std::env::current_exe().expect("this program"));
         command.args(["features::steps::long_chat::child_process", "--exact"]);
         command.env(VARIABLE, serde_json::to_string(&orders).expect("orders"));
@@ -224,7 +224,7 @@ impl Scene {
     }
 
     fn sessions(&self) -> String {
-        format!("pg_stat_activity WHERE application_name = '{}'", self.place.schema.name())
+        format!("pg_stat_activity WHERE application_name = '{}'", self.fixture.schema.name())
     }
 
     /// The rows that the server has read from venturi's tables. A session reports its counts when it ends.
@@ -232,7 +232,7 @@ impl Scene {
         until("the sessions have ended", || self.count(&self.sessions()) == 0);
         let sql = "SELECT sum(seq_tup_read + coalesce(idx_tup_fetch, 0)) FROM pg_stat_all_tables
                    WHERE schemaname = current_schema AND relname NOT IN ('reply', 'failed')";
-        self.place.value(sql).parse().expect("a number")
+        self.fixture.value(sql).parse().expect("a number")
     }
 
     /// Lets a worker answer these messages, and returns the rows that were read for that. It gets ten at a time, so that the number of
@@ -242,11 +242,11 @@ impl Scene {
         std::thread::scope(|scope| {
             let (sender, stop) = (self.sender(), StopOnDrop(CancellationToken::new()));
             let token = stop.0.clone();
-            scope.spawn(|| work(self.place.front, self.desk(), token));
+            scope.spawn(|| work(self.fixture.front, self.desk(), token));
             for first in messages.step_by(10) {
-                self.place.queue.pause_kind("chat").expect("an answer");
+                self.fixture.queue.pause_kind("chat").expect("an answer");
                 (first..first + 10).for_each(|message| assert!(sender.send(message)));
-                self.place.queue.resume_kind("chat").expect("an answer");
+                self.fixture.queue.resume_kind("chat").expect("an answer");
                 until("ten replies", || self.count("reply") == first + 10);
                 until("the chat waits", || self.count("live WHERE visible_at > now() + interval '1 hour'") == 1);
             }
@@ -302,7 +302,7 @@ impl Scene {
             self.count("live WHERE state = 2") == 0
         });
         // Other workers would remove the killed ones within minutes.
-        self.place.value("DELETE FROM declaration; DELETE FROM worker");
+        self.fixture.value("DELETE FROM declaration; DELETE FROM worker");
     }
 
     /// Lets the lease of a killed process expire now.
@@ -315,7 +315,7 @@ impl Scene {
              SELECT count(*)::int FROM lost"
         );
         if self.number(&expire) > 0 {
-            self.place.queue.recover_stale().expect("an answer");
+            self.fixture.queue.recover_stale().expect("an answer");
         }
     }
 }
@@ -375,7 +375,7 @@ mod repeats {
 fn a_chat_goes_on_after_its_worker_was_killed_during_the_commit_of_a_claim() {
     test_support::not_on_citus!("it puts a trigger on a table");
     let scene = Scene::new(Front::Futures);
-    let mut gate = scene.place.session();
+    let mut gate = scene.fixture.session();
     gate.batch_execute(
         "CREATE FUNCTION slow_commit() RETURNS trigger LANGUAGE plpgsql SET lock_timeout = 0
            AS 'BEGIN PERFORM pg_advisory_xact_lock_shared(TG_RELID::bigint); RETURN NULL; END';
@@ -384,7 +384,7 @@ fn a_chat_goes_on_after_its_worker_was_killed_during_the_commit_of_a_claim() {
          SELECT pg_advisory_lock('live'::regclass::bigint)",
     )
     .expect("a trigger");
-    scene.place.queue.enqueue(Submit::new(Chat).once_until_ended(KEY)).expect("an answer");
+    scene.fixture.queue.enqueue(Submit::new(Chat).once_until_ended(KEY)).expect("an answer");
     let worker = scene.process();
     until("the claim commits", || scene.count("pg_locks WHERE objid = 'live'::regclass AND NOT granted") == 1);
     drop(worker);

@@ -270,14 +270,14 @@ enum Front {
 }
 
 /// A queue of its own, and the notes of its handlers.
-struct Place {
+struct Fixture {
     front: Front,
     schema: SpareSchema,
     queue: venturi::blocking::Queue,
     notes: &'static Notes,
 }
 
-impl Place {
+impl Fixture {
     fn new(front: Front) -> Self {
         Self::with_schema(front, SpareSchema::new())
     }
@@ -286,12 +286,12 @@ impl Place {
         let url = cluster::shared_url().expect("a server");
         let queue = venturi::blocking::Queue::connect(&schema.database()).expect("a queue");
         let notes = Notes { notes: Mutex::default(), url, schema: schema.name().to_owned() };
-        let place = Self { front, schema, queue, notes: Box::leak(Box::new(notes)) };
-        place
+        let fixture = Self { front, schema, queue, notes: Box::leak(Box::new(notes)) };
+        fixture
             .client()
-            .batch_execute(&format!("CREATE TABLE {}.effect (id serial)", place.schema.name()))
+            .batch_execute(&format!("CREATE TABLE {}.effect (id serial)", fixture.schema.name()))
             .expect("a table");
-        place
+        fixture
     }
 
     fn client(&self) -> Client {
@@ -372,9 +372,9 @@ fn fronts() -> Vec<Front> {
 }
 
 /// Runs a test with both front-ends under `--full`, and otherwise with one.
-fn both(test: fn(&Place)) {
+fn both(test: fn(&Fixture)) {
     for front in fronts() {
-        test(&Place::new(front));
+        test(&Fixture::new(front));
     }
 }
 
@@ -384,17 +384,17 @@ fn names<const N: usize>(names: [&str; N]) -> [String; N] {
 
 #[test]
 fn a_step_that_has_succeeded_is_not_repeated() {
-    both(|place| {
+    both(|fixture| {
         let [a, b] = names(["a", "b"]);
-        let job = place.enqueue(&[Step(a), Step(b), Need("bank".to_owned())]);
-        assert_eq!(place.work(), FAILS);
-        place.notes.note("bank");
-        place.pass(DAY);
-        assert_eq!(place.work(), [JournalEvent::Completed]);
+        let job = fixture.enqueue(&[Step(a), Step(b), Need("bank".to_owned())]);
+        assert_eq!(fixture.work(), FAILS);
+        fixture.notes.note("bank");
+        fixture.pass(DAY);
+        assert_eq!(fixture.work(), [JournalEvent::Completed]);
         let once = ["a", "a returned 1", "b", "b returned 3"];
         let again = ["a returned 1", "b returned 3"];
-        assert_eq!(place.notes(), [&once[..], &again, &again, &["bank"], &again].concat());
-        let journal = place.queue.journal(job, None).expect("an answer").entries;
+        assert_eq!(fixture.notes(), [&once[..], &again, &again, &["bank"], &again].concat());
+        let journal = fixture.queue.journal(job, None).expect("an answer").entries;
         let steps: Vec<_> = journal.iter().filter(|it| it.event == JournalEvent::Step).collect();
         let results: Vec<_> =
             steps.iter().map(|it| (it.note.as_deref(), it.attachment::<i32>().expect("a number"))).collect();
@@ -404,27 +404,27 @@ fn a_step_that_has_succeeded_is_not_repeated() {
 
 #[test]
 fn steps_that_fill_several_pages_are_not_repeated_after_waits() {
-    both(|place| {
+    both(|fixture| {
         let [a, b, charge, nap, never, doze] = names(["a", "b", "charge", "nap", "never", "doze"]);
-        place.enqueue(&[Bulky(a), Bulky(b), Step(charge), Sleep(nap), Signal(never), Sleep(doze)]);
+        fixture.enqueue(&[Bulky(a), Bulky(b), Step(charge), Sleep(nap), Signal(never), Sleep(doze)]);
         for end in [JournalEvent::Paused, JournalEvent::Paused, JournalEvent::Paused, JournalEvent::Completed] {
-            assert_eq!(place.work(), [end]);
-            let done: Vec<_> = place.notes().into_iter().filter(|note| !note.contains(' ')).collect();
+            assert_eq!(fixture.work(), [end]);
+            let done: Vec<_> = fixture.notes().into_iter().filter(|note| !note.contains(' ')).collect();
             assert_eq!(done, ["a", "b", "charge"]);
-            place.pass(DAY);
+            fixture.pass(DAY);
         }
     });
 }
 
 #[test]
 fn a_step_in_a_transaction_is_stored_with_its_effect_or_not_at_all() {
-    both(|place| {
+    both(|fixture| {
         let [a, b] = names(["a", "b"]);
-        place.enqueue(&[StepIn(a, true), StepIn(b, false)]);
-        assert_eq!(place.work(), [JournalEvent::Retried, JournalEvent::Completed]);
+        fixture.enqueue(&[StepIn(a, true), StepIn(b, false)]);
+        assert_eq!(fixture.work(), [JournalEvent::Retried, JournalEvent::Completed]);
         let effects = || -> i64 {
-            let count = format!("SELECT count(*) FROM {}.effect", place.schema.name());
-            place.client().query_one(&count, &[]).expect("a count").get(0)
+            let count = format!("SELECT count(*) FROM {}.effect", fixture.schema.name());
+            fixture.client().query_one(&count, &[]).expect("a count").get(0)
         };
         assert_eq!(effects(), 2, "the second one was rolled back at first");
     });
@@ -432,48 +432,48 @@ fn a_step_in_a_transaction_is_stored_with_its_effect_or_not_at_all() {
 
 #[test]
 fn a_job_that_sleeps_goes_on_with_the_carry_that_it_had() {
-    both(|place| {
+    both(|fixture| {
         let [a, nap] = names(["a", "nap"]);
-        let job = place.enqueue(&[Count, Step(a), Sleep(nap), Count]);
-        assert_eq!(place.work(), [JournalEvent::Paused]);
-        assert_eq!(place.status(job), (JobStatus::Pending, "sleeps: nap".to_owned()));
-        assert_eq!(place.work(), []);
-        place.pass(DAY);
-        assert_eq!(place.work(), [JournalEvent::Completed]);
-        assert_eq!(place.status(job), (JobStatus::Completed, "carry 2".to_owned()));
-        assert_eq!(place.notes(), ["a", "a returned 1", "a returned 1"]);
+        let job = fixture.enqueue(&[Count, Step(a), Sleep(nap), Count]);
+        assert_eq!(fixture.work(), [JournalEvent::Paused]);
+        assert_eq!(fixture.status(job), (JobStatus::Pending, "sleeps: nap".to_owned()));
+        assert_eq!(fixture.work(), []);
+        fixture.pass(DAY);
+        assert_eq!(fixture.work(), [JournalEvent::Completed]);
+        assert_eq!(fixture.status(job), (JobStatus::Completed, "carry 2".to_owned()));
+        assert_eq!(fixture.notes(), ["a", "a returned 1", "a returned 1"]);
     });
 }
 
 #[test]
 fn the_first_signal_counts_whenever_it_comes() {
-    both(|place| {
+    both(|fixture| {
         let [early, late] = names(["early", "late"]);
-        let job = place.enqueue(&[Signal(early), Step("step".to_owned()), Signal(late)]);
-        place.signal(job, "step", 0);
-        assert_eq!(place.signal(job, "early", 1), SignalOutcome::Sent, "the job has not started yet");
-        assert_eq!(place.signal(job, "early", 2), SignalOutcome::NotNeeded);
-        assert_eq!(place.work(), [JournalEvent::Paused]);
-        assert_eq!(place.status(job).1, "waits for signal: late");
-        assert_eq!(place.signal(job, "late", 3), SignalOutcome::Sent);
-        assert_eq!(place.work(), [JournalEvent::Completed], "it is ready at once");
+        let job = fixture.enqueue(&[Signal(early), Step("step".to_owned()), Signal(late)]);
+        fixture.signal(job, "step", 0);
+        assert_eq!(fixture.signal(job, "early", 1), SignalOutcome::Sent, "the job has not started yet");
+        assert_eq!(fixture.signal(job, "early", 2), SignalOutcome::NotNeeded);
+        assert_eq!(fixture.work(), [JournalEvent::Paused]);
+        assert_eq!(fixture.status(job).1, "waits for signal: late");
+        assert_eq!(fixture.signal(job, "late", 3), SignalOutcome::Sent);
+        assert_eq!(fixture.work(), [JournalEvent::Completed], "it is ready at once");
         let first = ["early: Some(1)", "step", "step returned 2"];
-        assert_eq!(place.notes(), [&first[..], &["early: Some(1)", "step returned 2", "late: Some(3)"]].concat());
-        assert_eq!(place.signal(job, "late", 4), SignalOutcome::AlreadyFinished);
-        assert_eq!(place.signal(JobId::from(99_999), "late", 4), SignalOutcome::NotFound);
+        assert_eq!(fixture.notes(), [&first[..], &["early: Some(1)", "step returned 2", "late: Some(3)"]].concat());
+        assert_eq!(fixture.signal(job, "late", 4), SignalOutcome::AlreadyFinished);
+        assert_eq!(fixture.signal(JobId::from(99_999), "late", 4), SignalOutcome::NotFound);
     });
 }
 
 #[test]
 fn a_signal_of_another_type_is_refused_and_can_be_sent_again() {
-    both(|place| {
-        let job = place.enqueue(&[Signal("yes".to_owned())]);
-        assert_eq!(place.signal(job, "yes", "of course"), SignalOutcome::Sent);
-        assert_eq!(place.work(), [JournalEvent::Retried, JournalEvent::Paused], "it waits for another one");
-        assert_eq!(place.signal(job, "yes", 1), SignalOutcome::Sent);
-        assert_eq!(place.work(), [JournalEvent::Completed]);
-        assert_eq!(place.notes(), ["yes: Some(1)"]);
-        let journal = place.queue.journal(job, None).expect("an answer").entries;
+    both(|fixture| {
+        let job = fixture.enqueue(&[Signal("yes".to_owned())]);
+        assert_eq!(fixture.signal(job, "yes", "of course"), SignalOutcome::Sent);
+        assert_eq!(fixture.work(), [JournalEvent::Retried, JournalEvent::Paused], "it waits for another one");
+        assert_eq!(fixture.signal(job, "yes", 1), SignalOutcome::Sent);
+        assert_eq!(fixture.work(), [JournalEvent::Completed]);
+        assert_eq!(fixture.notes(), ["yes: Some(1)"]);
+        let journal = fixture.queue.journal(job, None).expect("an answer").entries;
         let failure = journal.iter().find(|it| it.event == JournalEvent::Retried).and_then(|it| it.note.clone());
         assert!(failure.expect("an error").starts_with("cannot read the signal \"yes\", so send another one: "));
         let signals = journal.iter().filter(|it| it.event == JournalEvent::Signal);
@@ -484,144 +484,151 @@ fn a_signal_of_another_type_is_refused_and_can_be_sent_again() {
 
 #[test]
 fn a_signal_that_comes_too_late_changes_nothing() {
-    both(|place| {
-        let job = place.enqueue(&[Signal("yes".to_owned()), Need("bank".to_owned())]);
-        assert_eq!(place.work(), [JournalEvent::Paused]);
-        place.pass(Duration::from_secs(3_600));
-        assert_eq!(place.work(), [], "no run is made meanwhile");
-        place.pass(DAY);
-        assert_eq!(place.work(), FAILS);
-        assert_eq!(place.signal(job, "yes", 1), SignalOutcome::NotNeeded);
-        place.notes.note("bank");
-        place.pass(DAY);
-        assert_eq!(place.work(), [JournalEvent::Completed]);
-        assert_eq!(place.notes(), ["yes: None", "yes: None", "yes: None", "bank", "yes: None"]);
+    both(|fixture| {
+        let job = fixture.enqueue(&[Signal("yes".to_owned()), Need("bank".to_owned())]);
+        assert_eq!(fixture.work(), [JournalEvent::Paused]);
+        fixture.pass(Duration::from_secs(3_600));
+        assert_eq!(fixture.work(), [], "no run is made meanwhile");
+        fixture.pass(DAY);
+        assert_eq!(fixture.work(), FAILS);
+        assert_eq!(fixture.signal(job, "yes", 1), SignalOutcome::NotNeeded);
+        fixture.notes.note("bank");
+        fixture.pass(DAY);
+        assert_eq!(fixture.work(), [JournalEvent::Completed]);
+        assert_eq!(fixture.notes(), ["yes: None", "yes: None", "yes: None", "bank", "yes: None"]);
     });
 }
 
 #[test]
 fn a_dead_job_goes_on_at_the_step_that_failed_and_a_completed_one_begins_again() {
-    both(|place| {
+    both(|fixture| {
         let [a, nap] = names(["a", "nap"]);
-        let job = place.enqueue(&[Step(a), Sleep(nap), Large]);
-        assert_eq!(place.work(), [JournalEvent::Paused]);
-        place.pass(DAY);
-        assert_eq!(place.work(), [JournalEvent::Dead]);
-        let (status, note) = place.status(job);
+        let job = fixture.enqueue(&[Step(a), Sleep(nap), Large]);
+        assert_eq!(fixture.work(), [JournalEvent::Paused]);
+        fixture.pass(DAY);
+        assert_eq!(fixture.work(), [JournalEvent::Dead]);
+        let (status, note) = fixture.status(job);
         assert!(status == JobStatus::Dead && note.contains("2000002 bytes"), "{note}");
-        assert_eq!(place.queue.requeue(job).expect("an answer"), RequeueOutcome::Requeued);
-        assert_eq!(place.work(), [JournalEvent::Dead]);
-        assert_eq!(place.notes(), ["a", "a returned 1", "a returned 1", "a returned 1"]);
+        assert_eq!(fixture.queue.requeue(job).expect("an answer"), RequeueOutcome::Requeued);
+        assert_eq!(fixture.work(), [JournalEvent::Dead]);
+        assert_eq!(fixture.notes(), ["a", "a returned 1", "a returned 1", "a returned 1"]);
 
         let [b, nap] = names(["b", "nap"]);
-        let job = place.enqueue(&[Step(b), Sleep(nap)]);
-        assert_eq!(place.work(), [JournalEvent::Paused]);
-        place.pass(DAY);
-        assert_eq!(place.work(), [JournalEvent::Completed]);
-        assert_eq!(place.queue.requeue(job).expect("an answer"), RequeueOutcome::Requeued);
-        assert_eq!(place.work(), [JournalEvent::Paused], "it sleeps again");
-        assert_eq!(place.notes().iter().filter(|note| *note == "b").count(), 2);
+        let job = fixture.enqueue(&[Step(b), Sleep(nap)]);
+        assert_eq!(fixture.work(), [JournalEvent::Paused]);
+        fixture.pass(DAY);
+        assert_eq!(fixture.work(), [JournalEvent::Completed]);
+        assert_eq!(fixture.queue.requeue(job).expect("an answer"), RequeueOutcome::Requeued);
+        assert_eq!(fixture.work(), [JournalEvent::Paused], "it sleeps again");
+        assert_eq!(fixture.notes().iter().filter(|note| *note == "b").count(), 2);
     });
 }
 
 #[test]
 fn a_name_that_is_used_twice_ends_the_job_before_the_work_is_done() {
-    both(|place| {
+    both(|fixture| {
         let [a, b] = names(["a", "a"]);
         for acts in [[Step(a), Step(b)], [Step("b".to_owned()), Step(String::new())]] {
-            let job = place.enqueue(&acts);
-            assert_eq!(place.work(), [JournalEvent::Dead]);
-            let error = place.status(job).1;
+            let job = fixture.enqueue(&acts);
+            assert_eq!(fixture.work(), [JournalEvent::Dead]);
+            let error = fixture.status(job).1;
             assert!(error.contains("a name of its own") || error.contains("choose another"), "{error}");
         }
-        assert_eq!(place.notes(), ["a", "a returned 1", "b", "b returned 3"]);
+        assert_eq!(fixture.notes(), ["a", "a returned 1", "b", "b returned 3"]);
     });
 }
 
 #[test]
 fn a_parent_goes_on_with_the_results_of_its_children_and_one_slot_is_enough() {
-    both(|place| {
-        let job = place.enqueue(&[Children(names(["x", "", "xyz"]).to_vec())]);
+    both(|fixture| {
+        let job = fixture.enqueue(&[Children(names(["x", "", "xyz"]).to_vec())]);
         use JournalEvent::{Completed, Dead, Paused};
-        assert_eq!(place.work(), [Paused, Completed, Dead, Completed, Completed]);
-        assert_eq!(place.notes(), ["completed Some(1), dead None, completed Some(3)"]);
-        assert_eq!(place.queue.requeue(job).expect("an answer"), RequeueOutcome::Requeued);
-        assert_eq!(place.work(), [Paused, Completed, Dead, Completed, Completed], "it begins again, with new children");
+        assert_eq!(fixture.work(), [Paused, Completed, Dead, Completed, Completed]);
+        assert_eq!(fixture.notes(), ["completed Some(1), dead None, completed Some(3)"]);
+        assert_eq!(fixture.queue.requeue(job).expect("an answer"), RequeueOutcome::Requeued);
+        assert_eq!(
+            fixture.work(),
+            [Paused, Completed, Dead, Completed, Completed],
+            "it begins again, with new children"
+        );
     });
 }
 
 #[test]
 fn a_parent_without_children_goes_on_at_once() {
-    both(|place| {
-        place.enqueue(&[Children(Vec::new())]);
-        assert_eq!(place.work(), [JournalEvent::Completed]);
-        assert_eq!(place.notes(), [""]);
+    both(|fixture| {
+        fixture.enqueue(&[Children(Vec::new())]);
+        assert_eq!(fixture.work(), [JournalEvent::Completed]);
+        assert_eq!(fixture.notes(), [""]);
     });
 }
 
 #[test]
 fn a_cancelled_parent_takes_its_children_along() {
-    both(|place| {
-        let job = place.enqueue(&[Children(names(["x", "xy"]).to_vec())]);
-        place.queue.pause_kind(Measure::KIND).expect("an answer");
-        assert_eq!(place.work(), [JournalEvent::Paused]);
-        assert_eq!(place.queue.cancel(job).expect("an answer"), CancelOutcome::Cancelled);
-        let cancelled = place.queue.jobs(JobFilter::new().status(JobStatus::Cancelled)).expect("an answer").jobs;
+    both(|fixture| {
+        let job = fixture.enqueue(&[Children(names(["x", "xy"]).to_vec())]);
+        fixture.queue.pause_kind(Measure::KIND).expect("an answer");
+        assert_eq!(fixture.work(), [JournalEvent::Paused]);
+        assert_eq!(fixture.queue.cancel(job).expect("an answer"), CancelOutcome::Cancelled);
+        let cancelled = fixture.queue.jobs(JobFilter::new().status(JobStatus::Cancelled)).expect("an answer").jobs;
         assert_eq!(cancelled.len(), 3);
     });
 }
 
 #[test]
 fn a_parent_goes_on_when_the_last_child_is_cancelled() {
-    both(|place| {
-        let parent = place.enqueue(&[Children(names(["x"]).to_vec())]);
-        place.queue.pause_kind(Measure::KIND).expect("an answer");
-        assert_eq!(place.work(), [JournalEvent::Paused]);
-        let child = place.queue.jobs(JobFilter::new().kind(Measure::KIND)).expect("an answer").jobs.remove(0).id;
-        assert_eq!(place.queue.cancel(child).expect("an answer"), CancelOutcome::Cancelled);
-        assert_eq!(place.work(), [JournalEvent::Completed], "it is ready at once");
-        assert_eq!((place.notes(), place.status(parent).0), (vec!["cancelled None".to_owned()], JobStatus::Completed));
+    both(|fixture| {
+        let parent = fixture.enqueue(&[Children(names(["x"]).to_vec())]);
+        fixture.queue.pause_kind(Measure::KIND).expect("an answer");
+        assert_eq!(fixture.work(), [JournalEvent::Paused]);
+        let child = fixture.queue.jobs(JobFilter::new().kind(Measure::KIND)).expect("an answer").jobs.remove(0).id;
+        assert_eq!(fixture.queue.cancel(child).expect("an answer"), CancelOutcome::Cancelled);
+        assert_eq!(fixture.work(), [JournalEvent::Completed], "it is ready at once");
+        assert_eq!(
+            (fixture.notes(), fixture.status(parent).0),
+            (vec!["cancelled None".to_owned()], JobStatus::Completed)
+        );
     });
 }
 
 #[test]
 fn results_of_children_stay_until_their_parent_has_ended() {
-    both(|place| {
-        let job = place.enqueue(&[Children(names(["x", "xy"]).to_vec()), Need("bank".to_owned())]);
-        place.work();
-        place.pass(DAY);
+    both(|fixture| {
+        let job = fixture.enqueue(&[Children(names(["x", "xy"]).to_vec()), Need("bank".to_owned())]);
+        fixture.work();
+        fixture.pass(DAY);
         let all = || Cleanup::new().completed(Duration::ZERO).dead(Duration::ZERO);
-        assert_eq!(place.queue.cleanup(all()).expect("an answer").total(), 0);
-        assert_eq!(place.queue.cleanup(all().kind(Measure::KIND)).expect("an answer").total(), 0);
-        place.notes.note("bank");
-        assert_eq!(place.work(), [JournalEvent::Completed]);
-        assert_eq!(place.status(job).0, JobStatus::Completed);
-        assert_eq!(place.queue.cleanup(all()).expect("an answer").total(), 3);
+        assert_eq!(fixture.queue.cleanup(all()).expect("an answer").total(), 0);
+        assert_eq!(fixture.queue.cleanup(all().kind(Measure::KIND)).expect("an answer").total(), 0);
+        fixture.notes.note("bank");
+        assert_eq!(fixture.work(), [JournalEvent::Completed]);
+        assert_eq!(fixture.status(job).0, JobStatus::Completed);
+        assert_eq!(fixture.queue.cleanup(all()).expect("an answer").total(), 3);
     });
 }
 
 #[test]
 fn a_dead_child_can_cancel_the_others() {
-    both(|place| {
-        place.enqueue(&[ChildrenOrCancel(names(["x", "", "xyz", "xyzz"]).to_vec())]);
+    both(|fixture| {
+        fixture.enqueue(&[ChildrenOrCancel(names(["x", "", "xyz", "xyzz"]).to_vec())]);
         use JournalEvent::{Completed, Dead, Paused};
         // The next child starts before the parent is woken.
-        assert_eq!(place.work(), [Paused, Completed, Dead, Completed, Paused, Completed]);
-        assert_eq!(place.notes(), ["completed Some(1), dead None, completed Some(3), cancelled None"]);
+        assert_eq!(fixture.work(), [Paused, Completed, Dead, Completed, Paused, Completed]);
+        assert_eq!(fixture.notes(), ["completed Some(1), dead None, completed Some(3), cancelled None"]);
     });
 }
 
 #[test]
 fn a_step_in_a_transaction_that_holds_the_only_connection_of_a_pooler_is_done_once() {
     test_support::not_on_citus!("its pooler leads to another server");
-    both(|place| {
+    both(|fixture| {
         let Some(pooler) = crate::suite::pooling::Pooler::start("default_pool_size = 1") else { return };
-        let notes = Notes { notes: Mutex::default(), url: pooler.url(), schema: place.schema.name().to_owned() };
+        let notes = Notes { notes: Mutex::default(), url: pooler.url(), schema: fixture.schema.name().to_owned() };
         let database = Database::new(&notes.url).and_then(|it| it.schema(&notes.schema)).expect("a DSN").pooled(true);
         // The second run has to read that the first step is stored.
-        let job = place.enqueue(&[StepIn("first".into(), true), StepIn("second".into(), false)]);
-        place.work_with(database, Box::leak(Box::new(notes)));
-        let effects = place.client().query(&format!("TABLE {}.effect", place.schema.name()), &[]).expect("rows");
-        assert_eq!((place.status(job).0, effects.len()), (JobStatus::Completed, 2));
+        let job = fixture.enqueue(&[StepIn("first".into(), true), StepIn("second".into(), false)]);
+        fixture.work_with(database, Box::leak(Box::new(notes)));
+        let effects = fixture.client().query(&format!("TABLE {}.effect", fixture.schema.name()), &[]).expect("rows");
+        assert_eq!((fixture.status(job).0, effects.len()), (JobStatus::Completed, 2));
     });
 }

@@ -8,14 +8,14 @@ use super::*;
 
 #[test]
 fn the_first_run_gets_the_values_that_each_replay_gets() {
-    both(|place| {
+    both(|fixture| {
         let float = 0.07 * 1.19;
-        place.start(&[Op::Values(float), Op::Nap(Duration::ZERO)]);
-        assert_eq!(place.work(), [Paused, Completed]);
-        assert_eq!(place.take_notes(), vec![format!("{:x} true None", float.to_bits()); 2]);
-        let job = place.start(&[Op::NotANumber, step("next")]);
-        assert_eq!((place.work(), place.take_notes()), (vec![Dead], vec![]));
-        assert!(place.status(job).1.contains("JSON has no NaN"), "{:?}", place.status(job));
+        fixture.start(&[Op::Values(float), Op::Nap(Duration::ZERO)]);
+        assert_eq!(fixture.work(), [Paused, Completed]);
+        assert_eq!(fixture.take_notes(), vec![format!("{:x} true None", float.to_bits()); 2]);
+        let job = fixture.start(&[Op::NotANumber, step("next")]);
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Dead], vec![]));
+        assert!(fixture.status(job).1.contains("JSON has no NaN"), "{:?}", fixture.status(job));
     });
 }
 
@@ -51,7 +51,7 @@ fn assert_not_finite<T>(result: Result<T, venturi::Error>) {
 
 #[test]
 fn a_float_that_json_lacks_is_an_error_at_once() {
-    let Place { queue, schema, .. } = &Place::new(Front::Threads);
+    let Fixture { queue, schema, .. } = &Fixture::new(Front::Threads);
     let keyed = |ratio, in_carry| Submit::new(Ratio(Some(ratio), in_carry)).dedup_key("key");
     assert_not_finite(queue.enqueue(keyed(f64::NAN, false)));
     assert_not_finite(queue.enqueue_many([Ratio(Some(f64::NEG_INFINITY), false)]));
@@ -67,12 +67,12 @@ fn a_float_that_json_lacks_is_an_error_at_once() {
 
 #[test]
 fn a_step_that_was_not_committed_fails_the_run_before_anything_follows() {
-    both(|place| {
+    both(|fixture| {
         for next in [vec![], vec![step("next")], vec![Op::CompleteIn]] {
-            let job = place.start(&[&[Op::Forget], &*next].concat());
-            assert_eq!(place.work(), [Retried, Completed], "{next:?}");
-            assert_eq!(place.take_notes().get(..2).expect("two notes"), ["effect", "effect"]);
-            let journal = place.queue.journal(job, None).expect("an answer").entries;
+            let job = fixture.start(&[&[Op::Forget], &*next].concat());
+            assert_eq!(fixture.work(), [Retried, Completed], "{next:?}");
+            assert_eq!(fixture.take_notes().get(..2).expect("two notes"), ["effect", "effect"]);
+            let journal = fixture.queue.journal(job, None).expect("an answer").entries;
             assert!(journal.iter().any(|it| it.note.as_deref().is_some_and(|it| it.contains("was not committed"))));
         }
     });
@@ -80,44 +80,44 @@ fn a_step_that_was_not_committed_fails_the_run_before_anything_follows() {
 
 #[test]
 fn attempts_are_no_failures_of_the_job_and_the_last_error_stays_after_an_undo() {
-    both(|place| {
-        let job = place.start(&[Op::Book(4, false), step("undo"), Op::DieUntil("open".to_owned())]);
-        assert_eq!((place.work(), place.take_notes().len()), (vec![Paused; 3], 3), "two retries come at once");
-        assert_eq!(place.job(job).failure_count, 0);
-        assert_eq!(place.queue.run_now_all(JobFilter::new()).expect("an answer").ready, 1);
-        assert_eq!(place.work(), [Dead]);
-        assert_eq!(place.take_notes(), ["attempt", "4: sold out at note 1", "undo"]);
-        place.notes.note("open");
-        place.queue.requeue(job).expect("an answer");
-        assert_eq!(place.work(), [Completed]);
-        assert_eq!(place.take_notes(), ["open", "4: sold out at note 1"]);
+    both(|fixture| {
+        let job = fixture.start(&[Op::Book(4, false), step("undo"), Op::DieUntil("open".to_owned())]);
+        assert_eq!((fixture.work(), fixture.take_notes().len()), (vec![Paused; 3], 3), "two retries come at once");
+        assert_eq!(fixture.job(job).failure_count, 0);
+        assert_eq!(fixture.queue.run_now_all(JobFilter::new()).expect("an answer").ready, 1);
+        assert_eq!(fixture.work(), [Dead]);
+        assert_eq!(fixture.take_notes(), ["attempt", "4: sold out at note 1", "undo"]);
+        fixture.notes.note("open");
+        fixture.queue.requeue(job).expect("an answer");
+        assert_eq!(fixture.work(), [Completed]);
+        assert_eq!(fixture.take_notes(), ["open", "4: sold out at note 1"]);
     });
 }
 
 #[test]
 fn a_permanent_error_is_the_last_attempt_and_a_requeue_gives_new_ones_before_an_undo() {
-    both(|place| {
-        let job = place.start(&[Op::Book(4, true), Op::DieUntil("open".to_owned())]);
-        assert_eq!(place.work(), [Dead]);
-        assert_eq!(place.take_notes(), ["attempt", "1: sold out at note 1"]);
-        place.notes.note("open");
-        place.queue.requeue(job).expect("an answer");
-        assert_eq!(place.work(), [Completed]);
-        assert_eq!(place.take_notes(), ["open", "attempt", "booked"]);
+    both(|fixture| {
+        let job = fixture.start(&[Op::Book(4, true), Op::DieUntil("open".to_owned())]);
+        assert_eq!(fixture.work(), [Dead]);
+        assert_eq!(fixture.take_notes(), ["attempt", "1: sold out at note 1"]);
+        fixture.notes.note("open");
+        fixture.queue.requeue(job).expect("an answer");
+        assert_eq!(fixture.work(), [Completed]);
+        assert_eq!(fixture.take_notes(), ["open", "attempt", "booked"]);
     });
 }
 
 #[test]
 fn a_full_journal_ends_the_job_before_the_next_work() {
     test_support::not_on_citus!("it expects that IDs begin with 1");
-    let place = Place::new(Front::Threads);
-    let job = place.start(&[Op::Nap(DAY), Op::Fill(1), step("one too many")]);
-    place.work();
-    place.pass(DAY);
+    let fixture = Fixture::new(Front::Threads);
+    let job = fixture.start(&[Op::Nap(DAY), Op::Fill(1), step("one too many")]);
+    fixture.work();
+    fixture.pass(DAY);
     let fill = format!("INSERT INTO journal (job_id, run_no, event, note, attachment) SELECT {job}, 1, 13, n, '1'");
     // The run adds its step, and one entry which says that it has not come to these.
-    place.value(&format!("{fill} FROM generate_series(1, 99998) n"));
-    assert_eq!((place.work(), place.take_notes()), (vec![Dead], vec![]));
-    let note = place.status(job).1;
+    fixture.value(&format!("{fill} FROM generate_series(1, 99998) n"));
+    assert_eq!((fixture.work(), fixture.take_notes()), (vec![Dead], vec![]));
+    let note = fixture.status(job).1;
     assert!(note.contains("no capacity for the step \"one too many\": it has 100001 steps"), "{note}");
 }

@@ -11,7 +11,7 @@ fn numbers(range: std::ops::RangeInclusive<i32>) -> Vec<String> {
     range.map(|number| number.to_string()).collect()
 }
 
-impl Place {
+impl Fixture {
     fn unread(&self, job: JobId) -> Vec<String> {
         let signals = self.queue.unread_signals(job).expect("an answer");
         signals.iter().map(|it| format!("{} {}", it.name, it.value::<serde_json::Value>().expect("JSON"))).collect()
@@ -20,113 +20,113 @@ impl Place {
 
 #[test]
 fn each_signal_of_a_series_comes_once_and_in_order_and_an_id_makes_a_repetition_harmless() {
-    both(|place| {
-        let job = place.start(&[Op::Chat]);
-        assert_eq!(place.push(job, "message", 1, Some("a")), SignalOutcome::Sent);
-        assert_eq!(place.push(job, "message", 2, None), SignalOutcome::Sent);
-        assert_eq!((place.work(), place.take_notes()), (vec![Paused], numbers(1..=2)));
-        assert_eq!(place.job(job).awaited_signal(), Some("message"));
-        assert_eq!(place.push(job, "message", 1, Some("a")), SignalOutcome::NotNeeded);
-        assert_eq!(place.work(), []);
-        assert_eq!(place.value(&format!("SELECT push_signal({job}, 'message', '3', id => 'b')")), "sent");
-        assert_eq!(place.value(&format!("SELECT push_signal({job}, 'message', '3', 'b')")), "not needed");
-        assert_eq!((place.work(), place.take_notes()), (vec![Paused], numbers(3..=3)));
-        place.pass(2 * DAY);
-        assert_eq!((place.work(), place.take_notes()), (vec![Completed], vec![]));
+    both(|fixture| {
+        let job = fixture.start(&[Op::Chat]);
+        assert_eq!(fixture.push(job, "message", 1, Some("a")), SignalOutcome::Sent);
+        assert_eq!(fixture.push(job, "message", 2, None), SignalOutcome::Sent);
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Paused], numbers(1..=2)));
+        assert_eq!(fixture.job(job).awaited_signal(), Some("message"));
+        assert_eq!(fixture.push(job, "message", 1, Some("a")), SignalOutcome::NotNeeded);
+        assert_eq!(fixture.work(), []);
+        assert_eq!(fixture.value(&format!("SELECT push_signal({job}, 'message', '3', id => 'b')")), "sent");
+        assert_eq!(fixture.value(&format!("SELECT push_signal({job}, 'message', '3', 'b')")), "not needed");
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Paused], numbers(3..=3)));
+        fixture.pass(2 * DAY);
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Completed], vec![]));
     });
 }
 
 #[test]
 fn a_loop_over_first_of_gets_each_pushed_payment() {
-    both(|place| {
+    both(|fixture| {
         let task = Submit::new(Flow(vec![Op::Collect(126)])).once("order-7", DAY);
-        place.queue.enqueue(task).expect("enqueued");
+        fixture.queue.enqueue(task).expect("enqueued");
         for end in [Paused, Paused, Completed] {
-            assert_eq!(place.value("SELECT push_signal_key('flow', 'order-7', 'paid', '42')"), "sent");
-            assert_eq!((place.work(), place.take_notes()), (vec![end], vec!["book 42".to_owned()]));
+            assert_eq!(fixture.value("SELECT push_signal_key('flow', 'order-7', 'paid', '42')"), "sent");
+            assert_eq!((fixture.work(), fixture.take_notes()), (vec![end], vec!["book 42".to_owned()]));
         }
     });
 }
 
 #[test]
 fn a_signal_after_a_timeout_stays_for_the_next_wait() {
-    both(|place| {
+    both(|fixture| {
         for first in [message("first"), Op::Await("message".to_owned())] {
-            let job = place.start(&[first, message("second"), message("third")]);
-            place.work();
-            place.pass(2 * DAY);
-            place.push(job, "message", 1, None);
-            assert_eq!((place.work(), place.take_notes()), (vec![Paused], names(["None", "Some(1)"]).to_vec()));
-            place.push(job, "message", 2, None);
-            assert_eq!(place.work(), [Completed]);
-            assert_eq!(place.take_notes(), ["None", "Some(1)", "Some(2)"]);
+            let job = fixture.start(&[first, message("second"), message("third")]);
+            fixture.work();
+            fixture.pass(2 * DAY);
+            fixture.push(job, "message", 1, None);
+            assert_eq!((fixture.work(), fixture.take_notes()), (vec![Paused], names(["None", "Some(1)"]).to_vec()));
+            fixture.push(job, "message", 2, None);
+            assert_eq!(fixture.work(), [Completed]);
+            assert_eq!(fixture.take_notes(), ["None", "Some(1)", "Some(2)"]);
         }
     });
 }
 
 #[test]
 fn a_wait_in_a_stored_step_does_not_shift_the_later_ones() {
-    both(|place| {
-        let job = place.start(&[Op::NestedMessage, message("second"), Op::Await("message".to_owned())]);
+    both(|fixture| {
+        let job = fixture.start(&[Op::NestedMessage, message("second"), Op::Await("message".to_owned())]);
         for message in 1..=3 {
-            place.push(job, "message", message, None);
-            place.work();
+            fixture.push(job, "message", message, None);
+            fixture.work();
         }
-        assert_eq!(place.take_notes()[3..], ["Some(1)", "Some(2)", "Some(3)"]);
+        assert_eq!(fixture.take_notes()[3..], ["Some(1)", "Some(2)", "Some(3)"]);
     });
 }
 
 #[test]
 fn no_message_is_answered_twice_after_an_earlier_wait_is_removed() {
-    both(|place| {
-        let job = place.start(&[message("greeting"), Op::Chat]);
+    both(|fixture| {
+        let job = fixture.start(&[message("greeting"), Op::Chat]);
         for message in 1..=2 {
-            place.push(job, "message", message, None);
+            fixture.push(job, "message", message, None);
         }
-        assert_eq!((place.work(), place.take_notes()), (vec![Paused], names(["Some(1)", "2"]).to_vec()));
-        place.deploy(job, &[Op::Chat]);
-        place.push(job, "message", 3, None);
-        assert_eq!((place.work(), place.take_notes()), (vec![Paused], numbers(3..=3)));
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Paused], names(["Some(1)", "2"]).to_vec()));
+        fixture.deploy(job, &[Op::Chat]);
+        fixture.push(job, "message", 3, None);
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Paused], numbers(3..=3)));
     });
 }
 
 #[test]
-fn a_pushed_signal_that_cannot_be_read_keeps_its_place() {
-    both(|place| {
-        let job = place.start(&[Op::Chat]);
-        place.push(job, "message", "one", None);
-        place.push(job, "message", 2, None);
-        assert_eq!((place.work(), place.take_notes()), (vec![Retried; 3], vec![]));
-        assert_eq!(place.unread(job), ["message \"one\"", "message 2"]);
+fn a_pushed_signal_that_cannot_be_read_keeps_its_position() {
+    both(|fixture| {
+        let job = fixture.start(&[Op::Chat]);
+        fixture.push(job, "message", "one", None);
+        fixture.push(job, "message", 2, None);
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Retried; 3], vec![]));
+        assert_eq!(fixture.unread(job), ["message \"one\"", "message 2"]);
     });
 }
 
 #[test]
 fn a_job_that_has_ended_shows_its_unread_signals() {
-    both(|place| {
-        let job = place.start(&[Op::Await("yes".to_owned()), Op::Chat]);
+    both(|fixture| {
+        let job = fixture.start(&[Op::Await("yes".to_owned()), Op::Chat]);
         for value in [1, 2] {
-            place.signal(job, "yes", value);
+            fixture.signal(job, "yes", value);
         }
-        place.signal(job, "yse", 3);
+        fixture.signal(job, "yse", 3);
         for message in [7, 0, 8, 9] {
-            place.push(job, "message", message, None);
+            fixture.push(job, "message", message, None);
         }
-        assert_eq!(place.work(), [Completed]);
-        assert_eq!(place.unread(job), ["yse 3", "message 8", "message 9"]);
-        let spans = place.queue.timeline(job, None).expect("a timeline").spans;
+        assert_eq!(fixture.work(), [Completed]);
+        assert_eq!(fixture.unread(job), ["yse 3", "message 8", "message 9"]);
+        let spans = fixture.queue.timeline(job, None).expect("a timeline").spans;
         assert!(spans.iter().any(|it| it.to_string() == "signal \"message (signal 4)\""), "{spans:?}");
     });
 }
 
 #[test]
 fn concurrent_senders_lose_no_signal_and_keep_their_own_order() {
-    let place = Place::new(Front::Threads);
-    let job = place.start(&[Op::Chat]);
+    let fixture = Fixture::new(Front::Threads);
+    let job = fixture.start(&[Op::Chat]);
     std::thread::scope(|scope| {
         for sender in 1..=4 {
-            let mut client = place.client();
-            let queue = &place.queue;
+            let mut client = fixture.client();
+            let queue = &fixture.queue;
             scope.spawn(move || {
                 for nth in 1..=10 {
                     let mut transaction = client.transaction().expect("a transaction");
@@ -137,8 +137,8 @@ fn concurrent_senders_lose_no_signal_and_keep_their_own_order() {
             });
         }
     });
-    place.work();
-    let mut read = place.take_notes();
+    fixture.work();
+    let mut read = fixture.take_notes();
     read.sort_by_key(|message| message[..1].to_owned());
     let sent = (1..=4).flat_map(|sender| [1, 2, 3, 4, 6, 7, 8, 9].map(|nth| (sender * 100 + nth).to_string()));
     assert_eq!(read, sent.collect::<Vec<_>>());
@@ -146,13 +146,13 @@ fn concurrent_senders_lose_no_signal_and_keep_their_own_order() {
 
 #[test]
 fn a_bad_id_is_refused_with_its_cause() {
-    let place = Place::new(Front::Threads);
-    let job = place.start(&[]);
+    let fixture = Fixture::new(Front::Threads);
+    let job = fixture.start(&[]);
     for id in [String::new(), "x".repeat(201), "a\nb".to_owned()] {
-        let error = place.queue.push_signal(job, "message", &1, Some(&id)).expect_err("it is refused");
+        let error = fixture.queue.push_signal(job, "message", &1, Some(&id)).expect_err("it is refused");
         assert!(error.kind() == ErrorKind::Config && error.to_string().contains("the ID of the signal"), "{error}");
         let sql = format!("SELECT push_signal({job}, 'message', '1', $1)");
-        let error = place.session().execute(&sql, &[&id]).expect_err("it is refused");
+        let error = fixture.session().execute(&sql, &[&id]).expect_err("it is refused");
         assert!(error.as_db_error().is_some_and(|it| it.message().contains("the ID of the signal")), "{error:?}");
     }
 }
@@ -160,23 +160,23 @@ fn a_bad_id_is_refused_with_its_cause() {
 /// The rows and index entries of the journal that the server reads for one run of a chat that has had so many messages, and for a
 /// run that takes them all.
 fn rows_read(messages: i32) -> [f64; 2] {
-    let place = Place::with_schema(Front::Threads, SpareSchema::fresh());
-    let job = place.start(&[Op::Chat]);
-    let database = place.database_with(&format!("application_name={}", place.schema.name()));
+    let fixture = Fixture::with_schema(Front::Threads, SpareSchema::fresh());
+    let job = fixture.start(&[Op::Chat]);
+    let database = fixture.database_with(&format!("application_name={}", fixture.schema.name()));
     let read = || {
         // A session reports its counts when it ends.
         let sessions =
-            format!("SELECT count(*) FROM pg_stat_activity WHERE application_name = '{}'", place.schema.name());
-        until("the sessions have ended", || place.value(&sessions) == "0");
+            format!("SELECT count(*) FROM pg_stat_activity WHERE application_name = '{}'", fixture.schema.name());
+        until("the sessions have ended", || fixture.value(&sessions) == "0");
         let sql = "SELECT seq_tup_read + (SELECT sum(idx_tup_read) FROM pg_stat_all_indexes i WHERE i.relid = t.relid)
                    FROM pg_stat_all_tables t WHERE relid = 'journal'::regclass";
-        place.value(sql).parse::<f64>().expect("a number")
+        fixture.value(sql).parse::<f64>().expect("a number")
     };
     let push = |first: i32, last: i32| {
-        let mut client = place.session();
+        let mut client = fixture.session();
         let sql = format!(
             "SET application_name = '{}'; SELECT push_signal({job}, 'message', to_json(n)) FROM generate_series({first}, {last}) n",
-            place.schema.name()
+            fixture.schema.name()
         );
         client.batch_execute(&sql).expect("an answer");
     };
@@ -184,7 +184,7 @@ fn rows_read(messages: i32) -> [f64; 2] {
         push(first, last);
         let before = read();
         assert_eq!(
-            (place.work_with(database.clone(), place.notes), place.take_notes()),
+            (fixture.work_with(database.clone(), fixture.notes), fixture.take_notes()),
             (vec![Paused], numbers(first..=last))
         );
         read() - before

@@ -16,24 +16,24 @@ fn approval() -> Op {
 
 #[test]
 fn a_marker_stays_false_behind_an_added_step_or_wait_that_old_jobs_do_too() {
-    both(|place| {
+    both(|fixture| {
         for added in [step("index"), Op::Nap(Duration::from_secs(60)), Op::Spawn(vec![flow::Flow(vec![])])] {
-            let job = place.start(&[step("charge"), approval()]);
-            place.work();
-            place.deploy(job, &[added, Op::DieUntil("# go".to_owned()), Op::Scan, step("charge"), approval()]);
-            place.signal(job, "yes", 1);
-            place.work();
-            place.pass(DAY / 24);
-            place.work();
-            place.notes.note("# go");
-            place.queue.requeue(job).expect("an answer");
-            assert_eq!(place.work(), [Completed]);
-            assert!(!place.take_notes().contains(&"scan".to_owned()));
+            let job = fixture.start(&[step("charge"), approval()]);
+            fixture.work();
+            fixture.deploy(job, &[added, Op::DieUntil("# go".to_owned()), Op::Scan, step("charge"), approval()]);
+            fixture.signal(job, "yes", 1);
+            fixture.work();
+            fixture.pass(DAY / 24);
+            fixture.work();
+            fixture.notes.note("# go");
+            fixture.queue.requeue(job).expect("an answer");
+            assert_eq!(fixture.work(), [Completed]);
+            assert!(!fixture.take_notes().contains(&"scan".to_owned()));
         }
     });
 }
 
-impl Place {
+impl Fixture {
     /// Lets all sleeps pass, and counts the jobs whose marker was true.
     fn scans_until_the_end(&self) -> usize {
         for _ in 0..3 {
@@ -47,98 +47,98 @@ impl Place {
 
 #[test]
 fn a_marker_is_true_behind_a_step_whose_nested_steps_took_several_runs() {
-    both(|place| {
+    both(|fixture| {
         for capture in [Capture::FailsOnce, Capture::Sleeps] {
             // The work of a step need not take the same way in its next run.
             for reserving_runs in [1, 9] {
-                place.start(&[Op::Pay(reserving_runs, capture), Op::Scan]);
-                place.start(&[Op::Pay(reserving_runs, capture), Op::Nap(DAY), Op::Scan]);
+                fixture.start(&[Op::Pay(reserving_runs, capture), Op::Scan]);
+                fixture.start(&[Op::Pay(reserving_runs, capture), Op::Nap(DAY), Op::Scan]);
             }
         }
-        assert_eq!(place.scans_until_the_end(), 8);
+        assert_eq!(fixture.scans_until_the_end(), 8);
     });
 }
 
 #[test]
 fn a_marker_is_false_before_a_step_that_has_stored_only_nested_steps() {
-    both(|place| {
-        let job = place.start(&[Op::Pay(9, Capture::Sleeps)]);
-        place.work();
-        place.deploy(job, &[Op::Scan, Op::Pay(9, Capture::Sleeps)]);
-        assert_eq!(place.scans_until_the_end(), 0);
+    both(|fixture| {
+        let job = fixture.start(&[Op::Pay(9, Capture::Sleeps)]);
+        fixture.work();
+        fixture.deploy(job, &[Op::Scan, Op::Pay(9, Capture::Sleeps)]);
+        assert_eq!(fixture.scans_until_the_end(), 0);
     });
 }
 
 #[test]
 fn a_removed_marker_does_not_make_a_later_one_false() {
-    both(|place| {
-        let job = place.start(&[Op::Mark("old".to_owned()), Op::DieUntil("never".to_owned())]);
-        place.work();
-        place.deploy(job, &[step("charge"), Op::Nap(DAY), Op::Scan]);
-        place.queue.requeue(job).expect("an answer");
-        assert_eq!(place.scans_until_the_end(), 1);
+    both(|fixture| {
+        let job = fixture.start(&[Op::Mark("old".to_owned()), Op::DieUntil("never".to_owned())]);
+        fixture.work();
+        fixture.deploy(job, &[step("charge"), Op::Nap(DAY), Op::Scan]);
+        fixture.queue.requeue(job).expect("an answer");
+        assert_eq!(fixture.scans_until_the_end(), 1);
     });
 }
 
 #[test]
 fn the_answer_of_a_marker_stays_through_a_rollback() {
-    both(|place| {
-        let job = place.start(&[approval()]);
-        place.work();
-        place.deploy(job, &[Op::Scan, Op::Scan, Op::Await("other".to_owned())]);
-        place.queue.replay(job).expect("an answer");
-        assert_eq!(place.work(), [Paused]);
+    both(|fixture| {
+        let job = fixture.start(&[approval()]);
+        fixture.work();
+        fixture.deploy(job, &[Op::Scan, Op::Scan, Op::Await("other".to_owned())]);
+        fixture.queue.replay(job).expect("an answer");
+        assert_eq!(fixture.work(), [Paused]);
         // From here on, the run would come to all that is stored before it asks.
-        place.deploy(job, &[approval(), Op::Await("other".to_owned()), Op::Scan]);
+        fixture.deploy(job, &[approval(), Op::Await("other".to_owned()), Op::Scan]);
         for name in ["yes", "other"] {
-            place.signal(job, name, 1);
+            fixture.signal(job, name, 1);
         }
-        assert_eq!((place.work(), place.take_notes()), (vec![Completed], names(["Some(1)"; 2]).to_vec()));
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Completed], names(["Some(1)"; 2]).to_vec()));
     });
 }
 
 /// The answer of the marker in `new`, for a job that has run `old` for so many days.
-fn answer_after(place: &Place, old: &[Act], days: usize, new: &[Act]) -> bool {
-    let job = place.enqueue(old);
+fn answer_after(fixture: &Fixture, old: &[Act], days: usize, new: &[Act]) -> bool {
+    let job = fixture.enqueue(old);
     let work = |days| {
         for _ in 0..days {
-            place.work();
-            place.pass(2 * DAY);
+            fixture.work();
+            fixture.pass(2 * DAY);
         }
     };
     work(days);
-    place.value(&format!("UPDATE live SET payload = '{}'", serde_json::to_string(new).expect("JSON")));
+    fixture.value(&format!("UPDATE live SET payload = '{}'", serde_json::to_string(new).expect("JSON")));
     work(4 - days);
-    assert_eq!(place.status(job).0, JobStatus::Completed);
-    let notes = place.take_notes();
+    assert_eq!(fixture.status(job).0, JobStatus::Completed);
+    let notes = fixture.take_notes();
     notes.iter().rev().find_map(|note| note.strip_prefix("changed: ")).expect("an answer") == "true"
 }
 
 #[test]
 fn a_marker_is_true_behind_the_rounds_that_a_carry_skips() {
     use Act::{Marker, Pages};
-    both(|place| {
-        assert!(answer_after(place, &[], 0, &[Pages(3), Marker]));
-        assert!(answer_after(place, &[Pages(1), Sleep("pace".into())], 1, &[Pages(1), Marker]), "a skipped sleep");
+    both(|fixture| {
+        assert!(answer_after(fixture, &[], 0, &[Pages(3), Marker]));
+        assert!(answer_after(fixture, &[Pages(1), Sleep("pace".into())], 1, &[Pages(1), Marker]), "a skipped sleep");
         for fails in [false, true] {
-            assert!(answer_after(place, &[], 0, &[Act::Prepare(fails), Marker]));
+            assert!(answer_after(fixture, &[], 0, &[Act::Prepare(fails), Marker]));
         }
-        assert!(answer_after(place, &[], 0, &[Pages(3), Sleep("nap".into()), Marker]));
-        assert!(answer_after(place, &[Pages(3)], 1, &[Pages(3), Marker]));
+        assert!(answer_after(fixture, &[], 0, &[Pages(3), Sleep("nap".into()), Marker]));
+        assert!(answer_after(fixture, &[Pages(3)], 1, &[Pages(3), Marker]));
     });
 }
 
 #[test]
 fn a_marker_is_false_for_a_job_with_a_carry_that_old_code_has_run_past_it() {
     use Act::{Marker, Pages};
-    both(|place| {
+    both(|fixture| {
         let nap = |days: u32| Sleep(format!("nap {days}"));
-        assert!(!answer_after(place, &[Pages(3)], 2, &[Marker, Pages(3)]));
-        assert!(!answer_after(place, &[Pages(3)], 2, &[Step("added".into()), Marker, Pages(3)]));
+        assert!(!answer_after(fixture, &[Pages(3)], 2, &[Marker, Pages(3)]));
+        assert!(!answer_after(fixture, &[Pages(3)], 2, &[Step("added".into()), Marker, Pages(3)]));
         let charge = || Step("charge".into());
-        assert!(!answer_after(place, &[Pages(2), charge(), nap(1)], 2, &[Pages(3), Marker, charge(), nap(1)]));
+        assert!(!answer_after(fixture, &[Pages(2), charge(), nap(1)], 2, &[Pages(3), Marker, charge(), nap(1)]));
         let old = [Pages(1), nap(1), charge(), nap(7)];
-        assert!(!answer_after(place, &old, 2, &[Pages(1), nap(1), Marker, charge(), nap(7)]));
+        assert!(!answer_after(fixture, &old, 2, &[Pages(1), nap(1), Marker, charge(), nap(7)]));
     });
 }
 
@@ -252,14 +252,14 @@ fn the_test_across_versions_finds_a_renamed_charge_and_changed_types_without_any
 
 #[test]
 fn the_timeline_shows_the_answers_of_markers() {
-    both(|place| {
-        let job = place.start(&[step("charge"), Op::Nap(DAY)]);
-        place.work();
+    both(|fixture| {
+        let job = fixture.start(&[step("charge"), Op::Nap(DAY)]);
+        fixture.work();
         let [scan, mail] = ["scan", "mail"].map(|name| Op::Mark(name.to_owned()));
-        place.deploy(job, &[scan, Op::Nap(DAY), mail]);
-        place.pass(2 * DAY);
-        place.work();
-        let markers = place.spans(job).into_iter().filter(|span| span.starts_with("changed"));
+        fixture.deploy(job, &[scan, Op::Nap(DAY), mail]);
+        fixture.pass(2 * DAY);
+        fixture.work();
+        let markers = fixture.spans(job).into_iter().filter(|span| span.starts_with("changed"));
         assert_eq!(Vec::from_iter(markers), ["changed \"scan\": false", "changed \"mail\": true"]);
     });
 }
@@ -270,7 +270,7 @@ mod repeats {
 
     #[test]
     fn a_marker_is_false_only_for_a_job_that_has_passed_it() {
-        both(|place| {
+        both(|fixture| {
             let before = [Op::Nest, Op::Await("first".to_owned()), step("charge")];
             let later: [&[Op]; 5] = [
                 &[approval()],
@@ -281,25 +281,25 @@ mod repeats {
             ];
             for later in later {
                 let old = [&before[..], later].concat();
-                let (passed, behind) = (place.start(&old), place.start(&old));
-                place.signal(passed, "first", 1);
-                place.work();
-                place.take_notes();
+                let (passed, behind) = (fixture.start(&old), fixture.start(&old));
+                fixture.signal(passed, "first", 1);
+                fixture.work();
+                fixture.take_notes();
                 let new = [&before[..], &[Op::Scan], later].concat();
-                let fresh = place.start(&new);
+                let fresh = fixture.start(&new);
                 for (job, scans) in [(passed, 0), (behind, 1), (fresh, 1)] {
-                    place.deploy(job, &new);
-                    place.signal(job, "first", 1);
+                    fixture.deploy(job, &new);
+                    fixture.signal(job, "first", 1);
                     for _ in 0..2 {
-                        place.queue.replay(job).expect("an answer");
-                        place.work();
+                        fixture.queue.replay(job).expect("an answer");
+                        fixture.work();
                     }
                     assert_eq!(
-                        place.take_notes().iter().filter(|note| *note == "scan").count(),
+                        fixture.take_notes().iter().filter(|note| *note == "scan").count(),
                         scans,
                         "{later:?}, job {job}"
                     );
-                    place.queue.cancel(job).expect("an answer");
+                    fixture.queue.cancel(job).expect("an answer");
                 }
             }
         });

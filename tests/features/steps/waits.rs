@@ -16,128 +16,128 @@ fn wait_for(signal: &str) -> Op {
 
 #[test]
 fn only_its_time_or_run_now_for_its_job_ends_a_sleep() {
-    both(|place| {
-        let job = place.start(&[Op::Nap(MONTH), step("charge"), Op::Nap(MONTH), step("ship")]);
-        assert_eq!(place.work(), [Paused]);
-        assert_eq!(place.queue.run_now_all(JobFilter::new()).expect("an answer").ready, 0);
-        place.pass(MONTH - DAY);
-        assert_eq!(place.work(), []);
-        place.queue.cancel(job).expect("an answer");
-        place.queue.requeue(job).expect("an answer");
-        assert_eq!((place.work(), place.take_notes()), (vec![Paused], vec![]));
-        place.pass(DAY + Duration::from_secs(120));
-        assert_eq!((place.work(), place.take_notes()), (vec![Paused], vec!["charge".to_owned()]));
-        assert_eq!(place.queue.run_now(job).expect("an answer"), RunNowOutcome::Ready);
-        assert_eq!((place.work(), place.take_notes()), (vec![Completed], vec!["ship".to_owned()]));
+    both(|fixture| {
+        let job = fixture.start(&[Op::Nap(MONTH), step("charge"), Op::Nap(MONTH), step("ship")]);
+        assert_eq!(fixture.work(), [Paused]);
+        assert_eq!(fixture.queue.run_now_all(JobFilter::new()).expect("an answer").ready, 0);
+        fixture.pass(MONTH - DAY);
+        assert_eq!(fixture.work(), []);
+        fixture.queue.cancel(job).expect("an answer");
+        fixture.queue.requeue(job).expect("an answer");
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Paused], vec![]));
+        fixture.pass(DAY + Duration::from_secs(120));
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Paused], vec!["charge".to_owned()]));
+        assert_eq!(fixture.queue.run_now(job).expect("an answer"), RunNowOutcome::Ready);
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Completed], vec!["ship".to_owned()]));
     });
 }
 
 #[test]
 fn a_pause_names_the_step_that_has_failed_before_it() {
-    both(|place| {
-        let job = place.start(&[Op::Shrug, Op::Nap(DAY)]);
-        assert_eq!(place.work(), [Paused]);
-        assert!(place.status(job).1.contains("\"line 0\" has failed: luck is missing"), "{:?}", place.status(job));
+    both(|fixture| {
+        let job = fixture.start(&[Op::Shrug, Op::Nap(DAY)]);
+        assert_eq!(fixture.work(), [Paused]);
+        assert!(fixture.status(job).1.contains("\"line 0\" has failed: luck is missing"), "{:?}", fixture.status(job));
     });
 }
 
 #[test]
 fn sleep_until_waits_for_a_time_ahead_and_passes_one_behind() {
-    both(|place| {
-        let now = place.job(place.start(&[])).created_at;
-        let job = place.start(&[Op::Until(SystemTime::UNIX_EPOCH), Op::Until(now + DAY)]);
-        assert_eq!(place.work(), [Completed, Paused]);
-        let late = place.job(job).due_at.duration_since(now + DAY).expect("it is not early");
+    both(|fixture| {
+        let now = fixture.job(fixture.start(&[])).created_at;
+        let job = fixture.start(&[Op::Until(SystemTime::UNIX_EPOCH), Op::Until(now + DAY)]);
+        assert_eq!(fixture.work(), [Completed, Paused]);
+        let late = fixture.job(job).due_at.duration_since(now + DAY).expect("it is not early");
         assert!(late < DAY / 24, "{late:?}");
-        place.pass(DAY + DAY / 24);
-        assert_eq!(place.work(), [Completed]);
+        fixture.pass(DAY + DAY / 24);
+        assert_eq!(fixture.work(), [Completed]);
     });
 }
 
 #[test]
 fn a_signal_after_its_timeout_does_not_count_although_no_worker_has_run() {
-    both(|place| {
-        let job = place.start(&[wait_for("yes")]);
-        place.work();
-        place.pass(DAY + Duration::from_secs(2));
-        assert_eq!(place.signal(job, "yes", 1), SignalOutcome::NotNeeded);
-        assert_eq!((place.work(), place.take_notes()), (vec![Completed], vec!["None".to_owned()]));
-        place.queue.requeue(job).expect("an answer");
-        assert_eq!(place.signal(job, "yes", 2), SignalOutcome::Sent, "it begins again");
-        assert_eq!((place.work(), place.take_notes()), (vec![Completed], vec!["Some(2)".to_owned()]));
+    both(|fixture| {
+        let job = fixture.start(&[wait_for("yes")]);
+        fixture.work();
+        fixture.pass(DAY + Duration::from_secs(2));
+        assert_eq!(fixture.signal(job, "yes", 1), SignalOutcome::NotNeeded);
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Completed], vec!["None".to_owned()]));
+        fixture.queue.requeue(job).expect("an answer");
+        assert_eq!(fixture.signal(job, "yes", 2), SignalOutcome::Sent, "it begins again");
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Completed], vec!["Some(2)".to_owned()]));
     });
 }
 
 #[test]
 fn a_handler_that_takes_the_error_of_a_wait_for_a_refusal_still_waits() {
-    both(|place| {
-        let job = place.start(&[Op::AwaitCarelessly]);
-        assert_eq!(place.work(), [Paused]);
-        assert!(place.status(job).1.contains("which was ignored: refused"), "{:?}", place.status(job));
-        place.signal(job, "yes", 1);
-        assert_eq!(place.work(), [Completed]);
+    both(|fixture| {
+        let job = fixture.start(&[Op::AwaitCarelessly]);
+        assert_eq!(fixture.work(), [Paused]);
+        assert!(fixture.status(job).1.contains("which was ignored: refused"), "{:?}", fixture.status(job));
+        fixture.signal(job, "yes", 1);
+        assert_eq!(fixture.work(), [Completed]);
     });
 }
 
 #[test]
 fn a_dedup_key_does_not_find_a_job_with_a_signal_and_a_requeue_agrees() {
-    both(|place| {
-        let enqueue = |op| place.queue.enqueue(Submit::new(Flow(vec![op])).dedup_key("key")).expect("enqueued").id;
+    both(|fixture| {
+        let enqueue = |op| fixture.queue.enqueue(Submit::new(Flow(vec![op])).dedup_key("key")).expect("enqueued").id;
         let approved = enqueue(Op::Nap(MONTH));
-        place.signal(approved, "approved", 10);
+        fixture.signal(approved, "approved", 10);
         let other = enqueue(step("other"));
         assert_ne!(approved, other);
-        assert_eq!(place.work(), [Paused, Completed]);
-        assert_eq!(place.queue.requeue(other).expect("an answer"), RequeueOutcome::Requeued);
+        assert_eq!(fixture.work(), [Paused, Completed]);
+        assert_eq!(fixture.queue.requeue(other).expect("an answer"), RequeueOutcome::Requeued);
     });
 }
 
 #[test]
 fn the_wait_that_was_over_first_wins_in_each_replay() {
-    both(|place| {
-        let job = place.start(&[Op::Race(vec![], false), Op::Nap(MONTH), wait_for("yes")]);
-        assert_eq!(place.work(), [Paused]);
-        let waiting = place.job(job);
+    both(|fixture| {
+        let job = fixture.start(&[Op::Race(vec![], false), Op::Nap(MONTH), wait_for("yes")]);
+        assert_eq!(fixture.work(), [Paused]);
+        let waiting = fixture.job(job);
         let waits = [(WaitsFor::Signal, "yes"), (WaitsFor::Signal, "no"), (WaitsFor::DueTime, "line 0")];
         assert_eq!(waiting.waits().collect::<Vec<_>>(), waits);
-        place.signal(job, "no", 1);
-        place.signal(job, "yes", 2);
-        place.pass(2 * DAY);
-        assert_eq!((place.work(), place.take_notes()), (vec![Paused], vec!["no 1".to_owned()]));
-        place.pass(MONTH);
-        assert_eq!(place.work(), [Completed]);
-        assert_eq!(place.take_notes(), ["no 1", "Some(2)"], "the loser has stayed");
+        fixture.signal(job, "no", 1);
+        fixture.signal(job, "yes", 2);
+        fixture.pass(2 * DAY);
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Paused], vec!["no 1".to_owned()]));
+        fixture.pass(MONTH);
+        assert_eq!(fixture.work(), [Completed]);
+        assert_eq!(fixture.take_notes(), ["no 1", "Some(2)"], "the loser has stayed");
     });
 }
 
 #[test]
 fn a_deadline_wins_against_a_later_signal_and_an_unreadable_one_does_not() {
-    both(|place| {
-        let job = place.start(&[Op::Race(vec![], false)]);
-        place.signal(job, "no", "never");
-        assert_eq!(place.work(), [JournalEvent::Retried, Paused]);
-        place.pass(DAY + Duration::from_secs(1));
-        place.signal(job, "yes", 1);
-        assert_eq!((place.work(), place.take_notes()), (vec![Completed], vec!["late".to_owned()]));
+    both(|fixture| {
+        let job = fixture.start(&[Op::Race(vec![], false)]);
+        fixture.signal(job, "no", "never");
+        assert_eq!(fixture.work(), [JournalEvent::Retried, Paused]);
+        fixture.pass(DAY + Duration::from_secs(1));
+        fixture.signal(job, "yes", 1);
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Completed], vec!["late".to_owned()]));
     });
 }
 
 #[test]
 fn children_win_or_lose_and_then_go_on_or_are_cancelled() {
-    both(|place| {
-        place.start(&[Op::Race(vec![Flow(vec![])], true), Op::Nap(Duration::ZERO)]);
-        assert_eq!(place.work(), [Paused, Completed, Paused, Completed]);
-        assert_eq!(place.take_notes(), ["completed", "completed"]);
+    both(|fixture| {
+        fixture.start(&[Op::Race(vec![Flow(vec![])], true), Op::Nap(Duration::ZERO)]);
+        assert_eq!(fixture.work(), [Paused, Completed, Paused, Completed]);
+        assert_eq!(fixture.take_notes(), ["completed", "completed"]);
         for (cancels, end) in [(false, "completed"), (true, "cancelled")] {
             let slow = vec![Flow(vec![Op::Nap(MONTH)])];
-            let job = place.start(&[Op::Race(slow.clone(), cancels), Op::Spawn(slow)]);
-            place.work();
-            place.signal(job, "yes", 1);
-            place.work();
-            place.pass(MONTH);
-            place.work();
-            assert_eq!(place.take_notes().last().map(String::as_str), Some(end));
-            assert_eq!((place.job(job).status, place.job(job).children), (JobStatus::Completed, 1));
+            let job = fixture.start(&[Op::Race(slow.clone(), cancels), Op::Spawn(slow)]);
+            fixture.work();
+            fixture.signal(job, "yes", 1);
+            fixture.work();
+            fixture.pass(MONTH);
+            fixture.work();
+            assert_eq!(fixture.take_notes().last().map(String::as_str), Some(end));
+            assert_eq!((fixture.job(job).status, fixture.job(job).children), (JobStatus::Completed, 1));
         }
     });
 }
@@ -152,15 +152,15 @@ fn a_race_that_nothing_can_end_is_refused() {
             venturi::blocking::Steps::first_of(context, "race", venturi::FirstOf::new())
         }
     }
-    let place = Place::new(Front::Threads);
-    let job = place.queue.enqueue(Hopeless).expect("enqueued").id;
+    let fixture = Fixture::new(Front::Threads);
+    let job = fixture.queue.enqueue(Hopeless).expect("enqueued").id;
     let worker =
-        venturi::blocking::Worker::builder(()).database(place.schema.database()).register::<Hopeless>().build();
+        venturi::blocking::Worker::builder(()).database(fixture.schema.database()).register::<Hopeless>().build();
     assert_eq!(worker.and_then(venturi::blocking::Worker::drain).expect("it ends").outcomes_of(job), [Dead]);
-    assert!(place.status(job).1.contains("would wait forever"), "{:?}", place.status(job));
+    assert!(fixture.status(job).1.contains("would wait forever"), "{:?}", fixture.status(job));
 }
 
-impl Place {
+impl Fixture {
     /// Sends the signal "yes" in a transaction.
     fn signal_in_transaction(&self, to: Recipient, commits: bool) -> Result<SignalOutcome, TaskError> {
         if let Front::Threads = self.front {
@@ -188,68 +188,69 @@ impl Place {
 
 #[test]
 fn a_signal_by_key_counts_with_its_transaction_even_after_the_period_of_the_key() {
-    both(|place| {
-        let send =
-            |key: &str, commits| place.signal_in_transaction(Recipient::key::<Flow>(key), commits).expect("an answer");
-        place.start_with_key("order-7", &[wait_for("yes")]);
-        place.work();
-        place.pass(DAY / 2);
-        place.queue.cleanup(Cleanup::new().completed(DAY)).expect("an answer");
+    both(|fixture| {
+        let send = |key: &str, commits| {
+            fixture.signal_in_transaction(Recipient::key::<Flow>(key), commits).expect("an answer")
+        };
+        fixture.start_with_key("order-7", &[wait_for("yes")]);
+        fixture.work();
+        fixture.pass(DAY / 2);
+        fixture.queue.cleanup(Cleanup::new().completed(DAY)).expect("an answer");
         assert_eq!((send("order-8", true), send("order-7", false)), (SignalOutcome::NotFound, SignalOutcome::Sent));
-        assert_eq!(place.work(), []);
+        assert_eq!(fixture.work(), []);
         assert_eq!((send("order-7", true), send("order-7", true)), (SignalOutcome::Sent, SignalOutcome::NotNeeded));
-        assert_eq!((place.work(), place.take_notes()), (vec![Completed], vec!["Some(1)".to_owned()]));
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Completed], vec!["Some(1)".to_owned()]));
         assert_eq!(send("order-7", true), SignalOutcome::AlreadyFinished);
-        let next = place.start_with_key("order-7", &[]);
-        assert_eq!(place.job(next).status, JobStatus::Pending, "the period is over");
-        assert_eq!(place.value("SELECT count(*) FROM wake"), "0");
+        let next = fixture.start_with_key("order-7", &[]);
+        assert_eq!(fixture.job(next).status, JobStatus::Pending, "the period is over");
+        assert_eq!(fixture.value("SELECT count(*) FROM wake"), "0");
     });
 }
 
 #[test]
 fn sql_sends_signals_and_names_bad_arguments() {
-    let place = Place::new(Front::Threads);
-    let job = place.start_with_key("order-7", &[wait_for("a"), wait_for("b")]);
-    place.work();
-    assert_eq!(place.value("SELECT signal_key('flow', 'order-7', 'a', '1')"), "sent");
-    assert_eq!(place.work(), [Paused]);
+    let fixture = Fixture::new(Front::Threads);
+    let job = fixture.start_with_key("order-7", &[wait_for("a"), wait_for("b")]);
+    fixture.work();
+    assert_eq!(fixture.value("SELECT signal_key('flow', 'order-7', 'a', '1')"), "sent");
+    assert_eq!(fixture.work(), [Paused]);
     assert_eq!(
-        place.value(&format!("SELECT signal(job => {job}, name => 'b', value => '2', notify => false)")),
+        fixture.value(&format!("SELECT signal(job => {job}, name => 'b', value => '2', notify => false)")),
         "sent"
     );
-    assert_eq!(place.work(), [Completed]);
-    assert_eq!(place.take_notes(), ["Some(1)", "Some(1)", "Some(2)"]);
-    assert_eq!(place.value(&format!("SELECT signal({job}, 'c', '3')")), "already finished");
-    assert_eq!(place.value("SELECT signal_key('other', 'order-7', 'c', '3')"), "not found");
+    assert_eq!(fixture.work(), [Completed]);
+    assert_eq!(fixture.take_notes(), ["Some(1)", "Some(1)", "Some(2)"]);
+    assert_eq!(fixture.value(&format!("SELECT signal({job}, 'c', '3')")), "already finished");
+    assert_eq!(fixture.value("SELECT signal_key('other', 'order-7', 'c', '3')"), "not found");
     for (arguments, cause) in
         [("NULL, 'a', '1'", "is NULL"), ("1, '', '1'", "is empty"), ("1, 'a', NULL", "value is NULL")]
     {
-        let error = place.session().batch_execute(&format!("SELECT signal({arguments})")).expect_err("it is refused");
+        let error = fixture.session().batch_execute(&format!("SELECT signal({arguments})")).expect_err("it is refused");
         assert!(error.as_db_error().is_some_and(|it| it.message().contains(cause)), "{error:?}");
     }
 }
 
 #[test]
 fn a_signal_in_a_transaction_wakes_a_worker_that_does_not_poll() {
-    both(|place| {
-        let job = place.start(&[wait_for("yes")]);
-        place.beside_worker(1, || {
-            place.wait_until(job, |job| job.waits_for == Some(WaitsFor::Signal));
-            place.signal_in_transaction(job.into(), true).expect("an answer");
-            place.wait_until(job, |job| job.status == JobStatus::Completed);
+    both(|fixture| {
+        let job = fixture.start(&[wait_for("yes")]);
+        fixture.beside_worker(1, || {
+            fixture.wait_until(job, |job| job.waits_for == Some(WaitsFor::Signal));
+            fixture.signal_in_transaction(job.into(), true).expect("an answer");
+            fixture.wait_until(job, |job| job.status == JobStatus::Completed);
         });
     });
 }
 
 #[test]
 fn the_view_and_lists_name_waits_and_the_family() {
-    let place = Place::new(Front::Threads);
-    let parent = place.start(&[Op::Spawn(vec![Flow(vec![Op::Nap(DAY)]), Flow(vec![wait_for("yes")]), Flow(vec![])])]);
-    place.work();
+    let fixture = Fixture::new(Front::Threads);
+    let parent = fixture.start(&[Op::Spawn(vec![Flow(vec![Op::Nap(DAY)]), Flow(vec![wait_for("yes")]), Flow(vec![])])]);
+    fixture.work();
     let row = "concat_ws(' ', waits_for, waits -> 0 ->> 'name', waits_until IS NOT NULL, parent, children)";
-    let all = place.value(&format!("SELECT string_agg({row}, ', ' ORDER BY id) FROM jobs"));
+    let all = fixture.value(&format!("SELECT string_agg({row}, ', ' ORDER BY id) FROM jobs"));
     assert_eq!(all, format!("children spawn f 3, sleep line 0 t {parent} 0, signal yes t {parent} 0, f {parent} 0"));
-    let children = place.queue.jobs(JobFilter::new().parent(parent)).expect("a page").jobs;
+    let children = fixture.queue.jobs(JobFilter::new().parent(parent)).expect("a page").jobs;
     let listed: Vec<_> = children.iter().map(|it| (it.parent, it.waits_for, it.awaited_signal())).collect();
     let parent = Some(parent);
     assert_eq!(
@@ -260,26 +261,26 @@ fn the_view_and_lists_name_waits_and_the_family() {
 
 #[test]
 fn the_name_of_children_in_a_race_is_free_for_no_step() {
-    both(|place| {
+    both(|fixture| {
         let race = Op::Race(vec![Flow(vec![])], false);
         for ops in [[race.clone(), step("spawn")], [step("spawn"), race]] {
-            let job = place.start(&ops);
-            place.work();
-            assert!(place.status(job).1.contains("was used before in this run"), "{:?}", place.status(job));
+            let job = fixture.start(&ops);
+            fixture.work();
+            assert!(fixture.status(job).1.contains("was used before in this run"), "{:?}", fixture.status(job));
         }
     });
 }
 
 #[test]
 fn a_late_signal_does_not_count_after_a_new_version_has_added_a_sleep_before_its_wait() {
-    let place = Place::new(Front::Threads);
-    let job = place.start(&[wait_for("yes")]);
-    place.work();
+    let fixture = Fixture::new(Front::Threads);
+    let job = fixture.start(&[wait_for("yes")]);
+    fixture.work();
     let payload = serde_json::to_string(&Flow(vec![Op::Nap(MONTH), wait_for("yes")])).expect("JSON");
-    place.value(&format!("UPDATE live SET payload = '{payload}'"));
-    place.pass(2 * DAY);
-    place.work();
-    place.signal(job, "yes", 1);
-    place.pass(MONTH);
-    assert_eq!((place.work(), place.take_notes()), (vec![Completed], vec!["None".to_owned()]));
+    fixture.value(&format!("UPDATE live SET payload = '{payload}'"));
+    fixture.pass(2 * DAY);
+    fixture.work();
+    fixture.signal(job, "yes", 1);
+    fixture.pass(MONTH);
+    assert_eq!((fixture.work(), fixture.take_notes()), (vec![Completed], vec!["None".to_owned()]));
 }

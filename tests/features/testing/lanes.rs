@@ -21,7 +21,7 @@ fn a_claimed_job_still_fills_its_lane() {
 }
 
 #[test]
-fn a_delayed_job_that_is_locked_keeps_its_place() {
+fn a_delayed_job_that_is_locked_keeps_its_position() {
     let delay = "UPDATE live SET state = 1, visible_at = now() + id * interval '1 min'";
     with_each(|schema, front| {
         let mut holder = connect(schema);

@@ -162,7 +162,7 @@ impl Site {
         }
     }
 
-    /// All updates but the progress, whose place among the items varies.
+    /// All updates but the progress, whose position among the items varies.
     pub(super) fn items(&self, key: &str, after: &str) -> Vec<String> {
         self.follow(key, after.parse().unwrap(), PATIENCE).filter(|it| !it.starts_with("progress")).collect()
     }

@@ -18,7 +18,7 @@ use crate::harness::stage::Stage;
 const MS: Duration = Duration::from_millis(1);
 
 fn impatient(stage: &Stage<'_>) -> WorkerBuilder<Arc<Lab>> {
-    let builder = Worker::builder(Arc::clone(&stage.lab)).database(stage.place.database()).concurrency(4);
+    let builder = Worker::builder(Arc::clone(&stage.lab)).database(stage.fixture.database()).concurrency(4);
     builder.register::<Probe<Plain>>().shutdown_timeout(100 * MS)
 }
 
@@ -54,7 +54,7 @@ pub(crate) fn a_time_out_counts_from_the_start_of_the_handler(front: &dyn Front)
     };
     let worker = run(&stage, impatient(&stage).register::<Probe<Brisk>>().spawner(slow));
     let (id, row) = stage.finish(job("brisk").of(Kind::Brisk));
-    assert_eq!((row.status.as_str(), row.failure_count, stage.place.events(id).len()), ("completed", 0, 1));
+    assert_eq!((row.status.as_str(), row.failure_count, stage.fixture.events(id).len()), ("completed", 0, 1));
     assert_eq!(worker.stop().timed_out, 0);
 }
 
@@ -66,11 +66,11 @@ pub(crate) fn a_future_that_has_not_begun_when_the_time_is_over_is_released_and_
     let spawner = move |run: BoxFuture| queue.lock().expect("no panic").push(run);
     let worker = run(&stage, impatient(&stage).spawner(spawner));
     let id = stage.enqueue(job("queued"));
-    stage.place.wait_status(id, "claimed");
+    stage.fixture.wait_status(id, "claimed");
     let report = worker.stop();
-    assert_eq!((report.released, stage.place.events(id)), (1, vec!["released".to_owned()]), "{report:?}");
+    assert_eq!((report.released, stage.fixture.events(id)), (1, vec!["released".to_owned()]), "{report:?}");
     queued.lock().expect("no panic").drain(..).for_each(future::block_on);
-    assert_eq!((stage.starts("queued"), stage.place.job(id).failure_count), (0, 0));
+    assert_eq!((stage.starts("queued"), stage.fixture.job(id).failure_count), (0, 0));
 }
 
 /// The handlers' futures are dropped with `run`. Their jobs are given back when all work that they left behind has
@@ -85,12 +85,12 @@ pub(crate) fn what_has_stopped_is_released_within_a_renewal_after_run_was_droppe
     stage.wait_starts(2);
     drop_run();
     assert!(stage.look(|book| book.runs.iter().all(|run| run.end == Some(End::Unwound))));
-    stage.place.wait_status(free, "pending");
-    assert_eq!(stage.place.job(held).status, "claimed");
+    stage.fixture.wait_status(free, "pending");
+    assert_eq!(stage.fixture.job(held).status, "claimed");
     stage.open("let go");
-    stage.place.wait_status(held, "pending");
-    assert_eq!([free, held].map(|id| stage.place.events(id)), [["released"], ["released"]]);
-    stage.place.wait_no_backends();
+    stage.fixture.wait_status(held, "pending");
+    assert_eq!([free, held].map(|id| stage.fixture.events(id)), [["released"], ["released"]]);
+    stage.fixture.wait_no_backends();
 }
 
 /// Threads cannot be dropped. So the worker stays until they have ended, although its report is lost.
@@ -101,27 +101,27 @@ pub(crate) fn a_dropped_run_still_settles_what_its_threads_return(front: &dyn Fr
     stage.wait_start("thread", 1);
     drop_run();
     for_a_while(Duration::from_secs(4), "longer than its lease");
-    let row = stage.place.job(id);
+    let row = stage.fixture.job(id);
     assert!(row.lease_left.is_some_and(|left| left > 0.0), "it is renewed: {row:?}");
     stage.open("end");
-    stage.place.wait_status(id, "completed");
-    assert_eq!(stage.place.events(id), ["completed"]);
-    stage.place.wait_no_backends();
+    stage.fixture.wait_status(id, "completed");
+    assert_eq!(stage.fixture.events(id), ["completed"]);
+    stage.fixture.wait_no_backends();
 }
 
 pub(crate) fn a_worker_that_is_dropped_unrun_does_nothing(front: &dyn Front) {
     let stage = Stage::new(front);
     let id = stage.enqueue(job("untouched"));
     let lab = || Arc::clone(&stage.lab);
-    let database = || stage.place.database();
+    let database = || stage.fixture.database();
     drop(Worker::builder(lab()).database(database()).register::<Probe<Plain>>().build().expect("a worker"));
     drop(venturi::blocking::Worker::builder(lab()).database(database()).register::<Probe<Plain>>().build());
     let worker = Worker::builder(lab()).database(database()).register::<Probe<Plain>>().build().expect("a worker");
     let unpolled = worker.run(CancellationToken::new());
     drop(unpolled);
     for_a_while(300 * MS, "a worker that connects would be connected by now");
-    assert_eq!((stage.place.backends("true").len(), stage.starts("untouched")), (0, 0));
-    assert_eq!((stage.place.job(id).run_count, Arc::strong_count(&stage.lab)), (0, 1), "not even the state is held");
+    assert_eq!((stage.fixture.backends("true").len(), stage.starts("untouched")), (0, 0));
+    assert_eq!((stage.fixture.job(id).run_count, Arc::strong_count(&stage.lab)), (0, 1), "not even the state is held");
 }
 
 /// C-41: the token may be cancelled before the run, and twice.
@@ -131,7 +131,7 @@ pub(crate) fn a_token_that_was_cancelled_before_the_run_stops_it_at_once(front: 
         let shutdown = CancellationToken::new();
         shutdown.cancel();
         let (send, ends) = channel();
-        let (lab, database, token) = (Arc::clone(&stage.lab), stage.place.database(), shutdown.clone());
+        let (lab, database, token) = (Arc::clone(&stage.lab), stage.fixture.database(), shutdown.clone());
         std::thread::spawn(move || {
             let report = if threads {
                 let builder = venturi::blocking::Worker::builder(lab).database(database);

@@ -13,13 +13,13 @@ use crate::chart::{Chart, Period};
 use crate::counts::{self, Counts};
 use crate::failure::Failure;
 use crate::frame::Shown;
+use crate::mounts::Mount;
 use crate::page::Page;
-use crate::places::Place;
 use crate::table::Column::Text;
 use crate::table::table;
 
 /// The queues, in the order in which they are shown.
-pub(crate) type Queues = Vec<(Place, Queue)>;
+pub(crate) type Queues = Vec<(Mount, Queue)>;
 
 type Numbers = Result<(Counts, Vec<Throughput>), Error>;
 
@@ -35,7 +35,7 @@ pub(crate) async fn show(State(queues): State<Arc<Queues>>, Query(Asked { period
         @let rest = [Text("Oldest ready"), Text(period.pick("Last hour", "Last day"))];
         @let columns = [Text("Queue")].into_iter().chain(counts::columns()).chain(rest);
         (table(Some("Queues"), columns, html! {
-            @for ((place, _), numbers) in queues.iter().zip(numbers) { (row(place, numbers, period)) }
+            @for ((mount, _), numbers) in queues.iter().zip(numbers) { (row(mount, numbers, period)) }
         }))
     };
     Ok(Page { name: "overview", title: "All queues".to_owned(), refreshes: true, body })
@@ -45,11 +45,11 @@ async fn numbers(queue: &Queue, period: Period) -> Numbers {
     Ok((Counts::read(queue).await?, runs(queue, period).await?))
 }
 
-fn row(place: &Place, numbers: Numbers, period: Period) -> Markup {
-    let link = |page: &str| format!("{}/{page}", place.folder);
+fn row(mount: &Mount, numbers: Numbers, period: Period) -> Markup {
+    let link = |page: &str| format!("{}/{page}", mount.folder);
     html! {
         tr {
-            th scope="row" { a href=(link("overview")) { (place.name) } }
+            th scope="row" { a href=(link("overview")) { (mount.name) } }
             @match numbers {
                 Ok((counts, throughput)) => {
                     @let stats = &counts.stats;

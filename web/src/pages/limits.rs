@@ -57,8 +57,8 @@ fn list(access: &Access, all: &[LimitsInfo]) -> Markup {
                     td { (when(it.changed_at)) }
                     td {
                         @if access.user().is_some() {
-                            @let place = serde_urlencoded::to_string([("kind", &*it.kind), ("lane", lane)]);
-                            a.action href={ "limits?" (place.unwrap_or_default()) "#change" } { "Change…" }
+                            @let query = serde_urlencoded::to_string([("kind", &*it.kind), ("lane", lane)]);
+                            a.action href={ "limits?" (query.unwrap_or_default()) "#change" } { "Change…" }
                         }
                         @if !it.declared {
                             (button(access, "limits", &[("what", "reset"), ("kind", &it.kind), ("lane", lane)], "Reset"))

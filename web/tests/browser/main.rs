@@ -17,7 +17,7 @@ use serde_json::json;
 use tokio::net::TcpListener;
 
 use driver::Tab;
-use shared::Place;
+use shared::Fixture;
 
 /// Names and values of a form.
 type Fields = &'static [(&'static str, &'static str)];
@@ -93,8 +93,8 @@ const STEPS: &[(&str, Fields, &str, &str)] = &[
 const EVIL: &str = "\"><img src=x onerror=alert(1)><script>alert(2)</script>&amp;MMMMMMMMMMMMMMMMMMMMMMMMMM";
 
 /// Opens the dashboard of a queue in a tab.
-async fn visit(tab: &mut Tab, place: &Place, user: &str) {
-    enter(tab, place.router(), user).await;
+async fn visit(tab: &mut Tab, fixture: &Fixture, user: &str) {
+    enter(tab, fixture.router(), user).await;
 }
 
 async fn enter(tab: &mut Tab, routes: Router, user: &str) {
@@ -105,8 +105,8 @@ async fn enter(tab: &mut Tab, routes: Router, user: &str) {
 }
 
 async fn take_all_steps(tab: &mut Tab) {
-    let place = Place::new();
-    place.execute(
+    let fixture = Fixture::new();
+    fixture.execute(
         "INSERT INTO {schema}.schedule (name, kind, times) VALUES ('nightly', 'report', '0 7 * * *');
          SELECT {schema}.enqueue('running', '1'), {schema}.enqueue('waiting', '1', delay => 3600);
          UPDATE {schema}.live SET state = 2, run_count = 1, claimed_by = 'w', claimed_at = now(), claim_expires_at = 'infinity'
@@ -116,8 +116,8 @@ async fn take_all_steps(tab: &mut Tab) {
          INSERT INTO {schema}.once (kind, key, job_id, expires_at) VALUES ('waiting', 'w-2', 2, 'infinity');
          INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note) VALUES (2, 1, 7, 'w', 'waits for signal: approved')",
     );
-    place.execute(include_str!("../dead_import.sql"));
-    visit(tab, &place, "ada").await;
+    fixture.execute(include_str!("../dead_import.sql"));
+    visit(tab, &fixture, "ada").await;
     for (page, fields, button, says) in STEPS {
         if !page.is_empty() {
             tab.go(page);
@@ -158,26 +158,26 @@ async fn an_operator_can_do_everything_without_script() {
 #[tokio::test(flavor = "multi_thread")]
 async fn each_link_leads_to_a_page_that_fits_a_phone_and_runs_no_text_of_a_job() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = Place::new();
+    let fixture = Fixture::new();
     let texts = ["send_email", "user%s", "customer-", "sync_account", "acme", "web-", "the ", "nightly"];
     let example = texts.iter().fold(include_str!("../example.sql").replace("venturi.", "{schema}."), |sql, text| {
         sql.replace(&format!("'{text}"), &format!("'{EVIL}{text}"))
     });
-    place.execute(&example);
+    fixture.execute(&example);
     tab.set_width(360);
-    visit(&mut tab, &place, "ada").await;
+    visit(&mut tab, &fixture, "ada").await;
     assert!(follow_all_links(&tab) > 10);
-    visit(&mut tab, &place, "viewer").await;
+    visit(&mut tab, &fixture, "viewer").await;
     assert_eq!(follow_all_links(&tab), 0, "a viewer has no buttons");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_pages_of_a_workflow_fit_a_phone_and_run_no_name_of_a_signal() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = Place::new();
-    place.execute(&include_str!("../family.sql").replace("paid", &"M".repeat(60)));
+    let fixture = Fixture::new();
+    fixture.execute(&include_str!("../family.sql").replace("paid", &"M".repeat(60)));
     tab.set_width(360);
-    visit(&mut tab, &place, "ada").await;
+    visit(&mut tab, &fixture, "ada").await;
     tab.go("job?id=1");
     assert_eq!(tab.run(include_str!("follow.js"), json!([]))["faults"], json!([]));
     tab.has_no_complaints();
@@ -186,10 +186,10 @@ async fn the_pages_of_a_workflow_fit_a_phone_and_run_no_name_of_a_signal() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_pages_of_several_queues_fit_a_phone_with_their_menu() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = Place::new();
-    place.execute("SELECT {schema}.enqueue('mail', '1')");
+    let fixture = Fixture::new();
+    fixture.execute("SELECT {schema}.enqueue('mail', '1')");
     tab.set_width(360);
-    let queues = [("north", place.queue.clone()), (EVIL, place.queue.clone())];
+    let queues = [("north", fixture.queue.clone()), (EVIL, fixture.queue.clone())];
     let routes = Router::new().nest("/admin/queue", venturi_web::router_of(queues, shared::access));
     enter(&mut tab, routes, "ada").await;
     assert!(follow_all_links(&tab) > 10);

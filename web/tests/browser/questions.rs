@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::driver::Tab;
-use super::shared::Place;
+use super::shared::Fixture;
 use super::visit;
 
 /// True if the first element with this text is within the width of the screen, and not cut off.
@@ -23,10 +23,10 @@ fn sees_all(tab: &Tab, texts: &[&str]) {
 #[tokio::test(flavor = "multi_thread")]
 async fn each_question_is_answered_within_three_clicks() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = Place::new();
-    place.execute(&include_str!("../example.sql").replace("venturi.", "{schema}."));
+    let fixture = Fixture::new();
+    fixture.execute(&include_str!("../example.sql").replace("venturi.", "{schema}."));
     tab.set_width(390);
-    visit(&mut tab, &place, "ada").await;
+    visit(&mut tab, &fixture, "ada").await;
 
     // What is failing?
     tab.go("overview");

@@ -11,7 +11,7 @@ use serde_json::json;
 use venturi::RawJob;
 
 use super::driver::Tab;
-use super::shared::Place;
+use super::shared::Fixture;
 use super::{enter, visit};
 
 fn hurry(tab: &Tab) {
@@ -21,8 +21,8 @@ fn hurry(tab: &Tab) {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_refresh_keeps_input_and_scroll_position_and_says_when_the_server_is_gone() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = Place::new();
-    place.execute("INSERT INTO {schema}.limits (kind, per_lane) SELECT 'kind' || i, 1 FROM generate_series(1, 30) i");
+    let fixture = Fixture::new();
+    fixture.execute("INSERT INTO {schema}.limits (kind, per_lane) SELECT 'kind' || i, 1 FROM generate_series(1, 30) i");
     let is_gone = Arc::new(AtomicBool::new(false));
     let flag = Arc::clone(&is_gone);
     let proxy = from_fn(move |request: Request, next: Next| {
@@ -30,7 +30,7 @@ async fn a_refresh_keeps_input_and_scroll_position_and_says_when_the_server_is_g
         async move { if is_gone { StatusCode::BAD_GATEWAY.into_response() } else { next.run(request).await } }
     });
     tab.set_width(390);
-    enter(&mut tab, place.router().layer(proxy), "ada").await;
+    enter(&mut tab, fixture.router().layer(proxy), "ada").await;
     hurry(&tab);
     tab.go("limits");
     tab.fill(&[("kind", "typed"), ("ordered", "yes")]);
@@ -38,7 +38,7 @@ async fn a_refresh_keeps_input_and_scroll_position_and_says_when_the_server_is_g
         "document.activeElement.blur(); document.querySelector('.table').scrollLeft = 150; scrollTo(0, 300)",
         json!([]),
     );
-    place.execute("UPDATE {schema}.limits SET per_lane = 77");
+    fixture.execute("UPDATE {schema}.limits SET per_lane = 77");
     tab.sees("77 per lane");
     let kept = "const form = document.querySelector('#change form');
         return [form.kind.value, form.ordered.checked, document.querySelector('.table').scrollLeft, scrollY]";
@@ -50,28 +50,28 @@ async fn a_refresh_keeps_input_and_scroll_position_and_says_when_the_server_is_g
     tab.find("//*[@id = 'offline'][@hidden]");
 
     // A page that only says that the database has failed loses no input either.
-    place.execute("ALTER TABLE {schema}.limits RENAME TO away");
+    fixture.execute("ALTER TABLE {schema}.limits RENAME TO away");
     tab.sees("This page tries again by itself");
-    place.execute("ALTER TABLE {schema}.away RENAME TO limits");
+    fixture.execute("ALTER TABLE {schema}.away RENAME TO limits");
     tab.sees("77 per lane");
     assert_eq!(tab.run(kept, json!([]))[0], "typed");
 
     // While a form is in use, the page stays and gets a warning.
     tab.fill(&[("kind", "typing")]);
-    place.execute("ALTER TABLE {schema}.limits RENAME TO away");
+    fixture.execute("ALTER TABLE {schema}.limits RENAME TO away");
     tab.find("//*[@role = 'alert'][not(@hidden)][contains(., 'database does not respond')]");
-    place.execute("ALTER TABLE {schema}.away RENAME TO limits");
+    fixture.execute("ALTER TABLE {schema}.away RENAME TO limits");
     tab.find("//*[@id = 'offline'][@hidden]");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_page_refreshes_while_it_is_visible_and_no_form_is_in_use() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = Place::new();
-    visit(&mut tab, &place, "ada").await;
+    let fixture = Fixture::new();
+    visit(&mut tab, &fixture, "ada").await;
     hurry(&tab);
     tab.go("jobs");
-    let enqueue = async || place.queue.enqueue_raw(RawJob::new("mail", "1").expect("a job")).await.expect("stored");
+    let enqueue = async || fixture.queue.enqueue_raw(RawJob::new("mail", "1").expect("a job")).await.expect("stored");
     let rows = |rows: u32| tab.find(&format!("//main[count(.//tbody/tr) = {rows}]"));
     let stays = |rows: u64| {
         let timers =
@@ -104,7 +104,7 @@ async fn a_page_refreshes_while_it_is_visible_and_no_form_is_in_use() {
     tab.sees("Job 3 is cancelled.");
 
     // The script searches on until it has found something.
-    place.execute("INSERT INTO {schema}.live (kind, payload) SELECT 'other', '0' FROM generate_series(1, 60000)");
+    fixture.execute("INSERT INTO {schema}.live (kind, payload) SELECT 'other', '0' FROM generate_series(1, 60000)");
     tab.go("jobs?kind=mail");
     rows(4);
     tab.has_no_complaints();
@@ -113,9 +113,9 @@ async fn a_page_refreshes_while_it_is_visible_and_no_form_is_in_use() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_question_about_a_sleep_closes_when_the_next_sleep_begins() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = Place::new();
-    place.execute(include_str!("../family.sql"));
-    visit(&mut tab, &place, "ada").await;
+    let fixture = Fixture::new();
+    fixture.execute(include_str!("../family.sql"));
+    visit(&mut tab, &fixture, "ada").await;
     hurry(&tab);
     tab.go("job?id=4");
     // The page may be replaced between the driver's search for an element and its click.
@@ -123,7 +123,7 @@ async fn the_question_about_a_sleep_closes_when_the_next_sleep_begins() {
     tab.sees("End the sleep “night”…");
     click(".question summary");
     tab.sees("End “night” now");
-    place.execute(
+    fixture.execute(
         r#"UPDATE {schema}.live SET run_count = 2 WHERE id = 4;
            INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, waits)
            VALUES (4, 2, 7, 'ada', '[{"for": "sleep", "name": "grace", "seconds": 3600}]')"#,

@@ -4,7 +4,7 @@ use serde_json::json;
 use venturi::JobFilter;
 
 use super::driver::Tab;
-use super::shared::Place;
+use super::shared::Fixture;
 use super::visit;
 
 const SENT_BEFORE: &str = "This form was sent before";
@@ -16,16 +16,16 @@ const SEND_THRICE: &str = "
     return Promise.all([send(), send(), send()]).then(all => all.map(it => it.status).sort())";
 
 /// A queue with the dead import 11 and its dead child 12. Its pages don't refresh.
-async fn dead_import(tab: &mut Tab) -> Place {
-    let place = Place::new();
-    place.execute(include_str!("../dead_import.sql"));
+async fn dead_import(tab: &mut Tab) -> Fixture {
+    let fixture = Fixture::new();
+    fixture.execute(include_str!("../dead_import.sql"));
     let hide = "Object.defineProperty(document, 'hidden', { value: true })";
     tab.tell("Page.addScriptToEvaluateOnNewDocument", json!({ "source": hide }));
-    visit(tab, &place, "ada").await;
-    place
+    visit(tab, &fixture, "ada").await;
+    fixture
 }
 
-impl Place {
+impl Fixture {
     /// Lets each pending job run, and end with the status of this code.
     fn end_all(&self, status: u8) {
         self.execute(&format!(
@@ -48,21 +48,21 @@ const DEAD: u8 = 4;
 #[tokio::test(flavor = "multi_thread")]
 async fn a_reload_after_a_retry_does_not_start_the_completed_job_over() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = dead_import(&mut tab).await;
+    let fixture = dead_import(&mut tab).await;
     tab.go("jobs?status=dead&kind=page");
     tab.fill(&[("id", "yes")]);
     tab.click("Retry ticked");
     tab.sees("Job 12 is pending again.");
-    place.end_all(COMPLETED);
+    fixture.end_all(COMPLETED);
     tab.tell("Page.reload", json!({}));
     tab.sees(SENT_BEFORE);
-    assert_eq!(place.statuses().await, "completed dead");
+    assert_eq!(fixture.statuses().await, "completed dead");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_form_leaves_a_job_alone_that_somebody_else_has_retried() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = dead_import(&mut tab).await;
+    let fixture = dead_import(&mut tab).await;
     let has_changed = "has changed since the page was shown";
     for (page, clicks, end, says) in [
         ("jobs?kind=page", &["Retry ticked"][..], DEAD, has_changed),
@@ -78,12 +78,12 @@ async fn a_form_leaves_a_job_alone_that_somebody_else_has_retried() {
         if page.starts_with("jobs") {
             tab.fill(&[("id", "yes")]);
         }
-        place.queue.requeue(12.into()).await.expect("an answer");
-        place.end_all(end);
-        let before = place.statuses().await;
+        fixture.queue.requeue(12.into()).await.expect("an answer");
+        fixture.end_all(end);
+        let before = fixture.statuses().await;
         clicks.iter().for_each(|button| tab.click(button));
         tab.sees(says);
-        assert_eq!(place.statuses().await, before, "{page}");
+        assert_eq!(fixture.statuses().await, before, "{page}");
     }
     tab.go("job?id=12");
     tab.click("Start over…");
@@ -95,10 +95,10 @@ async fn a_form_leaves_a_job_alone_that_somebody_else_has_retried() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_form_that_is_sent_several_times_at_once_acts_once() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = Place::new();
-    place.execute(include_str!("../family.sql"));
-    place.execute("INSERT INTO {schema}.schedule (name, kind, times) VALUES ('nightly', 'report', '0 7 * * *')");
-    visit(&mut tab, &place, "ada").await;
+    let fixture = Fixture::new();
+    fixture.execute(include_str!("../family.sql"));
+    fixture.execute("INSERT INTO {schema}.schedule (name, kind, times) VALUES ('nightly', 'report', '0 7 * * *')");
+    visit(&mut tab, &fixture, "ada").await;
     for (page, fields, button) in [
         ("enqueue", &[("kind", "mail")][..], "Enqueue"),
         ("schedules", &[], "Run now"),
@@ -108,19 +108,19 @@ async fn a_form_that_is_sent_several_times_at_once_acts_once() {
         tab.fill(fields);
         assert_eq!(tab.run(SEND_THRICE, json!([button])), json!([200, 409, 409]), "{page}");
     }
-    assert_eq!(place.statuses().await, ["pending"; 7].join(" "));
-    assert_eq!(place.queue.unread_signals(1.into()).await.expect("a list").len(), 1);
+    assert_eq!(fixture.statuses().await, ["pending"; 7].join(" "));
+    assert_eq!(fixture.queue.unread_signals(1.into()).await.expect("a list").len(), 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_group_of_dead_parents_is_retried_with_their_children() {
     let Some(mut tab) = Tab::open() else { return };
-    let place = dead_import(&mut tab).await;
-    place.execute("UPDATE {schema}.finished SET note = 'it failed'");
+    let fixture = dead_import(&mut tab).await;
+    fixture.execute("UPDATE {schema}.finished SET note = 'it failed'");
     tab.go("failures");
     let link = "return document.querySelector('a.action[href*=\"kind=import\"]').getAttribute('href')";
     tab.go(tab.run(link, json!([])).as_str().expect("a link"));
     tab.click("Retry them");
     tab.sees("1 pending again");
-    assert_eq!(place.statuses().await, "pending pending");
+    assert_eq!(fixture.statuses().await, "pending pending");
 }

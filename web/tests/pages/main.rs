@@ -18,7 +18,7 @@ use test_support::wait::PATIENCE;
 use tower::ServiceExt;
 use venturi::{Database, JobFilter, Limits, Priority, RawJob};
 
-use shared::Place;
+use shared::Fixture;
 use venturi::r#async::migrate;
 
 const EVIL: &str = "<script>alert(1)</script>\"'&";
@@ -30,7 +30,7 @@ struct Answer {
     text: String,
 }
 
-impl Place {
+impl Fixture {
     async fn ask(&self, request: Request<Body>) -> Answer {
         let response = self.router().oneshot(request).await.expect("it always answers");
         let status = response.status();
@@ -63,11 +63,11 @@ fn hidden(page: &str, name: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_page_shows_what_is_there_and_escapes_it() {
-    let place = Place::new();
+    let fixture = Fixture::new();
     let job = RawJob::new("mail", format!("{{\"to\":{EVIL:?}}}")).expect("a job").priority(Priority::High);
     let job = job.lane(EVIL).expect("a lane").dedup_key(EVIL).expect("a key");
-    let id = place.queue.enqueue_raw(job).await.expect("it is stored").id;
-    place.queue.set_limits("mail", Some(EVIL), Limits::none().per_lane(0)).await.expect("it makes sense");
+    let id = fixture.queue.enqueue_raw(job).await.expect("it is stored").id;
+    fixture.queue.set_limits("mail", Some(EVIL), Limits::none().per_lane(0)).await.expect("it makes sense");
     let page = format!("job?id={id}");
     for (page, says) in [
         ("overview", "mail"),
@@ -81,93 +81,95 @@ async fn each_page_shows_what_is_there_and_escapes_it() {
         ("enqueue", "Payload, as JSON"),
         ("change?what=cancel&kind=mail", "<strong>1</strong>"),
     ] {
-        let shown = place.get("ada", page).await;
+        let shown = fixture.get("ada", page).await;
         assert!(shown.status == StatusCode::OK && shown.text.contains(says), "{page}: {} {}", shown.status, shown.text);
         assert!(!shown.text.contains("<script>alert"), "{page}: {}", shown.text);
         assert!(!shown.text.contains("href=\"/"), "{page}: all links are relative");
     }
-    let hidden = place.get("guest", &page).await.text;
+    let hidden = fixture.get("guest", &page).await.text;
     assert!(hidden.contains("The payload is hidden") && !hidden.contains("&quot;to&quot;"), "{hidden}");
     for (page, status) in [("job?id=12345", 404), ("nonsense", 404), ("jobs?status=odd", 400), ("jobs?after=odd", 400)]
     {
-        assert_eq!(place.get("ada", page).await.status, status, "{page}");
+        assert_eq!(fixture.get("ada", page).await.status, status, "{page}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_operator_changes_jobs_kinds_and_limits() {
-    let place = Place::new();
+    let fixture = Fixture::new();
     let new = [("kind", "mail"), ("payload", "{}"), ("priority", "low"), ("delay", "1h"), ("lane", "x"), ("key", "")];
-    let stored = place.post("ada", "enqueue", &new).await;
+    let stored = fixture.post("ada", "enqueue", &new).await;
     let id = stored.to.trim_start_matches("job?id=").trim_end_matches("&done=enqueued").to_owned();
     assert!(stored.status == StatusCode::SEE_OTHER && id.parse::<i64>().is_ok(), "{} {}", stored.to, stored.text);
     for (what, done) in [("run", "ready"), ("cancel", "cancelled"), ("cancel", "ended"), ("requeue", "requeued")] {
-        let changed = place.post("ada", "job", &[("id", &id), ("what", what)]).await;
+        let changed = fixture.post("ada", "job", &[("id", &id), ("what", what)]).await;
         assert_eq!(changed.to, format!("job?id={id}&done={done}"));
-        assert!(place.get("ada", &changed.to).await.text.contains("role=\"status\""), "{done}");
+        assert!(fixture.get("ada", &changed.to).await.text.contains("role=\"status\""), "{done}");
     }
-    assert!(place.get("bo", &format!("job?id={id}")).await.text.contains("by ada"), "the journal names her");
-    assert_eq!(place.post("ada", "kind", &[("kind", "mail"), ("to", "pause")]).await.to, "overview?done=paused");
-    assert!(place.get("ada", "overview").await.text.contains("Resume"));
+    assert!(fixture.get("bo", &format!("job?id={id}")).await.text.contains("by ada"), "the journal names her");
+    assert_eq!(fixture.post("ada", "kind", &[("kind", "mail"), ("to", "pause")]).await.to, "overview?done=paused");
+    assert!(fixture.get("ada", "overview").await.text.contains("Resume"));
     let limits =
         [("what", "set"), ("kind", "mail"), ("per_lane", "3"), ("rate_in_all", "100/1m burst 10"), ("ordered", "yes")];
-    assert_eq!(place.post("ada", "limits", &limits).await.to, "limits?done=changed");
-    let form = place.get("ada", "limits?kind=mail&lane=").await.text;
+    assert_eq!(fixture.post("ada", "limits", &limits).await.to, "limits?done=changed");
+    let form = fixture.get("ada", "limits?kind=mail&lane=").await.text;
     assert!(form.contains("value=\"100/1m burst 10\"") && form.contains("in order"), "{form}");
-    let odd = place.post("ada", "limits", &[("what", "set"), ("kind", "mail"), ("rate_in_all", "many")]).await;
+    let odd = fixture.post("ada", "limits", &[("what", "set"), ("kind", "mail"), ("rate_in_all", "many")]).await;
     assert!(odd.status == StatusCode::BAD_REQUEST && odd.text.contains("100/1m"), "{}", odd.text);
     assert!(odd.text.contains("value=\"many\""), "what was typed is still there: {}", odd.text);
-    assert_eq!(place.post("ada", "limits", &[("what", "reset"), ("kind", "mail")]).await.to, "limits?done=changed");
+    assert_eq!(fixture.post("ada", "limits", &[("what", "reset"), ("kind", "mail")]).await.to, "limits?done=changed");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_change_of_many_jobs_leaves_out_those_that_came_after_the_question() {
-    let place = Place::new();
-    let enqueue = || async { place.queue.enqueue_raw(RawJob::new("mail", "1").expect("a job")).await.expect("stored") };
+    let fixture = Fixture::new();
+    let enqueue =
+        || async { fixture.queue.enqueue_raw(RawJob::new("mail", "1").expect("a job")).await.expect("stored") };
     enqueue().await;
     enqueue().await;
-    let question = place.get("ada", "change?what=cancel&kind=mail").await.text;
+    let question = fixture.get("ada", "change?what=cancel&kind=mail").await.text;
     assert!(question.contains("<strong>2</strong>"), "{question}");
     let newest = hidden(&question, "newest");
     enqueue().await;
     let fields = [("what", "cancel"), ("kind", "mail"), ("newest", &newest)];
-    let done = place.post("ada", "change", &fields).await.text;
+    let done = fixture.post("ada", "change", &fields).await.text;
     assert!(done.contains("<strong>2</strong> cancelled"), "{done}");
-    assert!(place.get("ada", "change?what=cancel&kind=mail").await.text.contains("<strong>1</strong>"));
+    assert!(fixture.get("ada", "change?what=cancel&kind=mail").await.text.contains("<strong>1</strong>"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_long_change_and_its_count_go_on_where_the_last_request_stopped() {
-    let place = Place::new();
-    place.execute("INSERT INTO {schema}.live (kind, payload) SELECT 'mail', '1' FROM generate_series(1, 2500)");
-    let first = place.get("ada", "change?what=cancel&kind=mail").await.text;
+    let fixture = Fixture::new();
+    fixture.execute("INSERT INTO {schema}.live (kind, payload) SELECT 'mail', '1' FROM generate_series(1, 2500)");
+    let first = fixture.get("ada", "change?what=cancel&kind=mail").await.text;
     assert!(first.contains("<strong>1,000+</strong>") && first.contains("Count on"), "{first}");
     let (newest, after) = (hidden(&first, "newest"), hidden(&first, "after"));
     let on = format!("change?what=cancel&kind=mail&counted=1000&newest={newest}&after={after}");
-    let mut page = place.get("ada", &on).await.text;
+    let mut page = fixture.get("ada", &on).await.text;
     while page.contains("Count on") {
         let on = format!("counted={}&newest={newest}&after={}", hidden(&page, "counted"), hidden(&page, "after"));
-        page = place.get("ada", &format!("change?what=cancel&kind=mail&{on}")).await.text;
+        page = fixture.get("ada", &format!("change?what=cancel&kind=mail&{on}")).await.text;
     }
     assert!(page.contains("<strong>2,500</strong>"), "{page}");
     let mut fields = vec![("changed", "700".to_owned()), ("others", "3".to_owned()), ("after", after)];
     loop {
         let all = [("what", "cancel"), ("kind", "mail"), ("newest", &newest)];
         let all: Vec<_> = all.into_iter().chain(fields.iter().map(|(name, value)| (*name, value.as_str()))).collect();
-        page = place.post("ada", "change", &all).await.text;
+        page = fixture.post("ada", "change", &all).await.text;
         if !page.contains("Continue") {
             break;
         }
         fields = ["changed", "others", "after"].map(|name| (name, hidden(&page, name))).into();
     }
     assert!(page.contains("<strong>2,200</strong> cancelled") && page.contains("<strong>3</strong> asked"), "{page}");
-    let left = place.queue.jobs(JobFilter::new().status(venturi::JobStatus::Pending).limit(1_000)).await.expect("jobs");
+    let left =
+        fixture.queue.jobs(JobFilter::new().status(venturi::JobStatus::Pending).limit(1_000)).await.expect("jobs");
     assert!(left.jobs.len() == 1_000 && left.next.is_none(), "the first thousand were done before, as the form says");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_changes_that_fit_are_offered_and_jobs_are_deleted_after_a_question() {
-    let place = Place::new();
+    let fixture = Fixture::new();
     for (status, fits) in [
         ("", ["retry", "run", "cancel"].as_slice()),
         ("pending", &["retry", "run", "cancel"]),
@@ -175,76 +177,76 @@ async fn only_changes_that_fit_are_offered_and_jobs_are_deleted_after_a_question
         ("dead", &["retry", "cancel", "delete"]),
         ("completed", &["requeue", "delete"]),
     ] {
-        let page = place.get("ada", &format!("jobs?status={status}")).await.text;
+        let page = fixture.get("ada", &format!("jobs?status={status}")).await.text;
         for what in ["retry", "requeue", "run", "cancel", "delete"] {
             assert_eq!(page.contains(&format!("what={what}\"")), fits.contains(&what), "{status}: {what}");
         }
     }
     let enqueue =
-        || async { place.queue.enqueue_raw(RawJob::new("mail", "1").expect("a job")).await.expect("stored").id };
+        || async { fixture.queue.enqueue_raw(RawJob::new("mail", "1").expect("a job")).await.expect("stored").id };
     let (first, _) = (enqueue().await, enqueue().await);
     let id = first.to_string();
     let delete = [("id", id.as_str()), ("what", "delete")];
-    assert_eq!(place.post("ada", "job", &delete).await.to, format!("job?id={id}&done=not_ended"));
-    place.post("ada", "change", &[("what", "cancel"), ("newest", "9000000000000000")]).await;
-    assert!(place.get("ada", &format!("job?id={id}")).await.text.contains("Delete it for good"));
-    assert_eq!(place.post("ada", "job", &delete).await.to, "jobs?done=deleted");
-    assert!(place.get("ada", "jobs?done=deleted").await.text.contains("The job is deleted"));
-    assert_eq!(place.post("ada", "job", &delete).await.status, StatusCode::NOT_FOUND);
-    let question = place.get("ada", "change?what=delete&status=cancelled").await.text;
+    assert_eq!(fixture.post("ada", "job", &delete).await.to, format!("job?id={id}&done=not_ended"));
+    fixture.post("ada", "change", &[("what", "cancel"), ("newest", "9000000000000000")]).await;
+    assert!(fixture.get("ada", &format!("job?id={id}")).await.text.contains("Delete it for good"));
+    assert_eq!(fixture.post("ada", "job", &delete).await.to, "jobs?done=deleted");
+    assert!(fixture.get("ada", "jobs?done=deleted").await.text.contains("The job is deleted"));
+    assert_eq!(fixture.post("ada", "job", &delete).await.status, StatusCode::NOT_FOUND);
+    let question = fixture.get("ada", "change?what=delete&status=cancelled").await.text;
     assert!(question.contains("<strong>1</strong>") && question.contains("be undone"), "{question}");
-    assert_eq!(place.get("ada", "change?what=delete").await.status, StatusCode::BAD_REQUEST, "no status is chosen");
+    assert_eq!(fixture.get("ada", "change?what=delete").await.status, StatusCode::BAD_REQUEST, "no status is chosen");
     let fields = [("what", "delete"), ("status", "cancelled"), ("newest", &hidden(&question, "newest"))];
-    assert!(place.post("ada", "change", &fields).await.text.contains("<strong>1</strong> deleted"));
+    assert!(fixture.post("ada", "change", &fields).await.text.contains("<strong>1</strong> deleted"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_schedule_is_stored_changed_and_removed() {
-    let place = Place::new();
+    let fixture = Fixture::new();
     let with = |times: &'static str, more: &[(&'static str, &'static str)]| {
         let fields = [("name", "nightly"), ("kind", "mail"), ("times", times), ("zone", "Europe/Berlin")];
         [&fields, more].concat()
     };
     let new = [("new", "yes"), ("payload", "{\"a\": 1}"), ("missed", "each 4"), ("overlap", "skip"), ("lane", "x")];
-    let wrong = place.post("ada", "schedule", &with("30 25 * * *", &new)).await;
+    let wrong = fixture.post("ada", "schedule", &with("30 25 * * *", &new)).await;
     assert_eq!(wrong.status, StatusCode::BAD_REQUEST);
     assert!(wrong.text.contains("role=\"alert\"") && wrong.text.contains("the schedule"), "{}", wrong.text);
     for typed in ["30 25 * * *", "Europe/Berlin", "each 4", "{&quot;a&quot;: 1}"] {
         assert!(wrong.text.contains(typed), "{typed} is still there: {}", wrong.text);
     }
-    assert_eq!(place.post("ada", "schedule", &with("30 2 * * *", &new)).await.to, "schedules?done=stored");
-    let twice = place.post("ada", "schedule", &with("30 2 * * *", &new)).await;
+    assert_eq!(fixture.post("ada", "schedule", &with("30 2 * * *", &new)).await.to, "schedules?done=stored");
+    let twice = fixture.post("ada", "schedule", &with("30 2 * * *", &new)).await;
     assert!(twice.status == StatusCode::BAD_REQUEST && twice.text.contains("already"), "{}", twice.text);
-    let shown = place.get("ada", "schedule?name=nightly").await.text;
+    let shown = fixture.get("ada", "schedule?name=nightly").await.text;
     assert!(
         shown.contains("30 2 * * *") && shown.contains("each 4") && !shown.contains("The code of a worker"),
         "{shown}"
     );
-    place.execute("UPDATE {schema}.schedule SET declared_at = now(), revision = 1, declared = 'x'");
-    assert!(place.get("ada", "schedule?name=nightly").await.text.contains("The code of a worker declares"));
+    fixture.execute("UPDATE {schema}.schedule SET declared_at = now(), revision = 1, declared = 'x'");
+    assert!(fixture.get("ada", "schedule?name=nightly").await.text.contains("The code of a worker declares"));
     // A user who may not see the payload keeps it.
-    assert!(!place.get("secretive", "schedule?name=nightly").await.text.contains("&quot;a&quot;"));
+    assert!(!fixture.get("secretive", "schedule?name=nightly").await.text.contains("&quot;a&quot;"));
     assert_eq!(
-        place.post("secretive", "schedule", &with("every 15m", &[("payload", "")])).await.to,
+        fixture.post("secretive", "schedule", &with("every 15m", &[("payload", "")])).await.to,
         "schedules?done=stored"
     );
-    let stored = place.queue.schedules().await.expect("schedules").remove(0);
+    let stored = fixture.queue.schedules().await.expect("schedules").remove(0);
     assert_eq!((stored.times.as_str(), stored.payload.as_str()), ("every 15m", "{\"a\": 1}"));
-    assert_eq!(place.get("viewer", "schedule?name=nightly").await.status, StatusCode::FORBIDDEN);
+    assert_eq!(fixture.get("viewer", "schedule?name=nightly").await.status, StatusCode::FORBIDDEN);
     for (done, says) in [("removed", "It is removed"), ("none", "nothing to change")] {
-        let to = place.post("ada", "schedules", &[("name", "nightly"), ("what", "remove")]).await.to;
+        let to = fixture.post("ada", "schedules", &[("name", "nightly"), ("what", "remove")]).await.to;
         assert_eq!(to, format!("schedules?done={done}"));
-        assert!(place.get("ada", &to).await.text.contains(says));
+        assert!(fixture.get("ada", &to).await.text.contains(says));
     }
-    let late = place.post("secretive", "schedule", &with("every 15m", &[("payload", "")])).await;
+    let late = fixture.post("secretive", "schedule", &with("every 15m", &[("payload", "")])).await;
     assert!(late.status == StatusCode::BAD_REQUEST && late.text.contains("no schedule"), "its payload is gone");
 }
 
 /// The fields that a browser sends for the form of the only schedule.
-async fn form_of_schedule(place: &Place) -> BTreeMap<String, String> {
-    let it = place.queue.schedules().await.expect("schedules").remove(0);
+async fn form_of_schedule(fixture: &Fixture) -> BTreeMap<String, String> {
+    let it = fixture.queue.schedules().await.expect("schedules").remove(0);
     let query = serde_urlencoded::to_string([("name", &it.name)]).expect("a query");
-    let page = place.get("ada", &format!("schedule?{query}")).await.text;
+    let page = fixture.get("ada", &format!("schedule?{query}")).await.text;
     // Otherwise a browser restores old values after "Back", and they count as edits.
     assert!(page.contains("action=\"schedule\" autocomplete=\"off\""), "{page}");
     let shown = hidden(&page, "shown").replace("&amp;", "&");
@@ -254,66 +256,66 @@ async fn form_of_schedule(place: &Place) -> BTreeMap<String, String> {
     fields
 }
 
-async fn post_schedule(place: &Place, form: &BTreeMap<String, String>, edits: &[(&str, &str)]) -> Answer {
+async fn post_schedule(fixture: &Fixture, form: &BTreeMap<String, String>, edits: &[(&str, &str)]) -> Answer {
     let fields: BTreeMap<_, _> = form.iter().map(|(name, text)| (&**name, &**text)).chain(edits.to_vec()).collect();
-    place.post("ada", "schedule", &Vec::from_iter(fields)).await
+    fixture.post("ada", "schedule", &Vec::from_iter(fields)).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_form_of_a_schedule_changes_only_what_was_edited() {
-    let place = Place::new();
-    place.execute(
+    let fixture = Fixture::new();
+    fixture.execute(
         "INSERT INTO {schema}.schedule (name, kind, times, payload)
          VALUES ('nightly', 'mail', 'CRON_TZ=Asia/Tokyo 30 2 * * *', E'{\\n\"a\": 1}')",
     );
-    let form = form_of_schedule(&place).await;
+    let form = form_of_schedule(&fixture).await;
     assert_eq!([&form["times"], &form["zone"]], ["30 2 * * *", "Asia/Tokyo"]);
     let stored = async || {
-        let it = place.queue.schedules().await.expect("schedules").remove(0);
+        let it = fixture.queue.schedules().await.expect("schedules").remove(0);
         format!("{} in {}, {}, {:?}, {:?}, {}", it.times, it.zone, it.missed, it.overlap, it.lane, it.payload)
     };
-    assert_eq!(post_schedule(&place, &form, &[("times", "0 3 * * *")]).await.to, "schedules?done=stored");
+    assert_eq!(post_schedule(&fixture, &form, &[("times", "0 3 * * *")]).await.to, "schedules?done=stored");
     assert_eq!(stored().await, "0 3 * * * in Asia/Tokyo, once, Allow, None, {\n\"a\": 1}");
 
-    place.execute("UPDATE {schema}.schedule SET zone = 'Europe/Berlin', overlap = false, lane = 'x', payload = '2'");
-    let wrong = post_schedule(&place, &form, &[("missed", "never")]).await;
+    fixture.execute("UPDATE {schema}.schedule SET zone = 'Europe/Berlin', overlap = false, lane = 'x', payload = '2'");
+    let wrong = post_schedule(&fixture, &form, &[("missed", "never")]).await;
     assert_eq!(wrong.status, StatusCode::BAD_REQUEST);
     assert_eq!(hidden(&wrong.text, "shown").replace("&amp;", "&"), form["shown"]);
-    assert_eq!(post_schedule(&place, &form, &[("missed", "skip")]).await.to, "schedules?done=stored");
+    assert_eq!(post_schedule(&fixture, &form, &[("missed", "skip")]).await.to, "schedules?done=stored");
     assert_eq!(stored().await, "0 3 * * * in Europe/Berlin, skip, Skip, Some(\"x\"), 2");
-    post_schedule(&place, &form, &[("payload", "3")]).await;
+    post_schedule(&fixture, &form, &[("payload", "3")]).await;
     assert_eq!(stored().await, "0 3 * * * in Europe/Berlin, skip, Skip, Some(\"x\"), 3");
 
     for change in ["UPDATE {schema}.schedule SET kind = 'other'", "DELETE FROM {schema}.schedule"] {
-        place.execute(change);
-        let late = post_schedule(&place, &form, &[("times", "0 4 * * *"), ("payload", "3")]).await;
+        fixture.execute(change);
+        let late = post_schedule(&fixture, &form, &[("times", "0 4 * * *"), ("payload", "3")]).await;
         assert!(late.status == StatusCode::BAD_REQUEST && late.text.contains("removed or replaced"), "{}", late.text);
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_form_repairs_a_schedule_with_a_large_payload() {
-    let place = Place::new();
-    place.execute(
+    let fixture = Fixture::new();
+    fixture.execute(
         "INSERT INTO {schema}.schedule (name, kind, times, missed, payload)
          VALUES ('s', 'mail', '@daily', 'each', to_json(repeat('a,', 400000)))",
     );
-    let form = form_of_schedule(&place).await;
-    assert_eq!(post_schedule(&place, &form, &[("missed", "once")]).await.to, "schedules?done=stored");
-    let it = place.queue.schedules().await.expect("schedules").remove(0);
+    let form = form_of_schedule(&fixture).await;
+    assert_eq!(post_schedule(&fixture, &form, &[("missed", "once")]).await.to, "schedules?done=stored");
+    let it = fixture.queue.schedules().await.expect("schedules").remove(0);
     assert_eq!((it.problem, it.payload.len()), (None, 800_002));
 
     // A browser drops the line end, and so sends the name of the other schedule.
-    place.execute("INSERT INTO {schema}.schedule (name, kind, times) VALUES (E'\\ns', 'mail', '@daily')");
-    let form = form_of_schedule(&place).await;
-    let refused = post_schedule(&place, &form, &[("lane", "x")]).await;
+    fixture.execute("INSERT INTO {schema}.schedule (name, kind, times) VALUES (E'\\ns', 'mail', '@daily')");
+    let form = form_of_schedule(&fixture).await;
+    let refused = post_schedule(&fixture, &form, &[("lane", "x")]).await;
     assert!(refused.status == StatusCode::BAD_REQUEST && refused.text.contains("control"), "{}", refused.text);
-    assert!(place.queue.schedules().await.expect("schedules").iter().all(|it| it.lane.is_none()));
+    assert!(fixture.queue.schedules().await.expect("schedules").iter().all(|it| it.lane.is_none()));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn nonsense_is_answered_in_plain_words_and_what_was_typed_is_still_there() {
-    let place = Place::new();
+    let fixture = Fixture::new();
     for (page, status, says) in [
         ("job?id=abc", 400, "is not the ID of a job"),
         ("job", 400, "is not the ID of a job"),
@@ -321,49 +323,49 @@ async fn nonsense_is_answered_in_plain_words_and_what_was_typed_is_still_there()
         ("change", 400, "missing"),
         ("kind", 405, "only takes forms"),
     ] {
-        let answer = place.get("ada", page).await;
+        let answer = fixture.get("ada", page).await;
         assert!(answer.status == status && answer.text.contains("role=\"alert\""), "{page}: {}", answer.text);
         assert!(answer.text.contains(says) && answer.text.contains("<nav"), "{page}: {}", answer.text);
     }
     for page in ["job", "kind", "lane", "limits", "schedules", "change", "enqueue", "schedule"] {
-        let answer = place.post("ada", page, &[]).await;
+        let answer = fixture.post("ada", page, &[]).await;
         assert!(answer.status.is_client_error() && answer.text.contains("role=\"alert\""), "{page}: {}", answer.text);
     }
     let job = [("kind", "mail"), ("payload", "{not json"), ("delay", "5m")];
-    let wrong = place.post("ada", "enqueue", &job).await.text;
+    let wrong = fixture.post("ada", "enqueue", &job).await.text;
     assert!(wrong.contains("is not JSON") && wrong.contains("{not json") && wrong.contains("value=\"5m\""), "{wrong}");
-    let pause = place.post("ada", "kind", &[("kind", "typo"), ("to", "pause")]).await.to;
-    assert!(place.get("ada", &pause).await.text.contains("no job of this kind yet"));
+    let pause = fixture.post("ada", "kind", &[("kind", "typo"), ("to", "pause")]).await.to;
+    assert!(fixture.get("ada", &pause).await.text.contains("no job of this kind yet"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_page_without_tables_or_rights_says_what_to_do_and_recovers() {
-    let place = Place::empty("recovers");
-    let missing = place.get("ada", "overview").await;
+    let fixture = Fixture::empty("recovers");
+    let missing = fixture.get("ada", "overview").await;
     assert!(missing.status == 503 && missing.text.contains("Run `venturi migrate`"), "{}", missing.text);
     assert!(missing.text.contains("data-refreshes"), "it tries again: {}", missing.text);
-    migrate(&place.database("")).await.expect("tables");
-    assert_eq!(place.get("ada", "overview").await.status, StatusCode::OK);
+    migrate(&fixture.database("")).await.expect("tables");
+    assert_eq!(fixture.get("ada", "overview").await.status, StatusCode::OK);
 
-    place.execute("CREATE ROLE {schema}_guest");
-    let guest = place.over(&place.database(&format!("-c role={}_guest", place.schema)), PATIENCE);
+    fixture.execute("CREATE ROLE {schema}_guest");
+    let guest = fixture.over(&fixture.database(&format!("-c role={}_guest", fixture.schema)), PATIENCE);
     let refused = guest.get("ada", "jobs").await;
     assert!(refused.status == 503 && refused.text.contains("lacks a privilege"), "{}", refused.text);
-    place.execute(
+    fixture.execute(
         "GRANT USAGE ON SCHEMA {schema} TO {schema}_guest; GRANT SELECT ON ALL TABLES IN SCHEMA {schema} TO {schema}_guest",
     );
     assert_eq!(guest.get("ada", "jobs").await.status, StatusCode::OK);
     let refused = guest.post("ada", "kind", &[("kind", "mail"), ("to", "pause")]).await;
     assert!(refused.status == 503 && refused.text.contains("those of an operator"), "{}", refused.text);
     assert!(!refused.text.contains("data-refreshes"), "a form is not sent twice: {}", refused.text);
-    place.execute("DROP OWNED BY {schema}_guest; DROP ROLE {schema}_guest");
+    fixture.execute("DROP OWNED BY {schema}_guest; DROP ROLE {schema}_guest");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_server_that_is_away_is_named() {
-    let place = Place::new();
+    let fixture = Fixture::new();
     let nowhere = Database::new("postgres://127.0.0.1:1/nowhere?connect_timeout=1").expect("settings");
-    let away = place.over(&nowhere, Duration::from_secs(1));
+    let away = fixture.over(&nowhere, Duration::from_secs(1));
     let answer = away.get("ada", "overview").await;
     assert!(answer.status == 503 && answer.text.contains("The database does not respond"), "{}", answer.text);
     assert!(answer.text.contains("tries again by itself"), "{}", answer.text);
@@ -375,43 +377,43 @@ async fn a_server_that_is_away_is_named() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn viewers_strangers_and_other_sites_change_nothing() {
-    let place = Place::new();
+    let fixture = Fixture::new();
     let pause = [("kind", "mail"), ("to", "pause")];
-    let refused = place.post("viewer", "kind", &pause).await;
+    let refused = fixture.post("viewer", "kind", &pause).await;
     assert!(refused.status == StatusCode::FORBIDDEN && refused.text.contains("not change"), "{}", refused.text);
-    assert!(!place.get("viewer", "overview").await.text.contains("method=\"post\""), "it has no buttons");
+    assert!(!fixture.get("viewer", "overview").await.text.contains("method=\"post\""), "it has no buttons");
     let stranger = Request::get("/admin/queue/overview").body(Body::empty()).expect("a request");
-    let refused = place.ask(stranger).await;
+    let refused = fixture.ask(stranger).await;
     assert!(refused.status == StatusCode::FORBIDDEN && !refused.text.contains("Overview"), "{}", refused.text);
     let foreign = Request::post("/admin/queue/kind").header("x-user", "ada").header("sec-fetch-site", "cross-site");
     let foreign = foreign.header("content-type", "application/x-www-form-urlencoded");
-    let refused = place.ask(foreign.body(Body::from("kind=mail&to=pause")).expect("a request")).await;
+    let refused = fixture.ask(foreign.body(Body::from("kind=mail&to=pause")).expect("a request")).await;
     assert!(refused.status == StatusCode::FORBIDDEN && refused.text.contains("another site"), "{}", refused.text);
-    assert!(place.queue.paused_kinds().await.expect("an answer").is_empty());
+    assert!(fixture.queue.paused_kinds().await.expect("an answer").is_empty());
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_first_address_leads_to_the_overview_under_any_path() {
-    let place = Place::new();
+    let fixture = Fixture::new();
     let first = Request::get("/admin/queue").header("x-user", "ada").body(Body::empty()).expect("a request");
-    assert_eq!(place.ask(first).await.to, "queue/overview");
-    assert_eq!(place.get("ada", "").await.to, "overview", "with a slash behind the path");
+    assert_eq!(fixture.ask(first).await.to, "queue/overview");
+    assert_eq!(fixture.get("ada", "").await.to, "overview", "with a slash behind the path");
     // This is how earlier releases were mounted.
-    let nested = axum::Router::new().nest("/queue", venturi_web::router(place.queue.clone(), shared::access));
+    let nested = axum::Router::new().nest("/queue", venturi_web::router(fixture.queue.clone(), shared::access));
     let page = Request::get("/queue/overview").header("x-user", "ada").body(Body::empty()).expect("a request");
     assert_eq!(nested.oneshot(page).await.expect("an answer").status(), StatusCode::OK);
     let style = Request::get("/admin/queue/style.css").body(Body::empty()).expect("a request");
-    assert_eq!(place.ask(style).await.status, StatusCode::OK);
+    assert_eq!(fixture.ask(style).await.status, StatusCode::OK);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_form_for_limits_keeps_what_it_did_not_show() {
-    let place = Place::new();
-    let store = async |kind, limits| place.queue.set_limits(kind, None, limits).await.expect("they make sense");
+    let fixture = Fixture::new();
+    let store = async |kind, limits| fixture.queue.set_limits(kind, None, limits).await.expect("they make sense");
     let set = async |kind: &str, lane: &str, typed: &[(&str, &str)]| {
         let fields = [&[("what", "set"), ("kind", kind), ("lane", lane)], typed].concat();
-        assert_eq!(place.post("ada", "limits", &fields).await.to, "limits?done=changed");
-        let mut all = place.queue.limits().await.expect("a list").into_iter();
+        assert_eq!(fixture.post("ada", "limits", &fields).await.to, "limits?done=changed");
+        let mut all = fixture.queue.limits().await.expect("a list").into_iter();
         all.find(|it| it.kind == kind && it.lane.as_deref().unwrap_or_default() == lane).expect("limits").limits
     };
     let strict = || Limits::none().ordered().on_dead(venturi::OnDead::Stop);
@@ -424,7 +426,7 @@ async fn the_form_for_limits_keeps_what_it_did_not_show() {
     assert!(slow.per_lane == Some(2) && slow.rate_per_lane.is_some(), "{slow}");
     assert_eq!(set("sync", "acme", &[("per_lane", "3")]).await, slow.per_lane(3));
 
-    let shown = hidden(&place.get("ada", "limits?kind=pay").await.text, "shown").replace("&amp;", "&");
+    let shown = hidden(&fixture.get("ada", "limits?kind=pay").await.text, "shown").replace("&amp;", "&");
     let unordered = [("shown", &*shown), ("in_all", "40")];
     assert_eq!(set("sync", "", &unordered).await, strict().per_lane(2).in_all(40), "it has shown another kind");
     store("pay", strict().per_lane(7).in_all(50)).await;
@@ -434,23 +436,23 @@ async fn the_form_for_limits_keeps_what_it_did_not_show() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_form_for_a_new_job_keeps_a_pending_job_with_the_same_key() {
-    let place = Place::new();
+    let fixture = Fixture::new();
     let new = |payload| [("kind", "pay"), ("payload", payload), ("key", "k")];
-    place.post("ada", "enqueue", &new("\"first payload\"")).await;
-    let second = place.post("ada", "enqueue", &new("null")).await;
-    let page = place.get("ada", &second.to).await.text;
+    fixture.post("ada", "enqueue", &new("\"first payload\"")).await;
+    let second = fixture.post("ada", "enqueue", &new("null")).await;
+    let page = fixture.get("ada", &second.to).await.text;
     assert!(page.contains("first payload") && page.contains("Nothing was stored"), "{page}");
 }
 
-async fn family() -> Place {
-    let place = Place::new();
-    place.execute(include_str!("../family.sql"));
-    place
+async fn family() -> Fixture {
+    let fixture = Fixture::new();
+    fixture.execute(include_str!("../family.sql"));
+    fixture
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_workflow_shows_its_family_and_all_its_waits_as_text() {
-    let place = family().await;
+    let fixture = family().await;
     let waits = "the signal <code>paid</code>, or the signal <code>&quot;&gt;&lt;script&gt;alert(1)&lt;/script&gt;</code>, \
                  or the children <code>parts</code>";
     for (page, says) in [
@@ -463,62 +465,62 @@ async fn a_workflow_shows_its_family_and_all_its_waits_as_text() {
         ("jobs", "Waits for the end of the sleep <code>night</code>"),
         ("jobs?parent=1", "\"Parent\"><a href=\"job?id=1\">1</a></td>"),
     ] {
-        let shown = place.get("ada", page).await.text;
+        let shown = fixture.get("ada", page).await.text;
         assert!(shown.contains(says) && !shown.contains("<script>alert"), "{page}: {says}: {shown}");
     }
-    assert!(!place.get("ada", "job?id=1").await.text.contains("<dt>Due</dt>"));
-    place.post("ada", "job", &[("id", "1"), ("what", "cancel")]).await;
-    assert!(!place.get("ada", "job?id=1").await.text.contains("<dt>Due</dt>"));
+    assert!(!fixture.get("ada", "job?id=1").await.text.contains("<dt>Due</dt>"));
+    fixture.post("ada", "job", &[("id", "1"), ("what", "cancel")]).await;
+    assert!(!fixture.get("ada", "job?id=1").await.text.contains("<dt>Due</dt>"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_awaited_signal_has_a_form() {
-    let place = family().await;
-    let forms = async |user| place.get(user, "job?id=1").await.text.matches("action=\"signal\"").count();
+    let fixture = family().await;
+    let forms = async |user| fixture.get(user, "job?id=1").await.text.matches("action=\"signal\"").count();
     assert_eq!((forms("ada").await, forms("viewer").await), (2, 0));
     let second = [("id", "1"), ("name", "\"><script>alert(1)</script>"), ("value", "true")];
-    assert_eq!(place.post("ada", "signal", &second).await.to, "job?id=1&done=signalled");
+    assert_eq!(fixture.post("ada", "signal", &second).await.to, "job?id=1&done=signalled");
     assert_eq!(forms("ada").await, 0);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_repair_is_previewed_first_and_names_stay_text() {
-    let place = Place::new();
-    place.execute(include_str!("../dead_import.sql"));
-    let page = place.get("ada", "job?id=11").await.text;
+    let fixture = Fixture::new();
+    fixture.execute(include_str!("../dead_import.sql"));
+    let page = fixture.get("ada", "job?id=11").await.text;
     assert!(page.contains("repair?id=11&amp;children=on") && page.contains("Signals that it has not read"), "{page}");
-    assert!(!place.get("viewer", "job?id=11").await.text.contains("repair"));
-    let preview = place.get("ada", "repair?id=11&step=%3Cb%3Echarge").await.text;
+    assert!(!fixture.get("viewer", "job?id=11").await.text.contains("repair"));
+    let preview = fixture.get("ada", "repair?id=11&step=%3Cb%3Echarge").await.text;
     assert!(preview.contains("<code>&lt;b&gt;charge</code>") && !preview.contains("<b>"), "{preview}");
-    assert_eq!(place.get("ada", "repair?id=11&step=charge").await.status, StatusCode::BAD_REQUEST);
+    assert_eq!(fixture.get("ada", "repair?id=11&step=charge").await.status, StatusCode::BAD_REQUEST);
     let with_children = [("id", "11"), ("children", "on")];
-    assert_eq!(place.post("viewer", "repair", &with_children).await.status, StatusCode::FORBIDDEN);
-    assert_eq!(place.post("ada", "repair", &with_children).await.to, "job?id=11&done=requeued");
-    assert!(place.get("ada", "job?id=11").await.text.contains("0 of 1 done</a>"));
+    assert_eq!(fixture.post("viewer", "repair", &with_children).await.status, StatusCode::FORBIDDEN);
+    assert_eq!(fixture.post("ada", "repair", &with_children).await.to, "job?id=11&done=requeued");
+    assert!(fixture.get("ada", "job?id=11").await.text.contains("0 of 1 done</a>"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_waiting_workflow_is_replayed_or_gets_a_series() {
-    let place = family().await;
-    assert_eq!(place.post("ada", "job", &[("id", "4"), ("what", "replay")]).await.to, "job?id=4&done=replayed");
-    let done = place.post("ada", "change", &[("what", "replay"), ("newest", "5")]).await.text;
+    let fixture = family().await;
+    assert_eq!(fixture.post("ada", "job", &[("id", "4"), ("what", "replay")]).await.to, "job?id=4&done=replayed");
+    let done = fixture.post("ada", "change", &[("what", "replay"), ("newest", "5")]).await.text;
     assert!(done.contains("<strong>1</strong> ready for a replay"), "{done}");
     for _ in 0..2 {
         let pushed = [("id", "1"), ("name", "paid"), ("value", "7"), ("push", "on")];
-        assert_eq!(place.post("ada", "signal", &pushed).await.to, "job?id=1&done=signalled");
+        assert_eq!(fixture.post("ada", "signal", &pushed).await.to, "job?id=1&done=signalled");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_change_of_many_children_keeps_their_parent() {
-    let place = family().await;
-    let list = place.get("ada", "jobs?parent=1").await.text;
+    let fixture = family().await;
+    let list = fixture.get("ada", "jobs?parent=1").await.text;
     assert!(list.contains("change?parent=1&amp;what=cancel") && !list.contains("job?id=5"), "{list}");
-    let question = place.get("ada", "change?parent=1&what=cancel").await.text;
+    let question = fixture.get("ada", "change?parent=1&what=cancel").await.text;
     assert!(question.contains("<strong>2</strong>") && question.contains("whose parent is job 1"), "{question}");
     let (newest, parent) = (hidden(&question, "newest"), hidden(&question, "parent"));
     let cancel = async |parent: &str| {
-        place.post("ada", "change", &[("what", "cancel"), ("newest", &newest), ("parent", parent)]).await
+        fixture.post("ada", "change", &[("what", "cancel"), ("newest", &newest), ("parent", parent)]).await
     };
     for odd in ["one", " ", "1.0"] {
         assert_eq!(cancel(odd).await.status, StatusCode::BAD_REQUEST, "{odd:?}");
@@ -529,14 +531,14 @@ async fn a_change_of_many_children_keeps_their_parent() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_signal_is_sent_by_kind_and_once_key() {
-    let place = Place::new();
+    let fixture = Fixture::new();
     let job = RawJob::new("order", "1").expect("a job").once(EVIL, Duration::from_secs(3_600)).expect("a key");
-    place.queue.enqueue_raw(job).await.expect("it is stored");
+    fixture.queue.enqueue_raw(job).await.expect("it is stored");
     let send = async |user: &str, kind: &str, value: &str| {
-        place.post(user, "signal_key", &[("kind", kind), ("key", EVIL), ("name", "paid"), ("value", value)]).await
+        fixture.post(user, "signal_key", &[("kind", kind), ("key", EVIL), ("name", "paid"), ("value", value)]).await
     };
     assert_eq!(send("viewer", "order", "1").await.status, StatusCode::FORBIDDEN);
-    assert_eq!(place.get("viewer", "signal_key").await.status, StatusCode::FORBIDDEN);
+    assert_eq!(fixture.get("viewer", "signal_key").await.status, StatusCode::FORBIDDEN);
     for (kind, value, status) in [("mail", "1", 404), ("order", "yes", 400)] {
         let refused = send("ada", kind, value).await;
         assert_eq!(refused.status, status);
@@ -549,14 +551,14 @@ async fn a_signal_is_sent_by_kind_and_once_key() {
     for done in ["signalled_key", "not_needed"] {
         let to = send("ada", "order", "1").await.to;
         assert_eq!(to, format!("signal_key?done={done}"));
-        assert!(place.get("ada", &to).await.text.contains("role=\"status\""));
+        assert!(fixture.get("ada", &to).await.text.contains("role=\"status\""));
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn hidden_payloads_are_neither_listed_nor_searched_nor_shown_as_results() {
-    let place = Place::new();
-    place.execute(&include_str!("../example.sql").replace("venturi.", "{schema}."));
+    let fixture = Fixture::new();
+    fixture.execute(&include_str!("../example.sql").replace("venturi.", "{schema}."));
     for (page, secret) in [
         ("jobs", "ada@example.org"),
         ("search?text=300000", "ada@example.org"),
@@ -564,51 +566,51 @@ async fn hidden_payloads_are_neither_listed_nor_searched_nor_shown_as_results() 
         ("job?id=300000", "receipt-4711"),
         ("job?id=300000", "<code>true</code>"),
     ] {
-        assert!(place.get("viewer", page).await.text.contains(secret), "{page}");
-        let hidden = place.get("guest", page).await;
+        assert!(fixture.get("viewer", page).await.text.contains(secret), "{page}");
+        let hidden = fixture.get("guest", page).await;
         assert!(hidden.status == StatusCode::OK && !hidden.text.contains(secret), "{page}: {}", hidden.text);
     }
-    assert!(place.get("guest", "search?text=bolt").await.text.contains("sync_account"), "lanes are searched");
+    assert!(fixture.get("guest", "search?text=bolt").await.text.contains("sync_account"), "lanes are searched");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_ticked_jobs_are_changed_and_no_sleep_is_ended() {
-    let place = family().await;
-    let done = place.post("ada", "ticked", &[("id", "4"), ("id", "5"), ("what", "run")]).await.text;
+    let fixture = family().await;
+    let done = fixture.post("ada", "ticked", &[("id", "4"), ("id", "5"), ("what", "run")]).await.text;
     assert!(done.contains("Job 4</a> keeps waiting") && done.contains("Job 5</a> is ready"), "{done}");
     for wrong in
         [&[("what", "cancel")][..], &[("id", "2"), ("id", "x"), ("what", "cancel")], &[("id", "2"), ("what", "delete")]]
     {
-        assert_eq!(place.post("ada", "ticked", wrong).await.status, StatusCode::BAD_REQUEST, "{wrong:?}");
+        assert_eq!(fixture.post("ada", "ticked", wrong).await.status, StatusCode::BAD_REQUEST, "{wrong:?}");
     }
-    let jobs = place.queue.jobs(JobFilter::new()).await.expect("jobs").jobs;
+    let jobs = fixture.queue.jobs(JobFilter::new()).await.expect("jobs").jobs;
     let states = Vec::from_iter(jobs.iter().filter_map(|job| job.pending_state).map(|state| state.as_str()));
     assert_eq!(states, ["ready", "sleeping", "delayed", "delayed", "waiting"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_healthy_kind_stays_in_the_overview_and_the_last_minute_includes_the_present() {
-    let place = Place::new();
-    place.execute(
+    let fixture = Fixture::new();
+    fixture.execute(
         "INSERT INTO {schema}.throughput VALUES (now() - interval '20 min', 'welcome', 1, 0, 0), (now() - interval '5 h', 'nightly', 4, 0, 0);
          INSERT INTO {schema}.worker (name, version, kinds, expires_at) VALUES ('w', '1', '{idle}', now() + interval '1 h');
          INSERT INTO {schema}.declaration (kind, worker, names) VALUES ('idle', 'w', '{idle}');
          INSERT INTO {schema}.finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome, kind, claimed_by)
          SELECT i, now(), now(), 1, 0, 1, 3, 3, 'busy', 'w' FROM generate_series(1, 21) i",
     );
-    let page = place.get("ada", "overview").await.text;
+    let page = fixture.get("ada", "overview").await.text;
     assert!(page.contains("kind=welcome") && page.contains("kind=idle") && !page.contains("nightly"), "{page}");
     assert!(page.contains("Ended last minute</dt><dd>21<"), "{page}");
-    assert!(place.get("ada", "overview?period=day").await.text.contains("Runs in the last day: 5 completed"));
+    assert!(fixture.get("ada", "overview?period=day").await.text.contains("Runs in the last day: 5 completed"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_form_of_an_earlier_release_starts_no_completed_job_over() {
-    let place = Place::new();
-    place.execute(include_str!("../dead_import.sql"));
-    place.execute("UPDATE {schema}.finished SET status = 3, outcome = 3");
+    let fixture = Fixture::new();
+    fixture.execute(include_str!("../dead_import.sql"));
+    fixture.execute("UPDATE {schema}.finished SET status = 3, outcome = 3");
     let fields = [("id", "12"), ("what", "requeue")];
-    assert!(place.post("ada", "ticked", &fields).await.text.contains("has completed, so it stays as it is"));
-    assert_eq!(place.post("ada", "job", &fields).await.to, "job?id=12&done=completed");
-    assert_eq!(place.queue.stats().await.expect("counts").total().ready, 0);
+    assert!(fixture.post("ada", "ticked", &fields).await.text.contains("has completed, so it stays as it is"));
+    assert_eq!(fixture.post("ada", "job", &fields).await.to, "job?id=12&done=completed");
+    assert_eq!(fixture.queue.stats().await.expect("counts").total().ready, 0);
 }

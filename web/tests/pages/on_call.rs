@@ -5,26 +5,26 @@ use venturi::JobFilter;
 
 use super::at_work::has_in_order;
 use super::hidden;
-use super::shared::Place;
+use super::shared::Fixture;
 
-async fn on_call() -> Place {
-    let place = Place::new();
-    place.execute(include_str!("../on_call.sql"));
-    place
+async fn on_call() -> Fixture {
+    let fixture = Fixture::new();
+    fixture.execute(include_str!("../on_call.sql"));
+    fixture
 }
 
-async fn jobs(place: &Place) -> usize {
-    place.queue.jobs(JobFilter::new()).await.expect("jobs").jobs.len()
+async fn jobs(fixture: &Fixture) -> usize {
+    fixture.queue.jobs(JobFilter::new()).await.expect("jobs").jobs.len()
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_kind_that_has_become_slow_comes_first_and_has_charts() {
-    let place = on_call().await;
+    let fixture = on_call().await;
     has_in_order(
-        &place.get("guest", "times").await.text,
+        &fixture.get("guest", "times").await.text,
         &["send_email", "8.0× slower", "560ms", "604ms", "archive", "70ms"],
     );
-    let day = place.get("guest", "times?kind=send_email&period=day").await.text;
+    let day = fixture.get("guest", "times?kind=send_email&period=day").await.text;
     has_in_order(
         &day,
         &[
@@ -35,63 +35,63 @@ async fn the_kind_that_has_become_slow_comes_first_and_has_charts() {
             "9,100",
         ],
     );
-    assert!(place.get("guest", "times?kind=none").await.text.contains("No run of this kind"));
+    assert!(fixture.get("guest", "times?kind=none").await.text.contains("No run of this kind"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_failure_names_its_lanes_and_a_backlog_behind_a_limit_is_held_back() {
-    let place = on_call().await;
-    let failures = place.get("ada", "failures").await.text;
+    let fixture = on_call().await;
+    let failures = fixture.get("ada", "failures").await.text;
     has_in_order(&failures, &["north</a>: 2", "south</a>: 1", "lane=south&amp;error=status+503&amp;what=retry"]);
-    let question = place.get("ada", "change?kind=upload&state=retrying&lane=south&error=status+503&what=retry").await;
+    let question = fixture.get("ada", "change?kind=upload&state=retrying&lane=south&error=status+503&what=retry").await;
     assert!(question.text.contains("<strong>1</strong>"), "{}", question.text);
-    has_in_order(&place.get("ada", "limits").await.text, &["Retrying", "upload", "north", ">0<", ">0<", ">2<"]);
-    has_in_order(&place.get("ada", "overview").await.text, &["Scheduled</dt><dd>3<", "Oldest ready", "held back"]);
-    assert_eq!(place.get("ada", "jobs?state=scheduled").await.text.matches("job?id=").count(), 3);
+    has_in_order(&fixture.get("ada", "limits").await.text, &["Retrying", "upload", "north", ">0<", ">0<", ">2<"]);
+    has_in_order(&fixture.get("ada", "overview").await.text, &["Scheduled</dt><dd>3<", "Oldest ready", "held back"]);
+    assert_eq!(fixture.get("ada", "jobs?state=scheduled").await.text.matches("job?id=").count(), 3);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_lane_is_erased_only_by_an_operator_who_types_its_name() {
-    let place = on_call().await;
+    let fixture = on_call().await;
     let fields = |confirmed| [("lane", "north"), ("confirmed", confirmed)];
-    assert!(place.get("ada", "erase?lane=north").await.text.contains("Erase it for good"));
-    assert!(!place.get("viewer", "erase?lane=north").await.text.contains("Erase it for good"));
-    assert_eq!(place.get("ada", "erase?lane=").await.status, StatusCode::BAD_REQUEST);
-    assert_eq!(place.get("ada", "erase?lane=north&so_far=x").await.status, StatusCode::BAD_REQUEST);
-    assert_eq!(place.post("ada", "erase", &[]).await.status, StatusCode::BAD_REQUEST);
-    assert_eq!(place.post("ada", "erase", &fields("south")).await.status, StatusCode::BAD_REQUEST);
-    assert_eq!(place.post("viewer", "erase", &fields("north")).await.status, StatusCode::FORBIDDEN);
-    assert_eq!(jobs(&place).await, 4);
+    assert!(fixture.get("ada", "erase?lane=north").await.text.contains("Erase it for good"));
+    assert!(!fixture.get("viewer", "erase?lane=north").await.text.contains("Erase it for good"));
+    assert_eq!(fixture.get("ada", "erase?lane=").await.status, StatusCode::BAD_REQUEST);
+    assert_eq!(fixture.get("ada", "erase?lane=north&so_far=x").await.status, StatusCode::BAD_REQUEST);
+    assert_eq!(fixture.post("ada", "erase", &[]).await.status, StatusCode::BAD_REQUEST);
+    assert_eq!(fixture.post("ada", "erase", &fields("south")).await.status, StatusCode::BAD_REQUEST);
+    assert_eq!(fixture.post("viewer", "erase", &fields("north")).await.status, StatusCode::FORBIDDEN);
+    assert_eq!(jobs(&fixture).await, 4);
 
     // A running job makes it take several parts.
-    place.execute(
+    fixture.execute(
         "UPDATE {schema}.live SET state = 2, claimed_by = 'w', claimed_at = now(), claim_expires_at = now() + interval '1 hour' WHERE id = 501",
     );
-    let (mut page, mut has_waited) = (place.post("ada", "erase", &fields("north")).await.text, false);
+    let (mut page, mut has_waited) = (fixture.post("ada", "erase", &fields("north")).await.text, false);
     while page.contains("Not done yet") {
         if page.contains("waiting for running jobs to end: 1 left") {
-            place.execute("UPDATE {schema}.live SET claim_expires_at = now() WHERE id = 501");
-            place.queue.recover_stale().await.expect("it is recovered");
+            fixture.execute("UPDATE {schema}.live SET claim_expires_at = now() WHERE id = 501");
+            fixture.queue.recover_stale().await.expect("it is recovered");
             has_waited = true;
         }
         let so_far = hidden(&page, "so_far").replace("&quot;", "\"");
-        page = place.post("ada", "erase", &[fields("north").as_slice(), &[("so_far", &so_far)]].concat()).await.text;
+        page = fixture.post("ada", "erase", &[fields("north").as_slice(), &[("so_far", &so_far)]].concat()).await.text;
     }
     has_in_order(&page, &["<h1>The lane is erased</h1>", "<strong>3</strong>: 1 of crawl, 2 of upload"]);
     assert!(has_waited);
-    assert_eq!(jobs(&place).await, 1);
+    assert_eq!(jobs(&fixture).await, 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_erasure_of_a_mistyped_or_a_shared_lane_is_no_success() {
-    let place = on_call().await;
-    place.execute("UPDATE {schema}.live SET lane = '/customer/south' WHERE lane = 'south'");
+    let fixture = on_call().await;
+    fixture.execute("UPDATE {schema}.live SET lane = '/customer/south' WHERE lane = 'south'");
     for (lane, says) in [("north ", "<h1>Nothing was found</h1>"), ("south", "erase?lane=%2Fcustomer%2Fsouth")] {
         let fields = [("lane", lane), ("confirmed", lane)];
-        let mut page = place.post("ada", "erase", &fields).await.text;
+        let mut page = fixture.post("ada", "erase", &fields).await.text;
         while page.contains("Not done yet") {
             let so_far = hidden(&page, "so_far").replace("&quot;", "\"");
-            page = place.post("ada", "erase", &[fields.as_slice(), &[("so_far", &so_far)]].concat()).await.text;
+            page = fixture.post("ada", "erase", &[fields.as_slice(), &[("so_far", &so_far)]].concat()).await.text;
         }
         assert!(page.contains(says) && !page.contains("<h1>The lane is erased</h1>"), "{page}");
     }
@@ -99,35 +99,35 @@ async fn an_erasure_of_a_mistyped_or_a_shared_lane_is_no_success() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_a_page_that_shows_the_cancel_of_a_dead_job_can_retry_it() {
-    let place = Place::new();
-    place.execute(include_str!("../dead_import.sql"));
+    let fixture = Fixture::new();
+    fixture.execute(include_str!("../dead_import.sql"));
     let form = |what, seen| [("id", "11"), ("what", what), ("seen", seen)];
-    assert_eq!(place.post("ada", "job", &form("cancel", "dead.2")).await.status, StatusCode::SEE_OTHER);
-    has_in_order(&place.get("ada", "job?id=11").await.text, &["badge dead", "badge cancelled", "Undo the cancel"]);
-    assert_eq!(place.post("ada", "job", &form("retry", "dead.2")).await.status, StatusCode::CONFLICT);
-    let ticked = place.post("ada", "ticked", &[("id", "11"), ("what", "retry")]).await.text;
+    assert_eq!(fixture.post("ada", "job", &form("cancel", "dead.2")).await.status, StatusCode::SEE_OTHER);
+    has_in_order(&fixture.get("ada", "job?id=11").await.text, &["badge dead", "badge cancelled", "Undo the cancel"]);
+    assert_eq!(fixture.post("ada", "job", &form("retry", "dead.2")).await.status, StatusCode::CONFLICT);
+    let ticked = fixture.post("ada", "ticked", &[("id", "11"), ("what", "retry")]).await.text;
     assert!(ticked.contains("stays dead, because it was cancelled"), "{ticked}");
-    place.post("ada", "job", &form("retry", "dead.2.cancelled")).await;
-    let pending = place.queue.jobs(JobFilter::new().status(venturi::JobStatus::Pending)).await;
+    fixture.post("ada", "job", &form("retry", "dead.2.cancelled")).await;
+    let pending = fixture.queue.jobs(JobFilter::new().status(venturi::JobStatus::Pending)).await;
     assert_eq!(pending.expect("jobs").jobs.len(), 2);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn ticked_jobs_are_retried_in_order_and_only_if_they_still_have_their_keys() {
-    let place = Place::new();
-    place.execute(include_str!("../dead_import.sql"));
-    place.execute(
+    let fixture = Fixture::new();
+    fixture.execute(include_str!("../dead_import.sql"));
+    fixture.execute(
         "UPDATE {schema}.finished SET kind = 'import', parent = NULL, unique_key = 'ada';
          INSERT INTO {schema}.once (kind, key, job_id, expires_at) VALUES ('import', 'ada', 12, now())",
     );
-    let ticked = place.post("ada", "ticked", &[("id", "12"), ("id", "11"), ("what", "retry")]).await.text;
+    let ticked = fixture.post("ada", "ticked", &[("id", "12"), ("id", "11"), ("what", "retry")]).await.text;
     has_in_order(&ticked, &["Job 11</a> stays as it is", "Job 12</a> is pending again"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_page_names_an_abandoned_job_and_only_an_operator_frees_it() {
-    let place = Place::new();
-    place.execute(
+    let fixture = Fixture::new();
+    fixture.execute(
         "INSERT INTO {schema}.limits (kind, per_lane) VALUES ('push', 1);
          SELECT {schema}.enqueue('push', '1', lane => 'git'), {schema}.enqueue('push', '2', lane => 'git');
          UPDATE {schema}.live SET state = 2, run_count = 1, claimed_by = '<w>', claimed_at = now(),
@@ -139,24 +139,24 @@ async fn each_page_names_an_abandoned_job_and_only_an_operator_frees_it() {
         ("job?id=1", "End its leases"),
         ("job?id=2", "an abandoned job"),
     ] {
-        has_in_order(&place.get("ada", page).await.text, &[says]);
+        has_in_order(&fixture.get("ada", page).await.text, &[says]);
     }
-    assert_eq!(place.post("viewer", "workers", &[("worker", "<w>")]).await.status, StatusCode::FORBIDDEN);
-    assert_eq!(place.post("ada", "workers", &[("worker", "<w>")]).await.status, StatusCode::SEE_OTHER);
-    assert_eq!(place.queue.recover_stale().await.expect("it is recovered").repended, 1);
+    assert_eq!(fixture.post("viewer", "workers", &[("worker", "<w>")]).await.status, StatusCode::FORBIDDEN);
+    assert_eq!(fixture.post("ada", "workers", &[("worker", "<w>")]).await.status, StatusCode::SEE_OTHER);
+    assert_eq!(fixture.queue.recover_stale().await.expect("it is recovered").repended, 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_form_asks_once_for_a_missing_lane_and_a_script_is_not_held_up() {
-    let place = Place::new();
-    place.execute("INSERT INTO {schema}.limits (kind, ordered) VALUES ('push', true)");
+    let fixture = Fixture::new();
+    fixture.execute("INSERT INTO {schema}.limits (kind, ordered) VALUES ('push', true)");
     let form = |lane, warned_of| [("kind", "push"), ("payload", "1"), ("lane", lane), ("warned_of", warned_of)];
-    assert_eq!(hidden(&place.get("ada", "enqueue").await.text, "warned_of"), "");
-    let warning = place.post("ada", "enqueue", &form("", "")).await.text;
+    assert_eq!(hidden(&fixture.get("ada", "enqueue").await.text, "warned_of"), "");
+    let warning = fixture.post("ada", "enqueue", &form("", "")).await.text;
     has_in_order(&warning, &["Nothing is stored yet", "has rules for lanes"]);
-    assert_eq!((hidden(&warning, "warned_of").as_str(), jobs(&place).await), ("push", 0));
+    assert_eq!((hidden(&warning, "warned_of").as_str(), jobs(&fixture).await), ("push", 0));
     for fields in [form("", "push").as_slice(), &form("git", ""), &form("", "")[..3]] {
-        assert_eq!(place.post("ada", "enqueue", fields).await.status, StatusCode::SEE_OTHER);
+        assert_eq!(fixture.post("ada", "enqueue", fields).await.status, StatusCode::SEE_OTHER);
     }
-    assert_eq!(jobs(&place).await, 3);
+    assert_eq!(jobs(&fixture).await, 3);
 }

@@ -15,15 +15,15 @@ use venturi::r#async::{Queue, migrate};
 use venturi_web::Access;
 
 /// A queue in a schema of its own, which the test has as long as this value.
-pub(crate) struct Place {
+pub(crate) struct Fixture {
     url: String,
     pub(crate) schema: String,
     pub(crate) queue: Queue,
-    /// False if another place has the schema.
+    /// False if another fixture has the schema.
     is_owner: bool,
 }
 
-impl Place {
+impl Fixture {
     /// A migrated schema, which an earlier test may have used.
     pub(crate) fn new() -> Self {
         let schema = block_in_place(|| {
@@ -35,7 +35,7 @@ impl Place {
         Self::in_schema(schema)
     }
 
-    /// A place without tables.
+    /// A fixture without tables.
     pub(crate) fn empty(name: &str) -> Self {
         Self::in_schema(format!("web_{name}_{}", std::process::id()))
     }
@@ -46,7 +46,7 @@ impl Place {
         Self { url, schema, queue, is_owner: true }
     }
 
-    /// The same place with a queue on this database, whose calls fail after `timeout`.
+    /// The same fixture with a queue on this database, whose calls fail after `timeout`.
     pub(crate) fn over(&self, database: &Database, timeout: Duration) -> Self {
         Self {
             url: self.url.clone(),
@@ -88,7 +88,7 @@ pub(crate) fn access(request: &Parts) -> Access {
     }
 }
 
-impl Drop for Place {
+impl Drop for Fixture {
     fn drop(&mut self) {
         if self.is_owner && !spare_schemas::give_back(&self.schema) {
             self.execute("DROP SCHEMA IF EXISTS {schema} CASCADE");

@@ -42,7 +42,7 @@ changed AS (
       WHEN held.is_later AND isfinite(job.visible_at) THEN job.start_by + (held.due - job.visible_at)
       ELSE job.start_by
     END,
-    -- A job that is still delayed has no place yet, and must not stop its lane by getting one.
+    -- A job that is still delayed has no position yet, and must not stop its lane by getting one.
     keeps_place = CASE
       WHEN held.is_later AND (job.state < {state.scheduled} OR job.visible_at <= now()) THEN true
       ELSE job.keeps_place

@@ -265,7 +265,7 @@ fn a_dead_job_stops_its_lane_until_somebody_decides() {
 }
 
 #[test]
-fn jobs_of_several_priorities_and_kinds_share_the_places_of_one_claim() {
+fn jobs_of_several_priorities_and_kinds_share_the_permits_of_one_claim() {
     let mut db = Db::new();
     db.limit("a", "", Limits::none().per_lane(1));
     db.limit("b", "", Limits::none().per_lane(1));
@@ -276,7 +276,7 @@ fn jobs_of_several_priorities_and_kinds_share_the_places_of_one_claim() {
 }
 
 #[test]
-fn several_kinds_share_the_places_of_a_shared_lane() {
+fn several_kinds_share_the_permits_of_a_shared_lane() {
     let mut db = Db::new();
     db.limit("a", "", Limits::none().per_lane(1));
     db.limit("b", "", Limits::none().per_lane(2));

@@ -4,7 +4,8 @@
 -- Rows, oldest first: entry bigint, name text, nth int, at timestamptz, value json, more bool (others did not fit).
 -- Locks: none.  Index: journal_pkey.
 WITH found AS (
-  SELECT u.*, e.at, e.attachment, u.entry AS place, $3::bigint AS room, 200 + octet_length(e.attachment::text) AS bytes
+  SELECT u.*, e.at, e.attachment, u.entry AS sort_key, $3::bigint AS room,
+    200 + octet_length(e.attachment::text) AS bytes
   FROM {schema}.unread_signals($1::bigint) u
   CROSS JOIN LATERAL (SELECT e.at, e.attachment FROM {schema}.journal e WHERE e.job_id = $1::bigint AND e.id = u.entry OFFSET 0) e
   WHERE u.entry > $2::bigint),
@@ -12,4 +13,4 @@ WITH found AS (
 SELECT s.entry, s.name, s.nth, s.at, s.attachment AS value, (SELECT NOT bool_and(a.has_room) FROM sized a) AS more
 FROM sized s
 WHERE s.has_room
-ORDER BY s.place
+ORDER BY s.sort_key

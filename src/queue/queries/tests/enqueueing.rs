@@ -138,17 +138,17 @@ fn a_large_payload_is_never_rewritten() {
     let mut db = Db::new();
     let large = json(&format!("\"{}\"", "x".repeat(2_000)));
     let id = db.enqueue(vec![NewJob { payload: large, ..job("a") }])[0];
-    let place = |db: &mut Db| {
+    let position = |db: &mut Db| {
         let row = &db.rows("SELECT ctid::text, xmin::text, xmax::text FROM {schema}.payload")[0];
         [0, 1, 2].map(|nth| row.get::<_, String>(nth))
     };
-    let before = place(&mut db);
+    let before = position(&mut db);
     for outcome in [JournalEvent::Retried, JournalEvent::Paused, JournalEvent::Released, JournalEvent::Completed] {
         let run = db.claim_one(ME, id);
         db.settle_one(ME, Settlement { carry: Some(json("[1]")), ..bare(run, outcome) });
     }
     assert_eq!(db.job(id).status, "completed");
-    assert_eq!(place(&mut db), before);
+    assert_eq!(position(&mut db), before);
 }
 
 #[test]

@@ -201,7 +201,7 @@ pub(super) struct Claim {
     pub(super) past: u8,
     pub(super) look_back: u64,
     pub(super) skip: Vec<u8>,
-    /// From the places of these jobs on: three per kind, and `None` from the beginning.
+    /// From the positions of these jobs on: three per kind, and `None` from the beginning.
     pub(super) from: Option<Vec<Option<u8>>>,
     #[serde(default)]
     pub(super) past_locked: bool,
@@ -375,14 +375,14 @@ impl Author {
         };
         let claim = Claim { passes_busy: (claim.want + claim.spare) % 2 == 1, ..claim };
         match self.dice.roll(4) {
-            0 => Claim { from: Some(self.places()), ..claim },
+            0 => Claim { from: Some(self.positions()), ..claim },
             1 => Claim { past_locked: true, ..claim },
             2 => Claim { past: 2, ..claim },
             _ => claim,
         }
     }
 
-    fn places(&mut self) -> Vec<Option<u8>> {
+    fn positions(&mut self) -> Vec<Option<u8>> {
         (0..6).map(|_| self.dice.one_in(2).then(|| self.dice.small(ANY))).collect()
     }
 

@@ -245,9 +245,9 @@ impl Stage<'_> {
     fn merge(&mut self, rows: &[script::Merge]) -> Outcome {
         self.set_clock();
         let jobs: Vec<Arc<NewJob>> = rows.iter().map(|row| self.new_job(&row.job).into()).collect();
-        let place = |row: &script::Merge| (row.job.kind, row.job.key.unwrap_or_default());
+        let key_of = |row: &script::Merge| (row.job.kind, row.job.key.unwrap_or_default());
         let row = |(row, job): (&script::Merge, &Arc<NewJob>), of_model: bool| {
-            let seen = self.seen.get(&place(row)).map(|(model, server)| if of_model { model } else { server });
+            let seen = self.seen.get(&key_of(row)).map(|(model, server)| if of_model { model } else { server });
             let expected = match row.about {
                 About::Nobody => None,
                 About::Seen => seen.cloned(),
@@ -264,7 +264,7 @@ impl Stage<'_> {
         let [model, server] = [model, server].map(|reply| reply.take::<EnqueueKeyed>().unwrap());
         for ((row, model), server) in rows.iter().zip(model).zip(server) {
             if let (KeyedAnswer::Changed(Some(model)), KeyedAnswer::Changed(Some(server))) = (model, server) {
-                self.seen.insert(place(row), (model.version, server.version));
+                self.seen.insert(key_of(row), (model.version, server.version));
             }
         }
         Ok(())
@@ -278,12 +278,12 @@ impl Stage<'_> {
         if settle.is_none() && it.claim.is_none() {
             return Ok(());
         }
-        let places: Vec<i64> =
+        let bound_ids: Vec<i64> =
             it.claim.iter().flat_map(|claim| claim.from.iter().flatten().flatten()).map(|nth| self.job(*nth)).collect();
         let in_model = |id: &i64| self.model.live.get(id).or_else(|| Some(&self.model.finished.get(id)?.0));
         let of_model: HashMap<i64, SystemTime> =
-            places.iter().filter_map(|id| Some((*id, SystemTime::UNIX_EPOCH + in_model(id)?.created))).collect();
-        let of_server = self.real.created(&places);
+            bound_ids.iter().filter_map(|id| Some((*id, SystemTime::UNIX_EPOCH + in_model(id)?.created))).collect();
+        let of_server = self.real.created(&bound_ids);
         let statement = |created: &HashMap<i64, SystemTime>| {
             let claim = it.claim.as_ref().map(|claim| self.claim(it.worker, claim, created));
             SettleAndClaim { settle: settle.clone(), claim }.into()
@@ -315,11 +315,11 @@ impl Stage<'_> {
     fn claim(&self, number: u8, it: &script::Claim, created: &HashMap<i64, SystemTime>) -> Claim {
         let kinds = kinds(it.kinds);
         let bounds = it.from.as_ref().map(|from| {
-            let place = |nth: &Option<u8>| {
+            let position = |nth: &Option<u8>| {
                 let id = nth.map(|nth| self.job(nth));
                 (id.and_then(|id| created.get(&id).copied()), id.unwrap_or_default())
             };
-            let (created_at, ids) = from.iter().take(3 * kinds.len()).map(place).unzip();
+            let (created_at, ids) = from.iter().take(3 * kinds.len()).map(position).unzip();
             Bounds { created_at, ids }
         });
         let claim = Claim {

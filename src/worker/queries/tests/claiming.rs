@@ -65,7 +65,7 @@ fn among_many_kinds_the_same_jobs_are_claimed_as_when_each_kind_is_looked_throug
 }
 
 #[test]
-fn paused_kinds_take_no_place_among_many() {
+fn paused_kinds_take_no_slot_among_many() {
     let mut db = Db::new();
     let all: Vec<i64> = MANY.iter().map(|kind| db.enqueue_one(kind)).collect();
     db.run("INSERT INTO {schema}.kind_state (kind, paused_at) SELECT 'k' || i, now() FROM generate_series(0, 8) i");

@@ -23,8 +23,8 @@ use super::{Entry, Flaw, Row, Server, State, json, seconds_to};
 fn is_behind(claim: &Claim, kind: &str, id: i64, row: &Row) -> bool {
     let Some(bounds) = &claim.bounds else { return false };
     let nth = claim.kinds.iter().position(|it| *it == kind).unwrap();
-    let place = 3 * nth + usize::from(row.priority.code().unsigned_abs());
-    bounds.created_at[place].is_some_and(|at| (SystemTime::UNIX_EPOCH + row.created, id) < (at, bounds.ids[place]))
+    let index = 3 * nth + usize::from(row.priority.code().unsigned_abs());
+    bounds.created_at[index].is_some_and(|at| (SystemTime::UNIX_EPOCH + row.created, id) < (at, bounds.ids[index]))
 }
 
 /// Returns true if the claim reads some kind from the beginning.

@@ -17,13 +17,13 @@ use super::{Row, Server, State};
 type Ready = Vec<(Duration, i64)>;
 
 /// The kind and lane of limits, of a count or of a rate. The lane is empty for those of a kind.
-type Place = (String, String);
+type LaneKey = (String, String);
 
 #[derive(Debug, Default)]
 pub(crate) struct LanesModel {
-    pub(crate) limits: BTreeMap<Place, Limits>,
+    pub(crate) limits: BTreeMap<LaneKey, Limits>,
     /// When the next job may start under a rate.
-    next_start: BTreeMap<Place, Duration>,
+    next_start: BTreeMap<LaneKey, Duration>,
     /// By kind: the lane that has had the last turn.
     reached: BTreeMap<String, String>,
 }
@@ -76,9 +76,9 @@ impl Server {
     }
 
     /// How many jobs may start under a rate, and when the next one may.
-    fn starts_left(&self, place: &Place, rate: Option<Rate>) -> (usize, Option<Duration>) {
+    fn starts_left(&self, lane_key: &LaneKey, rate: Option<Rate>) -> (usize, Option<Duration>) {
         let Some(rate) = rate else { return (usize::MAX, None) };
-        let next = self.lanes.next_start.get(place).copied().unwrap_or_default();
+        let next = self.lanes.next_start.get(lane_key).copied().unwrap_or_default();
         let due = (0..rate.burst).filter(|nth| next + gap(rate) * *nth <= self.now + gap(rate) * (rate.burst - 1));
         let left = due.count();
         (left, (left == 0).then(|| next.saturating_sub(gap(rate) * (rate.burst - 1))))
@@ -93,7 +93,7 @@ impl Server {
     }
 
     /// How many more jobs of a lane may run.
-    pub(super) fn places(&self, kind: &str, lane: &str) -> usize {
+    pub(super) fn permits(&self, kind: &str, lane: &str) -> usize {
         let Some(limits) = self.limits_of(kind, lane).filter(|_| !lane.is_empty()) else { return usize::MAX };
         let ordered = self.is_ordered(kind);
         let retries = |row: &Row| row.state == State::Scheduled && row.run_count > 0 && row.lane() == lane;
@@ -106,10 +106,10 @@ impl Server {
 
     fn room(&self, kind: &str, lane: &str, free_at: &mut Vec<Duration>) -> usize {
         let Some(limits) = self.limits_of(kind, lane).filter(|_| !lane.is_empty()) else { return usize::MAX };
-        let places = self.places(kind, lane);
+        let permits = self.permits(kind, lane);
         let (starts, next) = self.starts_left(&(kind.to_owned(), lane.to_owned()), limits.rate_per_lane);
-        free_at.extend(next.filter(|_| places > 0));
-        places.min(starts)
+        free_at.extend(next.filter(|_| permits > 0));
+        permits.min(starts)
     }
 
     /// True if the lane of a job has room for it, beside the jobs that the same claim starts.
@@ -130,13 +130,13 @@ impl Server {
     }
 
     pub(super) fn room_in_kind(&self, kind: &str, free_at: &mut Vec<Duration>) -> usize {
-        let place = (kind.to_owned(), String::new());
-        let Some(limits) = self.lanes.limits.get(&place) else { return usize::MAX };
-        let places =
+        let lane_key = (kind.to_owned(), String::new());
+        let Some(limits) = self.lanes.limits.get(&lane_key) else { return usize::MAX };
+        let permits =
             limits.in_all.map_or(usize::MAX, |most| (most as usize).saturating_sub(self.running_in(kind, None)));
-        let (starts, next) = self.starts_left(&place, limits.rate_in_all);
-        free_at.extend(next.filter(|_| places > 0));
-        places.min(starts)
+        let (starts, next) = self.starts_left(&lane_key, limits.rate_in_all);
+        free_at.extend(next.filter(|_| permits > 0));
+        permits.min(starts)
     }
 
     pub(crate) fn any_startable(&self, search: &AnyStartable) -> bool {
@@ -200,12 +200,12 @@ impl Server {
             found.iter().any(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id])) || limited_jobs.any(is_seen);
         let (mut rooms, mut starting, mut more) = (claim.rooms(), Vec::new(), false);
         found.retain(|(_, _, (nth, _, id))| {
-            let place = usize::try_from(-rooms[*nth] - 1).unwrap_or(*nth);
+            let index = usize::try_from(-rooms[*nth] - 1).unwrap_or(*nth);
             // Another priority or kind may have taken the room.
             let fits_lane = self.fits_lane(&self.live[id], &starting);
             more |= !fits_lane;
-            let fits = rooms[place] > 0 && fits_lane;
-            rooms[place] -= i32::from(fits);
+            let fits = rooms[index] > 0 && fits_lane;
+            rooms[index] -= i32::from(fits);
             starting.extend(fits.then_some(*id));
             fits
         });
@@ -225,8 +225,8 @@ impl Server {
 
     /// Like `parts/limited_kinds.sql`.
     fn limited_kinds(&self, claim: &Claim) -> LanesReply {
-        let places_of = |kind: &&str| self.limits_of(kind, "")?.in_all?.try_into().ok();
-        let places = claim.kinds.iter().filter(|kind| self.has_limits(kind)).map(places_of).collect();
+        let permits_of = |kind: &&str| self.limits_of(kind, "")?.in_all?.try_into().ok();
+        let permits = claim.kinds.iter().filter(|kind| self.has_limits(kind)).map(permits_of).collect();
         let gap_of = |kind: &&str| self.lanes.limits.get(&((*kind).to_owned(), String::new()))?.rate_in_all.map(gap);
         let gaps =
             claim.kinds.iter().filter(|kind| self.has_limits(kind)).map(|kind| Some(gap_of(kind)?.as_secs_f64()));
@@ -234,7 +234,7 @@ impl Server {
         let limited = claim.kinds.iter().filter(|kind| self.has_limits(kind)).map(ToString::to_string).collect();
         let asked = claim.kinds.iter().filter(|kind| claim.purpose == Purpose::Probe && self.has_rate_or_order(kind));
         let with_rate_or_order = asked.map(ToString::to_string).collect();
-        LanesReply { limited, places, gaps, with_rate_or_order, ..LanesReply::default() }
+        LanesReply { limited, permits, gaps, with_rate_or_order, ..LanesReply::default() }
     }
 
     fn has_rate_or_order(&self, kind: &str) -> bool {

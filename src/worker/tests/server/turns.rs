@@ -36,7 +36,7 @@ impl Server {
         for (lane, kind) in lanes {
             let key = (lane.to_owned(), kind);
             if claim.kinds.contains(&kind) || is_visited(&key) && before.contains_key(&key) {
-                let turn = if self.places(kind, lane) > 0 { Turn::InRound } else { Turn::Blocked };
+                let turn = if self.permits(kind, lane) > 0 { Turn::InRound } else { Turn::Blocked };
                 wakes.extend((turn == Turn::InRound && before.get(&key) != Some(&turn)).then(|| kind.to_owned()));
                 turns.insert(key, turn);
             }

@@ -22,7 +22,7 @@ pub(super) fn case_named(name: &str) -> Result<Case> {
     Ok(case.ok_or_else(|| format!("there is no case {name:?}"))?)
 }
 
-/// A case with a short name for the command line, and its place in a table.
+/// A case with a short name for the command line, and its position in a table.
 #[derive(Clone, Copy)]
 struct Line {
     case: Case,

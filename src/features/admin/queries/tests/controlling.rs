@@ -151,7 +151,7 @@ fn a_waiting_job_is_made_ready_and_keeps_what_it_has() {
     assert!(row.is_due_in(0.0) && db.job(later[0]).is_due_in(0.0));
     assert_eq!(created(&mut db), before);
     assert_eq!(run_now(&mut db, &[retried]), [Touched::Outcome(RunNowOutcome::AlreadyReady, None)]);
-    assert_eq!(ids(&db.claim(claim(ME))), [retried, later[0], later[1]], "each in the place of its age");
+    assert_eq!(ids(&db.claim(claim(ME))), [retried, later[0], later[1]], "each at the position of its age");
     assert_eq!(run_now(&mut db, &[retried]), [Touched::Outcome(RunNowOutcome::Running, None)]);
     db.settle_one(ME, bare(RunId { job: retried, run: 2 }, JournalEvent::Dead));
     assert_eq!(

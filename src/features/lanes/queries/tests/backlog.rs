@@ -173,7 +173,7 @@ impl Db {
 }
 
 #[test]
-fn a_job_that_commits_between_the_listed_ones_gets_its_place_or_follows_when_its_change_is_seen() {
+fn a_job_that_commits_between_the_listed_ones_gets_its_position_or_follows_when_its_change_is_seen() {
     for unaware_claims in [0, 8] {
         let (mut db, mut all) = with_list();
         let age: String = db.value(&format!("SELECT created_at::text FROM {{schema}}.live WHERE id = {}", all[2]));

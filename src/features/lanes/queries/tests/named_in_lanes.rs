@@ -163,7 +163,7 @@ fn a_result_that_was_stored_before_still_says_which_kind_waits() {
 }
 
 #[test]
-fn a_job_takes_the_place_of_one_that_ends_in_the_same_statement() {
+fn a_job_takes_the_permit_of_one_that_ends_in_the_same_statement() {
     let mut db = under(&Limits::none().ordered());
     let run = db.run_in("x");
     let next = db.add(in_lane("x"));
@@ -191,7 +191,7 @@ fn an_end_and_a_search_that_overlap_miss_no_job() {
 }
 
 #[test]
-fn two_claims_by_id_do_not_both_get_the_last_place() {
+fn two_claims_by_id_do_not_both_get_the_last_permit() {
     let mut db = under(&Limits::none().per_lane(1));
     let jobs = db.enqueue(vec![in_lane("/x"), NewJob { kind: "b".into(), ..in_lane("/x") }]);
     db.run("UPDATE {schema}.live SET visible_at = now() - interval '1 s'");

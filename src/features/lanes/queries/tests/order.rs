@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn an_ordered_lane_runs_its_jobs_by_age_and_a_retry_keeps_its_place() {
+fn an_ordered_lane_runs_its_jobs_by_age_and_a_retry_keeps_its_position() {
     let mut db = Db::new();
     db.limit("a", "", Limits::none().ordered());
     let later = db.enqueue(vec![NewJob { delay: 1_000.0, ..in_lane("x") }])[0];
@@ -94,7 +94,7 @@ fn the_first_job_of_an_ordered_lane_does_not_wait_for_the_retry_of_a_later_one()
 
 /// Promotion may pass a job: it has a limit, skips locked rows, and knows only the worker's names of the kind.
 #[test]
-fn a_delayed_job_that_is_due_keeps_its_place_before_its_promotion() {
+fn a_delayed_job_that_is_due_keeps_its_position_before_its_promotion() {
     let ends = ["DELETE FROM {schema}.live", "UPDATE {schema}.live SET visible_at = 'infinity'"];
     for end in ends.into_iter().chain(["UPDATE {schema}.live SET state = -1"]) {
         let mut db = Db::new();
@@ -149,7 +149,7 @@ fn a_job_does_not_wait_for_the_promotion_of_one_that_became_due_after_it() {
 }
 
 #[test]
-fn a_delayed_job_keeps_its_place_behind_more_overdue_ones_than_a_claim_reads() {
+fn a_delayed_job_keeps_its_position_behind_more_overdue_ones_than_a_claim_reads() {
     let (mut db, all) = overdue_but_one(1);
     db.run(&format!("UPDATE {{schema}}.live SET visible_at = '2020-01-01' WHERE id > {}", all[1]));
     assert_eq!(db.start(), []);
@@ -163,7 +163,7 @@ fn a_job_starts_before_more_overdue_ones_than_a_claim_reads_if_all_are_later() {
 }
 
 #[test]
-fn a_delayed_job_that_is_due_keeps_its_place_when_its_kind_becomes_ordered() {
+fn a_delayed_job_that_is_due_keeps_its_position_when_its_kind_becomes_ordered() {
     let mut db = Db::new();
     db.limit("a", "", Limits::none().per_lane(1));
     let all = db.enqueue(vec![in_lane("x"), in_lane("x")]);

@@ -61,7 +61,7 @@ impl Plan {
     pub(crate) fn new(mut tests: Vec<Test>, selection: &Selection) -> Result<Self> {
         let full_tier = lines_of(FULL)?;
         let estimates = lines_of(LONG)?.iter().map(|line| estimate(line)).collect::<Result<Vec<_>>>()?;
-        // A renamed test must not change its tier or its place unnoticed.
+        // A renamed test must not change its tier or its position unnoticed.
         check_names(&tests, full_tier.iter(), FULL)?;
         check_names(&tests, estimates.iter().map(|(name, _)| name), LONG)?;
         check_names(&tests, selection.names.iter().chain(&selection.skipped), "the command")?;

@@ -27,7 +27,7 @@ pub(crate) fn fresh_name(what: &str) -> String {
     format!("{what}_{}_{:08x}", std::process::id(), RandomState::new().hash_one(what) & 0xffff_ffff)
 }
 
-pub(crate) struct Place {
+pub(crate) struct Fixture {
     pub(crate) url: String,
     pub(crate) schema: String,
     /// The application name of this test's workers.
@@ -95,7 +95,7 @@ const JOB: &str = "SELECT status, priority, claimed_by, run_count, failure_count
 const JOURNAL: &str = "SELECT run_no, event, claimed_by, note, attachment::text AS attachment \
      FROM journal_entries WHERE job_id = $1 ORDER BY at, id";
 
-impl Place {
+impl Fixture {
     /// A new name for a schema on this server. Migrating makes the schema.
     pub(crate) fn new(url: String) -> Self {
         let schema = fresh_name("suite");
@@ -105,13 +105,13 @@ impl Place {
 
     /// A migrated schema on the shared server. It is a spare one, or else `migrate` makes it.
     pub(crate) fn migrated(migrate: impl FnOnce(&Database)) -> Self {
-        let mut place = Self::new(url());
-        let schema = spare_schemas::take(&mut place.own().client, |name| {
-            migrate(&place.database().schema(name).expect("a name"));
+        let mut fixture = Self::new(url());
+        let schema = spare_schemas::take(&mut fixture.own().client, |name| {
+            migrate(&fixture.database().schema(name).expect("a name"));
         });
-        place.run(&format!("SET search_path = \"{schema}\""));
-        (place.name, place.schema) = (schema.clone(), schema);
-        place
+        fixture.run(&format!("SET search_path = \"{schema}\""));
+        (fixture.name, fixture.schema) = (schema.clone(), schema);
+        fixture
     }
 
     /// The database as workers get it.

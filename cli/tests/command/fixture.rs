@@ -9,12 +9,12 @@ use test_support::spare_schemas;
 use venturi::Database;
 
 /// A schema that the test has as long as this value.
-pub(crate) struct Place {
+pub(crate) struct Fixture {
     pub(crate) url: String,
     pub(crate) schema: String,
 }
 
-impl Place {
+impl Fixture {
     pub(crate) fn empty(name: &str) -> Self {
         Self::at(name, shared_url())
     }
@@ -37,9 +37,9 @@ impl Place {
 
     /// A migrated schema with the name that [`at`](Self::at) gives one on another server.
     pub(crate) fn named(name: &str) -> Self {
-        let place = Self::empty(name);
-        assert_eq!(place.venturi(&["migrate"]).code, 0);
-        place
+        let fixture = Self::empty(name);
+        assert_eq!(fixture.venturi(&["migrate"]).code, 0);
+        fixture
     }
 
     pub(crate) fn venturi(&self, arguments: &[&str]) -> Ended {
@@ -96,7 +96,7 @@ impl Place {
     }
 }
 
-impl Drop for Place {
+impl Drop for Fixture {
     fn drop(&mut self) {
         if !spare_schemas::give_back(&self.schema) {
             self.run("DROP SCHEMA IF EXISTS {schema} CASCADE");

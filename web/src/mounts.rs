@@ -10,23 +10,23 @@ pub(crate) const ALL: &str = "overview";
 
 /// A queue among others.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct Mount {
     pub(crate) name: String,
     /// The folder of its pages, as it stands in addresses.
     pub(crate) folder: String,
 }
 
 /// Gives each queue a folder of its own.
-pub(crate) fn places(names: impl Iterator<Item = String>) -> Vec<Place> {
-    let mut places: Vec<Place> = Vec::new();
+pub(crate) fn mounts(names: impl Iterator<Item = String>) -> Vec<Mount> {
+    let mut mounts: Vec<Mount> = Vec::new();
     for name in names {
         let mut folder = escaped(&name);
-        while folder == ALL || TAKEN.contains(&&*folder) || places.iter().any(|it| it.folder == folder) {
+        while folder == ALL || TAKEN.contains(&&*folder) || mounts.iter().any(|it| it.folder == folder) {
             folder.push('-');
         }
-        places.push(Place { name, folder });
+        mounts.push(Mount { name, folder });
     }
-    places
+    mounts
 }
 
 fn escaped(name: &str) -> String {
@@ -36,14 +36,14 @@ fn escaped(name: &str) -> String {
 }
 
 /// A menu that leads to the same page of the other queues. It needs no script.
-pub(crate) fn menu(places: &[Place], here: Option<&Place>, page: &str) -> Markup {
+pub(crate) fn menu(mounts: &[Mount], here: Option<&Mount>, page: &str) -> Markup {
     let up = if here.is_some() { "../" } else { "" };
     html! {
         details.queues {
             summary { (here.map_or("All queues", |here| &here.name)) }
             nav aria-label="Queues" {
                 a href={ (up) (ALL) } aria-current=[here.is_none().then_some("page")] { "All queues" }
-                @for it in places {
+                @for it in mounts {
                     a href={ (up) (it.folder) "/" (page) } aria-current=[(Some(it) == here).then_some("true")] { (it.name) }
                 }
             }
@@ -59,7 +59,7 @@ mod tests {
     fn each_queue_has_a_folder_that_fits_into_an_address() {
         let names = ["north", "north", "overview", "a/b {ö}", "..", ""];
         let folders: Vec<String> =
-            places(names.map(str::to_owned).into_iter()).into_iter().map(|it| it.folder).collect();
+            mounts(names.map(str::to_owned).into_iter()).into_iter().map(|it| it.folder).collect();
         assert_eq!(folders, ["north", "north-", "overview-", "a%2Fb%20%7B%C3%B6%7D", "..-", "-"]);
     }
 }

@@ -10,7 +10,7 @@ use crate::text::panic_text;
 /// The latest panic of a thread.
 struct Seen {
     message: String,
-    place: String,
+    location: String,
 }
 
 thread_local! {
@@ -19,9 +19,9 @@ thread_local! {
 
 /// Installs the hook, once for the process. It calls the hook that was there before.
 ///
-/// If the application replaces it, panics have no place. The calling thread must not be panicking.
+/// If the application relocations it, panics have no location. The calling thread must not be panicking.
 #[cfg_attr(not(feature = "driver"), allow(dead_code, reason = "only a worker installs it"))]
-pub(crate) fn note_places() {
+pub(crate) fn note_locations() {
     static INSTALLED: Once = Once::new();
     INSTALLED.call_once(|| {
         let previous = panic::take_hook();
@@ -35,7 +35,7 @@ pub(crate) fn note_places() {
 fn remember(info: &PanicHookInfo<'_>) {
     let seen = |at: &panic::Location<'_>| Seen {
         message: panic_text(info.payload()),
-        place: format!("{}:{}", at.file(), at.line()),
+        location: format!("{}:{}", at.file(), at.line()),
     };
     swap(info.location().map(seen).map(Box::new));
 }
@@ -49,7 +49,7 @@ fn swap(seen: Option<Box<Seen>>) -> Option<Box<Seen>> {
 pub(super) struct Latest(Option<Box<Seen>>);
 
 impl Latest {
-    /// `call` must not unwind. It may run while another panic unwinds, which keeps its own place.
+    /// `call` must not unwind. It may run while another panic unwinds, which keeps its own location.
     pub(super) fn during<T>(call: impl FnOnce() -> T) -> (T, Self) {
         let outer = swap(None);
         let result = call();
@@ -57,7 +57,7 @@ impl Latest {
     }
 
     /// No hook sees `resume_unwind`, so the latest panic may be another one, which the application has caught itself.
-    pub(super) fn place_of(self, message: &str) -> Option<String> {
-        self.0.filter(|seen| seen.message == message).map(|seen| seen.place)
+    pub(super) fn location_of(self, message: &str) -> Option<String> {
+        self.0.filter(|seen| seen.message == message).map(|seen| seen.location)
     }
 }
