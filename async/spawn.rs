@@ -89,7 +89,7 @@ impl SpawnedRuns {
     pub(super) fn add(&mut self, task: SlotTask) -> Arc<SpawnedRun> {
         if self.0.len() == self.0.capacity() {
             self.0.retain(|run| run.strong_count() > 0);
-            // With as much room again, each run pays for a constant part of the next sweep.
+            // With as much capacity again, each run pays for a constant part of the next sweep.
             self.0.reserve(self.0.len());
         }
         let run = Arc::new(SpawnedRun { task: Mutex::new(Some(task)), waker: AtomicWaker::new() });

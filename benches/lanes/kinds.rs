@@ -68,12 +68,12 @@ impl Worker {
 
     /// Completes the running jobs, and returns how many it has claimed.
     fn exchange(&mut self) -> Result<usize> {
-        let (leases, room) = (vec![900.0; self.kinds.len()], vec![16; self.kinds.len()]);
+        let (leases, capacities) = (vec![900.0; self.kinds.len()], vec![16; self.kinds.len()]);
         let (runs, none) = (vec![1; self.running.len()], Vec::<i64>::new());
         let (cursor, notes, attachments) = (None::<&str>, Vec::<&str>::new(), Vec::<Value>::new());
         #[rustfmt::skip]
         let rows = self.client.query(&self.exchange, &[
-            &"bench", &leases, &self.kinds, &room, &0, &16, &0, &0.0, &none, &true, &cursor, &0.0,
+            &"bench", &leases, &self.kinds, &capacities, &0, &16, &0, &0.0, &none, &true, &cursor, &0.0,
             &None::<i32>, &None::<SystemTime>, &"{}", &self.running, &runs, &none, &notes, &attachments,
         ])?;
         self.running = rows.iter().filter_map(|row| row.get("id")).collect();

@@ -24,7 +24,7 @@ pub(crate) struct Column {
 /// The width of each column. `None` means that it is dropped.
 ///
 /// The first column always stays, even if it is too wide.
-pub(crate) fn widths(columns: &[Column], room: usize) -> Vec<Option<usize>> {
+pub(crate) fn widths(columns: &[Column], space: usize) -> Vec<Option<usize>> {
     let need = |kept: &[(usize, Column)], width: fn(&Column) -> usize| -> usize {
         kept.iter().map(|(_, it)| width(it) + PADDING).sum()
     };
@@ -32,20 +32,21 @@ pub(crate) fn widths(columns: &[Column], room: usize) -> Vec<Option<usize>> {
     // The next one to be dropped is the last.
     kept.sort_by_key(|(nth, it)| (it.rank.map(std::cmp::Reverse), *nth));
     let mut dropped = Vec::new();
-    while kept.len() > 1 && need(&kept, |it| it.useful) > room && kept.last().is_some_and(|(_, it)| it.rank.is_some()) {
+    while kept.len() > 1 && need(&kept, |it| it.useful) > space && kept.last().is_some_and(|(_, it)| it.rank.is_some())
+    {
         dropped.extend(kept.pop());
     }
-    while kept.len() > 1 && need(&kept, |it| it.least) > room {
+    while kept.len() > 1 && need(&kept, |it| it.least) > space {
         kept.pop();
     }
-    // A wide column may have left room that a narrow one can use.
+    // A wide column may have left space that a narrow one can use.
     for (nth, column) in dropped.into_iter().rev() {
-        if need(&kept, |it| it.whole) + column.useful + PADDING <= room {
+        if need(&kept, |it| it.whole) + column.useful + PADDING <= space {
             kept.push((nth, column));
         }
     }
     let mut shares: Vec<_> = kept.iter().map(|(nth, it)| (*nth, it, it.least)).collect();
-    for _ in need(&kept, |it| it.least)..room {
+    for _ in need(&kept, |it| it.least)..space {
         // Texts grow in proportion to their useful widths.
         let short = shares.iter_mut().filter(|(_, it, width)| *width < it.whole);
         let Some((_, _, width)) = short.min_by_key(|(_, it, width)| *width * 1_000 / it.useful.max(1)) else { break };
@@ -123,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn a_narrow_column_takes_the_room_that_a_wide_one_has_left() {
+    fn a_narrow_column_takes_the_space_that_a_wide_one_has_left() {
         let columns = [number(5, None), number(4, Some(0)), number(40, Some(1))];
         assert_eq!(widths(&columns, 20), [Some(5), Some(4), None]);
     }

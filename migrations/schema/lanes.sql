@@ -12,7 +12,7 @@
 --   2. In a later statement, it counts the rows of the lane that are claimed in `live`. Workers
 --      set READ COMMITTED for their own sessions, whatever the default is. So this count sees all
 --      that the last holder of the lock has committed.
---   3. It marks only as many jobs as claimed as the limit leaves room for, in the same transaction.
+--   3. It marks only as many jobs as claimed as the limit allows, in the same transaction.
 --
 -- No table has a counter that a crash could leave wrong. The jobs of a dead worker count until
 -- another worker takes them back. `in_all` is counted under a lock on the kind. A search waits for
@@ -149,14 +149,15 @@ CREATE INDEX lane_age ON {schema}.lane ((coalesce(next_start, released_at, '-inf
 CREATE INDEX lane_cooling ON {schema}.lane (kind, cools_until)
   WHERE cools_until IS NOT NULL;
 
--- A change is a note that a lane may have a new job, or more room. Writers only insert these, so
--- they never wait for a claim or for each other. A claim deletes them under the lock of the lane.
--- The writers are the triggers below, the end of a job, and claims that leave work for the next one.
+-- A change is a note that a lane may have a new job, or more capacity. Writers only insert these,
+-- so they never wait for a claim or for each other. A claim deletes them under the lock of the
+-- lane. The writers are the triggers below, the end of a job, and claims that leave work for the
+-- next one.
 CREATE TABLE {schema}.lane_change (
   -- The writer's transaction. It has one change for each lane, however many jobs it writes.
   xid      bigint      NOT NULL,
   at       timestamptz NOT NULL,
-  -- The age of the oldest ready job that has come or gone. NULL: the lane may have more room.
+  -- The age of the oldest ready job that has come or gone. NULL: the lane may have more capacity.
   since    timestamptz,
   priority smallint    NOT NULL,
   -- True: it stands for all lanes behind this one, as after new limits for the whole kind.
@@ -200,7 +201,7 @@ CREATE TABLE {schema}.turn (
   job_ages      timestamptz[],
   -- Its position in the round-robin, kept for a claim that may take a suspect.
   passed_at     timestamptz,
-  -- Its position in the round-robin, kept while another priority uses up the room of the lane.
+  -- Its position in the round-robin, kept while another priority uses up the lane's capacity.
   kept_at       timestamptz,
   -- It ends with the time, so that a scan from the end finds the row before its deleted versions.
   CONSTRAINT turn_pkey PRIMARY KEY (lane, kind, priority, checked_at) WITH (deduplicate_items = off)
@@ -296,7 +297,7 @@ CREATE TRIGGER job_moved AFTER UPDATE OF state, lane, kind, priority, created_at
   EXECUTE FUNCTION {schema}.job_changed();
 
 -- A job has left its lane. A worker that stores outcomes sets `venturi.exchange` to skip this. It
--- calls `leave_lanes` instead, which stores a change only if a job may wait for the room.
+-- calls `leave_lanes` instead, which stores a change only if a job may wait for that capacity.
 CREATE TRIGGER job_removed AFTER DELETE ON {schema}.live
   FOR EACH ROW
   WHEN (OLD.lane > '' AND current_setting('venturi.exchange', true) IS DISTINCT FROM 'on')
@@ -326,7 +327,7 @@ CREATE TRIGGER cooldown_lifted AFTER UPDATE OF cools_until OR DELETE ON {schema}
   WHEN (OLD.cools_until IS NOT NULL)
   EXECUTE FUNCTION {schema}.cooldown_lifted();
 
--- New limits may leave more room in any lane of their kind,
+-- New limits may leave more capacity in any lane of their kind,
 CREATE TRIGGER rules_changed AFTER INSERT OR UPDATE OR DELETE ON {schema}.limits
   FOR EACH ROW
   EXECUTE FUNCTION {schema}.rules_changed();

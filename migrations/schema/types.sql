@@ -53,7 +53,7 @@ CREATE TYPE {schema}.named_job AS (
   created_at   timestamptz,
   visible_at   timestamptz,
   is_limited   boolean,           -- its kind has limits, or cools down
-  needs_search boolean            -- whatever room there is
+  needs_search boolean            -- whatever capacity there is
 );
 
 -- A rate, as in the table `limits`.
@@ -64,7 +64,7 @@ CREATE TYPE {schema}.rate AS (
   windows double precision[]
 );
 
--- The room in a whole kind. NULL means any number.
+-- The capacity of a whole kind. NULL means any number.
 CREATE TYPE {schema}.held_kind AS (
   names   text[] COLLATE "C",
   key     bigint,       -- of its lock. NULL: it needs none
@@ -79,7 +79,7 @@ CREATE TYPE {schema}.held_kind AS (
 -- What the worker asks for.
 CREATE TYPE {schema}.claim_request AS (
   kinds   text[],
-  room    int[],     -- how many more of each kind the worker may take
+  room    int[],     -- the capacity: how many more of each kind the worker may take
   floor   int,       -- 0 any priority, 1 normal or lower, 2 only low
   want    int,       -- free slots
   spare   int,       -- how much further to search, because the last claims came back short
@@ -140,9 +140,9 @@ CREATE TYPE {schema}.held_lane AS (
   at       timestamptz   -- when it has changed. NULL: it has its turn
 );
 
--- A turn, and the room in its lane.
+-- A turn, and the capacity of its lane.
 CREATE TYPE {schema}.lane_visit AS (
-  scope         bigint,       -- the same for all turns that share this room. NULL: not locked
+  scope         bigint,       -- the same for all turns that share this capacity. NULL: not locked
   was_due       timestamptz,
   due           timestamptz,
   since         timestamptz,

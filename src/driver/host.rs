@@ -209,14 +209,14 @@ fn keepalive(config: &Config) -> TcpKeepalive {
 impl AsyncRead for Stream {
     fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<Result<()>> {
         let this = self.get_mut();
-        let room = buf.initialize_unfilled();
+        let unfilled = buf.initialize_unfilled();
         let read = again(|| match &mut this.socket {
-            Socket::Tcp(stream) => Pin::new(stream).poll_read(cx, room),
+            Socket::Tcp(stream) => Pin::new(stream).poll_read(cx, unfilled),
             #[cfg(unix)]
-            Socket::Unix(stream) => Pin::new(stream).poll_read(cx, room),
+            Socket::Unix(stream) => Pin::new(stream).poll_read(cx, unfilled),
         });
         let length = ready!(read)?;
-        this.screen.pass(room.get(..length).unwrap_or_default())?;
+        this.screen.pass(unfilled.get(..length).unwrap_or_default())?;
         buf.advance(length);
         Poll::Ready(Ok(()))
     }

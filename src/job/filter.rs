@@ -507,11 +507,11 @@ impl Cleanup {
 
 /// A kind without an allocation, so that [`Cleanup`] is `Copy`.
 #[derive(Clone, Copy, PartialEq, Eq)]
-struct InlineKind([u8; Self::ROOM]);
+struct InlineKind([u8; Self::CAPACITY]);
 
 impl InlineKind {
     /// One character more than any kind. So a text that is cut off still matches no job.
-    const ROOM: usize = MAX_NAME + size_of::<char>();
+    const CAPACITY: usize = MAX_NAME + size_of::<char>();
     /// Fills the rest. UTF-8 never has this byte.
     const END: u8 = 0xff;
 

@@ -665,7 +665,7 @@ fn waiting_calls_hold_no_more_memory_than_the_limit() {
     queue.reply(Reply::new::<Notify>(true));
     assert_eq!(queue.answers.values().filter(|answer| answer.is_ok()).count(), 100 - refused.len());
     queue.enqueue(101, 0.0);
-    assert_eq!(queue.rows(), 1, "there is room again");
+    assert_eq!(queue.rows(), 1, "there is capacity again");
 }
 
 #[test]

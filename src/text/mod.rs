@@ -63,13 +63,13 @@ pub(crate) fn note(text: &str) -> String {
     start
 }
 
-/// Copies as much of `text` as fits into `room` bytes, with NULs replaced. Also returns the number of bytes that were
+/// Copies as much of `text` as fits into `capacity` bytes, with NULs replaced. Also returns the number of bytes that were
 /// copied from.
-fn fitting(text: &str, room: usize) -> (String, usize) {
-    let mut out = String::with_capacity(text.len().min(room));
+fn fitting(text: &str, capacity: usize) -> (String, usize) {
+    let mut out = String::with_capacity(text.len().min(capacity));
     for (at, letter) in text.char_indices() {
         let letter = if letter == NUL { char::REPLACEMENT_CHARACTER } else { letter };
-        if out.len() + letter.len_utf8() > room {
+        if out.len() + letter.len_utf8() > capacity {
             return (out, at);
         }
         out.push(letter);

@@ -68,7 +68,7 @@ impl EventSink {
     /// of them, and the last event, which says that this is the end.
     pub(crate) fn end_by(mut self, deadline: Instant) {
         if let (Some(rest), 1.., Some(latest)) = (self.rest.take(), self.missed, self.latest.take()) {
-            // The channel has room for both.
+            // The channel has capacity for both.
             let before = Some(self.missed - 1).filter(|before| *before > 0).map(|events| Event::Missed { events });
             before.into_iter().chain([latest]).for_each(|event| drop(rest.try_send(event)));
         }

@@ -17,7 +17,7 @@ pub(super) enum Class {
     FreeSlots,
     /// Only slots are free that are reserved for these kinds.
     Reserved,
-    /// The room in the open batch of this kind. It counts jobs instead of slots.
+    /// The free capacity of the open batch of this kind. It counts jobs instead of slots.
     Batch(usize),
 }
 
@@ -73,8 +73,8 @@ impl<'a> Capacity<'a> {
     }
 
     /// True if a claim for so many jobs has to count the names of a kind together.
-    pub(super) fn shares_room(&self, jobs: usize) -> bool {
-        self.kinds.iter().any(|kind| kind.rule.shares_room() && kind.slots < jobs)
+    pub(super) fn shares_capacity(&self, jobs: usize) -> bool {
+        self.kinds.iter().any(|kind| kind.rule.shares_capacity() && kind.slots < jobs)
     }
 
     /// How many jobs of all kinds may start.

@@ -64,7 +64,7 @@ impl KindRule {
     }
 
     /// True if its names may have to share fewer slots than a claim is for. Only a claim through lanes can count them together.
-    pub(crate) fn shares_room(&self) -> bool {
+    pub(crate) fn shares_capacity(&self) -> bool {
         !self.formerly.is_empty() && (self.cap.is_some() || self.reserved > 0)
     }
 }

@@ -130,7 +130,7 @@ pub(super) struct Membership {
 impl Membership {
     /// Takes free slots for a claim, and returns how many. `taken` slots stay with this worker.
     ///
-    /// There is room for `most` jobs, and `likely` as many are there.
+    /// There is capacity for `most` jobs, and `likely` as many are there.
     pub(super) fn take(&mut self, taken: usize, most: usize, likely: usize) -> usize {
         self.told = None;
         self.slots.lock().take(self.id, taken, most, likely)

@@ -14,7 +14,7 @@ use venturi::{
     ShutdownReport, Submit,
 };
 
-use super::task::{Deed, Errand, Exact, Room};
+use super::task::{Deed, Errand, Exact, HandlerState};
 use super::workflow::{Leg, Trip};
 use super::{LEASE, Outcomes, SLOTS};
 
@@ -76,11 +76,11 @@ pub(crate) fn serve() -> Outcomes {
     });
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     // Blocking clients must not be dropped inside the runtime.
-    let room = Room::new(orders.effects_url.clone(), orders.name.clone());
+    let state = HandlerState::new(orders.effects_url.clone(), orders.name.clone());
     match (orders.duty, orders.front) {
-        (Duty::Work { .. }, Front::Threads) => tell(&work_on_threads(&orders, room, stop)?),
+        (Duty::Work { .. }, Front::Threads) => tell(&work_on_threads(&orders, state, stop)?),
         (Duty::Work { swapped }, Front::Futures) => {
-            tell(&runtime.block_on(work_in_futures(&orders, swapped, room.clone(), stop))?);
+            tell(&runtime.block_on(work_in_futures(&orders, swapped, state.clone(), stop))?);
         }
         (Duty::Produce, Front::Threads) => produce_on_a_thread(&orders, &stop)?,
         (Duty::Produce, Front::Futures) => runtime.block_on(produce_in_a_future(&orders, &stop))?,
@@ -93,8 +93,8 @@ fn tell(report: &ShutdownReport) {
 }
 
 macro_rules! worker {
-    ($front:ident, $orders:ident, $room:ident) => {
-        venturi::$front::Worker::builder($room)
+    ($front:ident, $orders:ident, $state:ident) => {
+        venturi::$front::Worker::builder($state)
             .database(Database::new(&$orders.url)?)
             .claimed_by(&$orders.name)
             .concurrency(SLOTS)
@@ -114,17 +114,17 @@ fn each_second() -> Result<Schedule, Error> {
     Ok(Schedule::cron("each second", "* * * * * *")?.missed(Missed::Each(1_000)).of(Exact { tags: Vec::new() }))
 }
 
-fn work_on_threads(orders: &Orders, room: Room, stop: CancellationToken) -> Outcomes<ShutdownReport> {
-    Ok(worker!(blocking, orders, room).register::<Errand>().register::<Exact>().build()?.run(stop)?)
+fn work_on_threads(orders: &Orders, state: HandlerState, stop: CancellationToken) -> Outcomes<ShutdownReport> {
+    Ok(worker!(blocking, orders, state).register::<Errand>().register::<Exact>().build()?.run(stop)?)
 }
 
 async fn work_in_futures(
     orders: &Orders,
     swapped: bool,
-    room: Room,
+    state: HandlerState,
     stop: CancellationToken,
 ) -> Outcomes<ShutdownReport> {
-    let worker = worker!(r#async, orders, room);
+    let worker = worker!(r#async, orders, state);
     let worker = if swapped {
         worker.register::<Exact>().register_blocking::<Errand>()
     } else {

@@ -74,7 +74,7 @@ impl Task for Exact {
 
 /// The state of the handlers. It reaches the table of effects without the faults of the proxy.
 #[derive(Clone)]
-pub(crate) struct Room(Arc<Shared>);
+pub(crate) struct HandlerState(Arc<Shared>);
 
 struct Shared {
     url: String,
@@ -99,7 +99,7 @@ impl Effect {
     }
 }
 
-impl Room {
+impl HandlerState {
     pub(crate) fn new(url: String, worker: String) -> Self {
         let (blocking, asynchronous) = (Mutex::default(), Mutex::default());
         Self(Arc::new(Shared { url, worker, executions: AtomicU64::new(0), blocking, asynchronous }))
@@ -167,10 +167,10 @@ fn lost() -> TaskError {
     "the run was told to end".into()
 }
 
-impl venturi::blocking::Handler<Room> for Errand {
-    fn handle(&self, context: &mut Context<()>, room: &Room) -> Result<Outcome, TaskError> {
-        let effect = room.effect(context, &self.tags)?;
-        while let Err(error) = room.note(&effect) {
+impl venturi::blocking::Handler<HandlerState> for Errand {
+    fn handle(&self, context: &mut Context<()>, state: &HandlerState) -> Result<Outcome, TaskError> {
+        let effect = state.effect(context, &self.tags)?;
+        while let Err(error) = state.note(&effect) {
             log::debug!("no effect yet: {error}");
             if context.is_cancelled() {
                 return Err(lost());
@@ -192,10 +192,10 @@ impl venturi::blocking::Handler<Room> for Errand {
     }
 }
 
-impl venturi::r#async::Handler<Room> for Errand {
-    async fn handle(&self, context: &mut Context<()>, room: &Room) -> Result<Outcome, TaskError> {
-        let effect = room.effect(context, &self.tags)?;
-        while let Err(error) = room.note_async(&effect).await {
+impl venturi::r#async::Handler<HandlerState> for Errand {
+    async fn handle(&self, context: &mut Context<()>, state: &HandlerState) -> Result<Outcome, TaskError> {
+        let effect = state.effect(context, &self.tags)?;
+        while let Err(error) = state.note_async(&effect).await {
             log::debug!("no effect yet: {error}");
             if context.is_cancelled() {
                 return Err(lost());
@@ -223,34 +223,34 @@ fn uncommitted(error: venturi::Error) -> Result<Outcome, TaskError> {
     if error.kind() == ErrorKind::AlreadyCompleted { Ok(Outcome::completed()) } else { Err(error.into()) }
 }
 
-impl venturi::blocking::Handler<Room> for Exact {
-    fn handle(&self, context: &mut Context<()>, room: &Room) -> Result<Outcome, TaskError> {
+impl venturi::blocking::Handler<HandlerState> for Exact {
+    fn handle(&self, context: &mut Context<()>, state: &HandlerState) -> Result<Outcome, TaskError> {
         use venturi::blocking::CompleteIn;
-        let effect = room.effect(context, &self.tags)?;
-        let mut client = room.client()?;
+        let effect = state.effect(context, &self.tags)?;
+        let mut client = state.client()?;
         let mut transaction = client.transaction()?;
         transaction.execute(NOTE, &effect.parameters())?;
         if let Err(error) = context.complete_in(&mut transaction) {
             return uncommitted(error);
         }
         transaction.commit()?;
-        room.keep(client);
+        state.keep(client);
         Ok(Outcome::completed())
     }
 }
 
-impl venturi::r#async::Handler<Room> for Exact {
-    async fn handle(&self, context: &mut Context<()>, room: &Room) -> Result<Outcome, TaskError> {
+impl venturi::r#async::Handler<HandlerState> for Exact {
+    async fn handle(&self, context: &mut Context<()>, state: &HandlerState) -> Result<Outcome, TaskError> {
         use venturi::r#async::CompleteIn;
-        let effect = room.effect(context, &self.tags)?;
-        let mut client = room.async_client().await?;
+        let effect = state.effect(context, &self.tags)?;
+        let mut client = state.async_client().await?;
         let transaction = client.transaction().await?;
         transaction.execute(NOTE, &effect.parameters()).await?;
         if let Err(error) = context.complete_in(&transaction).await {
             return uncommitted(error);
         }
         transaction.commit().await?;
-        room.keep_async(client);
+        state.keep_async(client);
         Ok(Outcome::completed())
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use venturi::{BatchJob, Context, JobInfo, Outcome, Task, TaskError};
 
-use super::task::Room;
+use super::task::HandlerState;
 
 const BOOK: &str = "INSERT INTO ledger.bookings VALUES ($1, $2)";
 
@@ -53,11 +53,11 @@ impl Trip {
     }
 }
 
-impl venturi::blocking::Handler<Room> for Trip {
-    fn handle(&self, context: &mut Context<()>, room: &Room) -> Result<Outcome, TaskError> {
+impl venturi::blocking::Handler<HandlerState> for Trip {
+    fn handle(&self, context: &mut Context<()>, state: &HandlerState) -> Result<Outcome, TaskError> {
         use venturi::blocking::{CompleteIn, Steps};
         let job = context.job_id();
-        let mut client = room.client()?;
+        let mut client = state.client()?;
         let mut transaction = client.transaction()?;
         context.step_in(&mut transaction, "book", |it| {
             Ok(it.execute(BOOK, &[&job, &self.mark]).map(|_| self.mark.clone())?)
@@ -73,21 +73,21 @@ impl venturi::blocking::Handler<Room> for Trip {
         let mut transaction = client.transaction()?;
         context.complete_in_with(&mut transaction, self.mark.clone())?;
         transaction.commit()?;
-        room.keep(client);
+        state.keep(client);
         Ok(outcome)
     }
 }
 
-impl venturi::r#async::Handler<Room> for Trip {
-    async fn handle(&self, context: &mut Context<()>, room: &Room) -> Result<Outcome, TaskError> {
+impl venturi::r#async::Handler<HandlerState> for Trip {
+    async fn handle(&self, context: &mut Context<()>, state: &HandlerState) -> Result<Outcome, TaskError> {
         use venturi::r#async::Steps;
         let job = context.job_id();
-        let mut client = room.async_client().await?;
+        let mut client = state.async_client().await?;
         let transaction = client.transaction().await?;
         let book = async || Ok(transaction.execute(BOOK, &[&job, &self.mark]).await.map(|_| self.mark.clone())?);
         context.step_in(&transaction, "book", book).await?;
         transaction.commit().await?;
-        room.keep_async(client);
+        state.keep_async(client);
         let plan = async || {
             tokio::time::sleep(WORK).await;
             Ok(self.mark.clone())
@@ -105,16 +105,16 @@ fn end_legs(jobs: &mut [BatchJob<Leg>]) {
     }
 }
 
-impl venturi::blocking::BatchHandler<Room> for Leg {
-    fn handle_batch(jobs: &mut [BatchJob<Self>], _: &Room) -> Result<(), TaskError> {
+impl venturi::blocking::BatchHandler<HandlerState> for Leg {
+    fn handle_batch(jobs: &mut [BatchJob<Self>], _: &HandlerState) -> Result<(), TaskError> {
         std::thread::sleep(WORK);
         end_legs(jobs);
         Ok(())
     }
 }
 
-impl venturi::r#async::BatchHandler<Room> for Leg {
-    async fn handle_batch(jobs: &mut [BatchJob<Self>], _: &Room) -> Result<(), TaskError> {
+impl venturi::r#async::BatchHandler<HandlerState> for Leg {
+    async fn handle_batch(jobs: &mut [BatchJob<Self>], _: &HandlerState) -> Result<(), TaskError> {
         tokio::time::sleep(WORK).await;
         end_legs(jobs);
         Ok(())

@@ -237,7 +237,7 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"Enqueue": {"count": 1, "lanes": 1, "delay": 1}}, {"Wait": 50}, {"Enqueue": {"count": 1, "lanes": 1}}]}]}"#,
     ),
     (
-        "room in a shared lane is announced to other kinds",
+        "free capacity in a shared lane is announced to other kinds",
         r#"{"setup": {"declared": [{"per_lane": 1}, {"per_lane": 1}, {}]},
             "workers": [{"kinds": [0], "slots": 1}, {"kinds": [1], "slots": 1}],
             "actions": [{"Enqueue": {"count": 1, "lanes": 1, "shared": true, "program": ["Gate"]}}, "Rest",

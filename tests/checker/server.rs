@@ -101,7 +101,7 @@ impl Site<'_> {
 
 impl Drop for Site<'_> {
     fn drop(&mut self) {
-        // This only saves room. The rest is removed with the cluster.
+        // This only saves disk space. The rest is removed with the cluster.
         let forget = "SELECT pg_stat_statements_reset(0, oid, 0) FROM pg_database WHERE datname = current_database()";
         let _ = self.server.execute(&self.name, forget);
         let _ = self.server.execute("postgres", &format!("DROP DATABASE {} WITH (FORCE)", self.name));

@@ -104,7 +104,7 @@ fn newer_jobs_do_not_overtake_the_job_of_a_busy_key_forever() {
 }
 
 #[test]
-fn a_busy_key_has_one_job_while_its_lane_has_no_room() {
+fn a_busy_key_has_one_job_while_its_lane_is_full() {
     let schema = SpareSchema::new();
     let queue = Queue::connect(&schema.database()).unwrap();
     queue.set_limits("feed", None, Limits::none().per_lane(0)).unwrap();

@@ -37,7 +37,7 @@ impl<T> Sender<T> {
     pub(crate) fn send(&self, value: T) -> Result<(), SendError<T>> {
         self.try_send(value).map_err(|error| match error {
             TrySendError::Disconnected(value) => SendError(value),
-            TrySendError::Full(_) => panic!("no thread here waits for room"),
+            TrySendError::Full(_) => panic!("no thread here waits for capacity"),
         })
     }
 

@@ -192,11 +192,11 @@ impl Task for Chore {
 }
 
 #[derive(Clone)]
-struct Room {
+struct HandlerState {
     folder: PathBuf,
 }
 
-impl Room {
+impl HandlerState {
     /// Writes one line for each run.
     fn enter(&self) -> Result<(), TaskError> {
         eprintln!("a chore begins");
@@ -208,20 +208,20 @@ impl Room {
     }
 }
 
-impl venturi::blocking::Handler<Room> for Chore {
-    fn handle(&self, _context: &mut Context<()>, room: &Room) -> Result<Outcome, TaskError> {
-        room.enter()?;
-        while !room.is_open() {
+impl venturi::blocking::Handler<HandlerState> for Chore {
+    fn handle(&self, _context: &mut Context<()>, state: &HandlerState) -> Result<Outcome, TaskError> {
+        state.enter()?;
+        while !state.is_open() {
             std::thread::sleep(Duration::from_millis(20));
         }
         Ok(Outcome::completed())
     }
 }
 
-impl venturi::r#async::Handler<Room> for Chore {
-    async fn handle(&self, _context: &mut Context<()>, room: &Room) -> Result<Outcome, TaskError> {
-        room.enter()?;
-        while !room.is_open() {
+impl venturi::r#async::Handler<HandlerState> for Chore {
+    async fn handle(&self, _context: &mut Context<()>, state: &HandlerState) -> Result<Outcome, TaskError> {
+        state.enter()?;
+        while !state.is_open() {
             smol::Timer::after(Duration::from_millis(20)).await;
         }
         Ok(Outcome::completed())
@@ -270,10 +270,10 @@ fn a_worker() -> Outcomes {
 
 fn run(orders: Orders, shutdown: CancellationToken) -> Outcomes<ShutdownReport> {
     let Orders { front, url, schema, folder, shutdown_timeout, .. } = orders;
-    let (database, room) = (Database::new(&url)?.schema(&schema)?, Room { folder });
+    let (database, state) = (Database::new(&url)?.schema(&schema)?, HandlerState { folder });
     macro_rules! worker {
         ($front:ident) => {
-            venturi::$front::Worker::builder(room)
+            venturi::$front::Worker::builder(state)
                 .database(database)
                 .register::<Chore>()
                 .concurrency(2)

@@ -37,7 +37,7 @@ pub(crate) fn a_spawner_that_throws_runs_away_ends_the_worker(front: &dyn Front)
 }
 
 pub(crate) fn a_spawner_that_panics_ends_the_worker(front: &dyn Front) {
-    gives_up(front, |_| panic!("no room"));
+    gives_up(front, |_| panic!("no capacity"));
 }
 
 pub(crate) fn a_spawner_that_fails_now_and_then_costs_no_job_a_failure(front: &dyn Front) {

@@ -11,8 +11,8 @@ BEGIN
 END
 $venturi_is_live_worker$;
 
--- When the first lease of an abandoned job ends, if a limit of `most` would have room without such
--- jobs. Otherwise NULL. `runs` are the jobs that it counts.
+-- When the first lease of an abandoned job ends, if a limit of `most` would have capacity without
+-- such jobs. Otherwise NULL. `runs` are the jobs that it counts.
 CREATE OR REPLACE FUNCTION {schema}.abandoned_until(runs bigint[], most int) RETURNS timestamptz
 LANGUAGE plpgsql STABLE
 AS $venturi_abandoned_until$

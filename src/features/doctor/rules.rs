@@ -196,8 +196,8 @@ fn citus(facts: &Facts) -> Option<Finding> {
 }
 
 fn connections(facts: &Facts) -> Option<Finding> {
-    let scarce = |it: &&Taken| it.taken.saturating_mul(10) >= it.room.saturating_mul(9);
-    let words = |it: &Taken| format!("{} of {} connections of {} are taken", it.taken, it.room, it.whose);
+    let scarce = |it: &&Taken| it.taken.saturating_mul(10) >= it.capacity.saturating_mul(9);
+    let words = |it: &Taken| format!("{} of {} connections of {} are taken", it.taken, it.capacity, it.whose);
     let scarce: Vec<String> = facts.connections.iter().filter(scarce).map(words).collect();
     let remedy = "Raise the limit (max_connections, or CONNECTION LIMIT of the role or database), or put a pooler \
                   before the server.";
@@ -359,7 +359,7 @@ mod tests {
             fsync: true,
             encoding: "UTF8".to_owned(),
             citus: Some("13.1-1".to_owned()),
-            connections: vec![Taken { whose: "the server", taken: 10, room: 97 }],
+            connections: vec![Taken { whose: "the server", taken: 10, capacity: 97 }],
         }
     }
 
@@ -464,7 +464,7 @@ mod tests {
     fn each_fact_becomes_a_finding_at_its_limit() {
         assert_eq!(codes(&Facts { dead_rows: 50_000, ..healthy() }), ["dead_rows"]);
         assert_eq!(codes(&Facts { dead_rows: 50_000, live_rows: 50_000, ..healthy() }), Vec::<&str>::new());
-        let taken = |taken| vec![Taken { whose: "this role", taken, room: 10 }];
+        let taken = |taken| vec![Taken { whose: "this role", taken, capacity: 10 }];
         assert_eq!(codes(&Facts { connections: taken(9), ..healthy() }), ["connections"]);
         assert_eq!(codes(&Facts { connections: taken(8), ..healthy() }), Vec::<&str>::new());
         assert_eq!(codes(&Facts { fsync: false, ..healthy() }), ["fsync_off"]);

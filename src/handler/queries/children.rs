@@ -80,9 +80,9 @@ impl Operation for ReadChildren {
     const TEXT: Text = sql!("children");
 
     fn params(&self) -> Vec<Param<'_>> {
-        let room = i64::from(PORTION);
+        let limit = i64::from(PORTION);
         let [parent, first, last, after] = [self.parent, self.first, self.last, self.after].map(param);
-        vec![parent, first, last, after, param(room), param(self.rest)]
+        vec![parent, first, last, after, param(limit), param(self.rest)]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

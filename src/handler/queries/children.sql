@@ -1,8 +1,9 @@
 -- children: the children of a job that have ended, if none of them is left.
 --   $1 parent bigint  $2 first bigint  $3 last bigint   their ids, as the step has them
---   $4 after bigint   the child after which to go on (0: begin)
---   $5 room bigint    how many bytes of notes and attachments to return, at most. The first job always comes.
---   $6 rest bool      also return the ids of those that have not ended.
+--   $4 after bigint      the child after which to go on (0: begin)
+--   $5 max_bytes bigint  how many bytes of notes and attachments to return, at most. The first job
+--                        always comes.
+--   $6 rest bool         also return the ids of those that have not ended.
 -- Rows: the jobs by id, with the columns of the view jobs, but without payload and carry;
 --   is_open bool   some have not ended, and then no job comes
 --   dead bool    one is dead, and others have not ended
@@ -26,7 +27,7 @@ ended AS MATERIALIZED (
     AND NOT (SELECT is_open FROM open)
   ORDER BY f.parent, f.id LIMIT (SELECT 1000)),
 found AS (
-  SELECT j.id AS sort_key, $5::bigint AS room,
+  SELECT j.id AS sort_key, $5::bigint AS max_bytes,
     coalesce(octet_length(j.note), 0) + coalesce(octet_length(j.attachment::text), 0) AS bytes,
     j.id, j.kind, j.priority, j.status, j.created_at, j.visible_at, j.claim_expires_at, j.cancel_requested_at, j.finished_at,
     j.claimed_by, j.run_count, j.failure_count, j.dedup_key, j.outcome, j.note, j.trace, j.start_by, j.claimed_at, j.lane,

@@ -1,9 +1,9 @@
 -- steps: what a replay needs of a job's journal: its steps, signals and waits, and where it has completed or was requeued.
---   $1 id bigint     the job
---   $2 after bigint  the entry after which to go on (0: begin)
---   $3 room bigint   no further entry comes after so many bytes
+--   $1 id bigint         the job
+--   $2 after bigint      the entry after which to go on (0: begin)
+--   $3 max_bytes bigint  no further entry comes after so many bytes
 -- Rows, in the order of entry: entry bigint, event smallint, name text, result json, at timestamptz, part_of text, waits json,
---   began_at timestamptz, more bool (the room is used up).
+--   began_at timestamptz, more bool (max_bytes is reached).
 -- Locks: none.  Index: journal_pkey.
 -- Each row finds the next one, so a page reads nothing of the later ones. An entry counts 200 bytes beside its result.
 WITH RECURSIVE page (entry, event, name, result, at, part_of, waits, began_at, bytes) AS (

@@ -216,8 +216,8 @@ impl Step {
     }
 
     /// Fails if the journal takes no further step or wait.
-    pub(crate) fn check_room(&self) -> Result<(), TaskError> {
-        self.steps.state().past.check_room(&self.name).map_err(TaskError::permanent)
+    pub(crate) fn check_capacity(&self) -> Result<(), TaskError> {
+        self.steps.state().past.check_capacity(&self.name).map_err(TaskError::permanent)
     }
 
     /// This step with its result, as it is stored.

@@ -215,7 +215,7 @@ impl Past {
         }
     }
 
-    pub(super) fn check_room(&self, name: &str) -> Result<(), Error> {
+    pub(super) fn check_capacity(&self, name: &str) -> Result<(), Error> {
         if self.entries < MAX_JOURNAL_ENTRIES && self.bytes < MAX_JOURNAL_BYTES {
             return Ok(());
         }

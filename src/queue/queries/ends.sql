@@ -1,6 +1,7 @@
 -- ends: how jobs have ended, for callers that wait for them.
 --   $1 ids bigint[]
---   $2 room bigint  how many bytes of notes and attachments to return, at most. The first job always comes.
+--   $2 max_bytes bigint  how many bytes of notes and attachments to return, at most. The first job
+--                        always comes.
 -- Rows: one for each id: id; created_at float8, in seconds (NULL: there is no such job); is_live bool (it has not ended);
 --   kinds text[] (its kind, and then all names that workers declare for that; NULL: neither the job nor its output is there);
 --   status smallint; note text; attachment json; successor bigint (the job as which it has continued); current_id bigint (the last of its chain);
@@ -8,7 +9,7 @@
 -- Locks: none.  Index: live_pkey, finished_pkey, output_pkey, kind_state_pkey, chain_link_pkey, chain_link_order, journal_step, once_pkey.
 -- A person may have written an id into both tables. Then the job has not ended, because it may still run.
 WITH found AS (
-  SELECT w.id, w.id AS sort_key, $2::bigint AS room,
+  SELECT w.id, w.id AS sort_key, $2::bigint AS max_bytes,
     coalesce(l.created_at, f.created_at) AS created_at, l.id IS NOT NULL AS is_live,
     coalesce(l.kind, f.kind, (SELECT o.kind FROM {schema}.output o WHERE o.job_id = w.id AND o.run_no = 0 AND o.last_no = 0)) AS kind,
     f.status, f.note, f.attachment, coalesce(octet_length(f.note), 0) + coalesce(octet_length(f.attachment::text), 0) AS bytes

@@ -4,8 +4,8 @@
 --   $4 skips text[]        each the text of a bigint[]
 --   $5 wait bool           wait for transactions that have a key; else the answer is 'busy'
 --   $6 notify bool         notify workers with the commit; else the caller does it
---   $7 room bigint         how many bytes of candidates to return, at most. The first one always comes. For one that does not fit
---                          the answer is 'busy'.
+--   $7 max_bytes bigint    how many bytes of candidates to return, at most. The first one always
+--                          comes. For one that does not fit the answer is 'busy'.
 --   $8 once_keys text[]  $9 once_for float8[]  (NULL: none)
 --   $10 kinds text[]  $11 priorities smallint[]  $12 payloads json[]  $13 dedup_keys text[]  $14 delays float8[]
 --   $15 due timestamptz[]  $16 traces text[]  $17 start_within float8[]  $18 lanes text[]   as enqueue.sql

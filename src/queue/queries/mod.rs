@@ -276,8 +276,8 @@ fn microseconds(time: Duration) -> i64 {
 struct Encoder(Vec<u8>);
 
 impl Encoder {
-    fn new(room: usize) -> Self {
-        let mut data = Vec::with_capacity(HEAD.len() + room + 2);
+    fn new(capacity: usize) -> Self {
+        let mut data = Vec::with_capacity(HEAD.len() + capacity + 2);
         data.extend_from_slice(HEAD);
         Self(data)
     }

@@ -1,11 +1,12 @@
 -- read_output: the progress of jobs, and their items behind the cursors of their readers.
 --   $1 ids bigint[]  $2 runs int[]  $3 numbers bigint[]   one of each for a reader
---   $4 most bigint  rows of items for each reader   $5 room bigint  bytes for all. The first row always comes.
+--   $4 most bigint       rows of items for each reader
+--   $5 max_bytes bigint  bytes for all. The first row always comes.
 -- Rows: reader bigint (from 1), and the columns of the table output. Each reader's are in order, and begin with a row for the progress.
 --   has_room bool (false: its items did not fit, so ask again).
 -- Locks: none.  Index: output_pkey, live_children, finished_children; for a parent, those of done_with_children.
 WITH found AS (
-  SELECT r.reader, o.*, ARRAY[r.reader, o.run_no, o.last_no] AS sort_key, $5::bigint AS room
+  SELECT r.reader, o.*, ARRAY[r.reader, o.run_no, o.last_no] AS sort_key, $5::bigint AS max_bytes
   FROM unnest($1::bigint[], $2::int[], $3::bigint[]) WITH ORDINALITY r (id, run, number, reader)
   CROSS JOIN LATERAL (
     SELECT r.id AS job_id, 0 AS run_no, 0::bigint AS last_no, NULL::int AS after_run, NULL::bigint AS after_no, now() AS at,

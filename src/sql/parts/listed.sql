@@ -1,5 +1,7 @@
 -- The end of a list. It reads the jobs of `page`, and says from which id on the next list goes on.
---   asked: most int, content bool, preview bool, room bigint   page: id, part (1: live)   floor: id, below which nothing was read
+--   asked: most int, content bool, preview bool, max_bytes bigint
+--   page: id, part (1: live)
+--   floor: id, below which nothing was read
 -- Rows: the jobs, highest id first, with the columns of the view jobs, pending_state, error, preview, and
 --   floor bigint   jobs below this id were not read, or did not fit into the answer (NULL: there are none). Without a job, one row
 --                  has only this.
@@ -16,7 +18,7 @@ job AS MATERIALIZED (
     {last_run}
     WHERE j.status = 'pending' OFFSET 0) r ON true),
 found AS (
-  SELECT j.id, -j.id AS sort_key, a.room, coalesce(octet_length(j.note), 0)
+  SELECT j.id, -j.id AS sort_key, a.max_bytes, coalesce(octet_length(j.note), 0)
     + coalesce(octet_length(j.payload::text), 0) + coalesce(octet_length(j.carry::text), 0)
     + coalesce(octet_length(j.attachment::text), 0) AS bytes
   FROM job j, asked a),

@@ -462,7 +462,7 @@ pub(crate) fn claim(worker: &str) -> Claim {
         worker: worker.into(),
         kinds: vec!["a", "b"],
         leases: vec![60.0, 60.0],
-        room: vec![1_000, 1_000],
+        capacities: vec![1_000, 1_000],
         floor: 0,
         want: 1_000,
         spare: 4,
@@ -492,7 +492,7 @@ pub(crate) fn cool_down(seconds: u64) -> CoolDown {
 /// A claim of the kind "a" through lanes.
 pub(crate) fn in_lanes(worker: &str) -> Claim {
     let round = Some(Round::default());
-    Claim { kinds: vec!["a"], leases: vec![60.0], room: vec![1_000], spare: 0, round, ..claim(worker) }
+    Claim { kinds: vec!["a"], leases: vec![60.0], capacities: vec![1_000], spare: 0, round, ..claim(worker) }
 }
 
 /// As deep as any.

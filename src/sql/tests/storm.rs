@@ -130,7 +130,8 @@ impl<'a> Worker<'a> {
 
     fn exchange(&mut self) {
         let rows = std::mem::take(&mut self.open);
-        let claim = Claim { kinds: vec!["a"], leases: vec![self.lease], room: vec![5], want: 5, ..claim(&self.name) };
+        let claim =
+            Claim { kinds: vec!["a"], leases: vec![self.lease], capacities: vec![5], want: 5, ..claim(&self.name) };
         let brief = !rows.is_empty() && rows.iter().all(|row| row.outcome == JournalEvent::Completed);
         let worker = self.name.clone();
         let settle = |rows, brief| Settle { worker: worker.clone(), rows, discard: false, brief };

@@ -49,7 +49,7 @@ fn overwhelmed() -> (EventSink, Sender<()>, mpsc::Receiver<Event>) {
 fn a_slow_observer_delays_nothing_and_learns_how_many_events_it_missed() {
     let (mut sink, open, events) = overwhelmed();
     drop(open);
-    // By then there is room again.
+    // By then there is capacity again.
     events.recv_timeout(PATIENCE).unwrap();
     events.recv_timeout(PATIENCE).unwrap();
     sink.tell(claimed(0));

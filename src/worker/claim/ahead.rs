@@ -116,8 +116,8 @@ impl Claimer {
     pub(super) fn slots_for_probe(&self, cx: &WorkerContext) -> usize {
         let Some(portion) = self.portion(cx).filter(|_| !self.ahead.was_refused) else { return 0 };
         // A full window leaves no room for the job of a probe, so its jobs have to go first.
-        let has_room = cx.runs.waiting_for_slots() < cx.runs.free_slots() + cx.rules.config.fetch_ahead;
-        usize::from(has_room && self.permitted_kinds(cx, self.ahead.floor(portion)).is_none())
+        let has_capacity = cx.runs.waiting_for_slots() < cx.runs.free_slots() + cx.rules.config.fetch_ahead;
+        usize::from(has_capacity && self.permitted_kinds(cx, self.ahead.floor(portion)).is_none())
     }
 
     pub(in crate::worker) fn second_may_fetch_ahead(&self, cx: &WorkerContext) -> bool {

@@ -23,11 +23,11 @@ const CAREFUL_CLAIM: usize = 16;
 
 impl Claimer {
     pub(super) fn open_batches<'a>(&self, cx: &'a WorkerContext) -> Vec<Capacity<'a>> {
-        let rooms = cx.runs.open_batches().filter(|(kind, _)| self.may_claim(*kind)).map(|(kind, open)| {
+        let capacities = cx.runs.open_batches().filter(|(kind, _)| self.may_claim(*kind)).map(|(kind, open)| {
             let most = if self.limits.of(kind).uses_lanes { open.len().max(CAREFUL_CLAIM) } else { usize::MAX };
-            Capacity::of_batch(cx, kind, open.room.min(most).min(cx.shutdown.claims_left()))
+            Capacity::of_batch(cx, kind, open.capacity.min(most).min(cx.shutdown.claims_left()))
         });
-        rooms.filter(|room| room.slots() > 0).collect()
+        capacities.filter(|capacity| capacity.slots() > 0).collect()
     }
 
     pub(super) fn start_late_batches(&self, cx: &WorkerContext) {

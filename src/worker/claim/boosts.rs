@@ -82,7 +82,7 @@ impl Boosts {
 
     /// A batch takes several claims. So a full one shows that its room is scarce only if it fills the batch.
     pub(super) fn batch_claimed(&mut self, cx: &WorkerContext, kind: usize, sent: &Claim, reply: &ClaimReply) {
-        if cx.runs.open_batches().any(|(it, open)| it == kind && open.room <= reply.size()) {
+        if cx.runs.open_batches().any(|(it, open)| it == kind && open.capacity <= reply.size()) {
             self.short_batches.remove(&kind);
         } else if reply.size() < sent.size()
             && sent.floor == 0
@@ -106,8 +106,8 @@ impl Boosts {
     }
 
     fn draw(&self, class: Class) -> Option<Floor> {
-        let has_room = self.slots_stay_free || class.batch().is_some_and(|kind| self.fills_batches(kind));
-        self.ratio.filter(|_| has_room || class == Class::Reserved).map(|ratio| Floor::of_start(self.draws, ratio))
+        let has_capacity = self.slots_stay_free || class.batch().is_some_and(|kind| self.fills_batches(kind));
+        self.ratio.filter(|_| has_capacity || class == Class::Reserved).map(|ratio| Floor::of_start(self.draws, ratio))
     }
 
     fn advance(&mut self) {

@@ -78,7 +78,7 @@ impl Claimer {
                 Some(self.by_id(cx, &slots, matches!(occasion, Occasion::Beat | Occasion::BeforeBulk)))
             }
             Plan::Search(slots, want) => Some(self.fill_slots(cx, &slots, want)),
-            Plan::Fill(room) => Some(self.fill_batch(cx, &room)),
+            Plan::Fill(capacity) => Some(self.fill_batch(cx, &capacity)),
         }
     }
 
@@ -109,12 +109,12 @@ impl Claimer {
         portion: usize,
         settled: usize,
     ) -> Option<Claim> {
-        let room = cx.runs.room_in_window(cx.now, settled).saturating_sub(self.ahead.growth());
+        let free = cx.runs.window_capacity(cx.now, settled).saturating_sub(self.ahead.growth());
         // A small claim is not worth a statement of its own while the slots have jobs.
-        if room < portion && settled == 0 && cx.runs.waiting_for_slots() > 0 {
+        if free < portion && settled == 0 && cx.runs.waiting_for_slots() > 0 {
             return None;
         }
-        let window = Capacity::of_window(cx, kinds, room.min(self.largest_portion(cx)));
+        let window = Capacity::of_window(cx, kinds, free.min(self.largest_portion(cx)));
         let claim = Claim { purpose: Purpose::Ahead, ..self.statement(cx, &window) };
         (claim.want > 0).then(|| self.search(cx, claim, &window, floor))
     }
@@ -125,8 +125,8 @@ impl Claimer {
             return None;
         }
         let kinds = self.permitted_on_second(cx)?;
-        let room = cx.runs.room_in_window(cx.now, settled).saturating_sub(self.ahead.growth());
-        let window = Capacity::of_window(cx, &kinds, room.min(self.largest_portion(cx)));
+        let free = cx.runs.window_capacity(cx.now, settled).saturating_sub(self.ahead.growth());
+        let window = Capacity::of_window(cx, &kinds, free.min(self.largest_portion(cx)));
         Some(Claim { purpose: Purpose::Ahead, ..self.second_search(cx, &window)? })
     }
 
@@ -160,9 +160,9 @@ impl Claimer {
     }
 
     /// The turns of priorities count slots, so they don't count these jobs.
-    fn fill_batch(&mut self, cx: &WorkerContext, room: &Capacity<'_>) -> Claim {
-        let is_drawn = room.indexes().any(|kind| self.boosts.fills_batches(kind));
-        self.search(cx, self.statement(cx, room), room, if is_drawn { Floor::None } else { self.batch_floor })
+    fn fill_batch(&mut self, cx: &WorkerContext, capacity: &Capacity<'_>) -> Claim {
+        let is_drawn = capacity.indexes().any(|kind| self.boosts.fills_batches(kind));
+        self.search(cx, self.statement(cx, capacity), capacity, if is_drawn { Floor::None } else { self.batch_floor })
     }
 
     fn search(&mut self, cx: &WorkerContext, mut claim: Claim, capacity: &Capacity<'_>, floor: Floor) -> Claim {
@@ -173,7 +173,7 @@ impl Claimer {
             let reach = self.scans.begin(open.index, cx.now);
             scope.kinds.push(Searched { kind: open.index, slots: open.slots, reach, named, named_due });
         }
-        if capacity.shares_room(claim.size()) || capacity.indexes().any(|kind| self.limits.of(kind).uses_lanes) {
+        if capacity.shares_capacity(claim.size()) || capacity.indexes().any(|kind| self.limits.of(kind).uses_lanes) {
             self.lanes.apply(cx, &mut claim, &scope.kinds);
         } else {
             claim.bounds = bounds(capacity, &Vec::from_iter(scope.kinds.iter().map(|it| it.reach.starts())));
@@ -211,12 +211,12 @@ impl Claimer {
     /// A plain search of these kinds from the beginning.
     fn statement(&self, cx: &WorkerContext, capacity: &Capacity<'_>) -> Claim {
         let named = || capacity.kinds.iter().flat_map(|kind| kind.rule.names().map(move |name| (name, kind)));
-        let sharing = capacity.kinds.iter().filter(|kind| kind.rule.shares_room());
+        let sharing = capacity.kinds.iter().filter(|kind| kind.rule.shares_capacity());
         Claim {
             worker: cx.rules.worker.clone(),
             kinds: named().map(|(name, _)| name).collect(),
             leases: named().map(|(_, kind)| kind.rule.lease.as_secs_f64()).collect(),
-            room: named().map(|(_, kind)| kind.rows(capacity.class)).collect(),
+            capacities: named().map(|(_, kind)| kind.rows(capacity.class)).collect(),
             sharers: sharing.flat_map(|kind| kind.rule.formerly).copied().collect(),
             want: i32::try_from(capacity.slots().min(self.size.get())).unwrap_or(i32::MAX),
             look_back: self.poll.look_back_of_claim(cx),

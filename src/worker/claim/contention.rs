@@ -50,7 +50,8 @@ impl Contention {
     }
 
     pub(super) fn needs_locking_read(&mut self, cx: &WorkerContext, claim: &Claim) -> bool {
-        let lacks_spare_rows = claim.room.iter().any(|room| *room < claim.want.saturating_add(claim.spare));
+        let lacks_spare_rows =
+            claim.capacities.iter().any(|capacity| *capacity < claim.want.saturating_add(claim.spare));
         let may_miss = claim.round.is_none() && (claim.floor > 0 || claim.passes_busy && lacks_spare_rows);
         let pause = usize::try_from(claim.floor).ok().and_then(|floor| self.pauses.get_mut(floor));
         let Some(pause) = pause.filter(|pause| may_miss && !pause.is_running(cx.now)) else { return false };
@@ -82,7 +83,7 @@ mod tests {
 
     fn extra_rows_after_many_misses(kinds: usize, want: i32) -> i32 {
         let mut contention = Contention::default();
-        let mut claim = Claim { kinds: vec!["a"; kinds], room: vec![want; kinds], want, ..Claim::default() };
+        let mut claim = Claim { kinds: vec!["a"; kinds], capacities: vec![want; kinds], want, ..Claim::default() };
         for _ in 0..10 {
             contention.searched(&claim, &ClaimReply { looked: 1, ..ClaimReply::default() });
             contention.apply(&mut claim);

@@ -20,7 +20,7 @@ pub(crate) struct NextBatch {
     /// `None` means that no job may start until something changes.
     pub(crate) due_in: Option<Duration>,
     pub(crate) has_rate: bool,
-    /// A job that has lingered waits for room in a shared lane.
+    /// A job that has lingered waits for capacity in a shared lane.
     pub(crate) needs_shared_lane: bool,
     /// The jobs that wait. `None` if there are too many.
     pub(crate) ready: Option<Vec<i64>>,

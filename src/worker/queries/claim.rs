@@ -80,7 +80,7 @@ impl Method {
     }
 }
 
-/// Up to `want` jobs of these kinds. `kinds`, `leases` and `room` belong together.
+/// Up to `want` jobs of these kinds. `kinds`, `leases` and `capacities` belong together.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Claim {
     pub(crate) worker: Arc<str>,
@@ -88,8 +88,8 @@ pub(crate) struct Claim {
     /// Seconds.
     pub(crate) leases: Vec<f64>,
     /// How many more of each kind the worker may take.
-    pub(crate) room: Vec<i32>,
-    /// Names that share the room of the name before them. A plain search can't count them together.
+    pub(crate) capacities: Vec<i32>,
+    /// Names that share the capacity of the name before them. A plain search can't count them together.
     pub(crate) sharers: Vec<&'static str>,
     /// The code of the most urgent priority to take; 0 takes all.
     pub(crate) floor: i32,
@@ -208,30 +208,31 @@ impl Claim {
         }
     }
 
-    /// The rooms as `place_of_room` reads them.
-    pub(crate) fn rooms(&self) -> Vec<i32> {
-        let (mut rooms, mut owner) = (self.room.clone(), 0);
-        for ((nth, name), room) in (1..).zip(&self.kinds).zip(&mut rooms) {
-            if *room > 0 && matches!(self.method(), Method::Named | Method::InLanes) && self.sharers.contains(name) {
-                *room = -owner;
+    /// The capacities as the SQL function `place_of_room` reads them.
+    pub(crate) fn encoded_capacities(&self) -> Vec<i32> {
+        let (mut capacities, mut owner) = (self.capacities.clone(), 0);
+        for ((nth, name), capacity) in (1..).zip(&self.kinds).zip(&mut capacities) {
+            if *capacity > 0 && matches!(self.method(), Method::Named | Method::InLanes) && self.sharers.contains(name)
+            {
+                *capacity = -owner;
             } else {
                 owner = nth;
             }
         }
-        rooms
+        capacities
     }
 
     pub(super) fn params(&self) -> Vec<Param<'_>> {
         debug_assert!(
-            self.kinds.len() == self.leases.len() && self.kinds.len() == self.room.len(),
-            "each kind has its lease and its room"
+            self.kinds.len() == self.leases.len() && self.kinds.len() == self.capacities.len(),
+            "each kind has its lease and its capacity"
         );
         let (spare, past) = if self.method() == Method::Locking { (0, 0) } else { (self.spare, self.past) };
         let mut params = vec![
             param(&*self.worker),
             param(self.leases.iter().copied().map(seconds).collect::<Vec<_>>()),
             param(&self.kinds),
-            param(self.rooms()),
+            param(self.encoded_capacities()),
         ];
         if let Some(named) = &self.named {
             params.extend([

@@ -58,7 +58,7 @@ pub(crate) enum LeftAs {
     /// There was no slot for it, or it is a suspect.
     NeedsSearch,
     NeedsLanes,
-    /// Its lane has no room, and has a turn that covers it. So it needs no search of its own.
+    /// Its lane is full, and has a turn that covers it. So it needs no search of its own.
     QueuedInLane,
     /// Another claim or a settlement holds its lane just now.
     LaneLocked,

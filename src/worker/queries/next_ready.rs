@@ -17,7 +17,7 @@ pub(crate) struct NextReady {
 
 impl NextReady {
     pub(crate) fn of(claim: &Claim) -> Self {
-        let open = claim.kinds.iter().zip(&claim.room).filter(|(_, room)| **room > 0);
+        let open = claim.kinds.iter().zip(&claim.capacities).filter(|(_, capacity)| **capacity > 0);
         let (kinds, skip) = (open.map(|(kind, _)| (*kind).to_owned()).collect(), claim.skip.clone());
         Self { kinds, floor: claim.floor, skip, suspect: claim.suspect, in_lanes: claim.round.is_some() }
     }

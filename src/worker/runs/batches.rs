@@ -38,14 +38,14 @@ struct Members {
     failed_call: Option<FailedCall>,
 }
 
-/// A batch that has room, and has not started.
+/// A batch that is not full, and has not started.
 pub(crate) struct OpenBatch {
     id: RunId,
     /// With the time of their claims.
     jobs: Vec<(ClaimedJob, Instant)>,
     bytes: usize,
     /// How many more jobs are likely to fit.
-    pub(crate) room: usize,
+    pub(crate) capacity: usize,
     /// The size of the kind's batches, or the smallest limit of its jobs.
     most: usize,
     /// When its last job came.
@@ -164,7 +164,8 @@ impl Runs {
     }
 
     pub(super) fn start_full_batches(&mut self, now: Instant) {
-        let full: Vec<usize> = self.open_batches().filter(|(_, open)| open.room == 0).map(|(kind, _)| kind).collect();
+        let full: Vec<usize> =
+            self.open_batches().filter(|(_, open)| open.capacity == 0).map(|(kind, _)| kind).collect();
         full.into_iter().for_each(|kind| self.start_batch(now, kind));
     }
 
@@ -208,12 +209,12 @@ impl Runs {
         self.insert(now, kind, &job, Some(id));
         let sizes = self.batches.sizes.entry(kind).or_insert(Sizes { mean: bytes, largest: bytes });
         sizes.learn(bytes);
-        let empty = || OpenBatch { id, jobs: Vec::new(), bytes: 0, room: 0, most: limits.jobs, grown_at: now };
+        let empty = || OpenBatch { id, jobs: Vec::new(), bytes: 0, capacity: 0, most: limits.jobs, grown_at: now };
         let open = self.batches.open.entry(kind).or_insert_with(empty);
         open.most = open.most_with(&job);
         open.jobs.push((job, now));
         (open.bytes, open.grown_at) = (open.bytes + bytes, now);
-        open.room = (open.most - open.jobs.len()).min(limits.bytes.saturating_sub(open.bytes) / sizes.expected());
+        open.capacity = (open.most - open.jobs.len()).min(limits.bytes.saturating_sub(open.bytes) / sizes.expected());
     }
 
     fn launch(&mut self, now: Instant, kind: usize, jobs: Vec<(ClaimedJob, Instant)>) {

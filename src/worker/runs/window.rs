@@ -93,10 +93,10 @@ impl Runs {
     }
 
     /// How many jobs a claim may fetch ahead, once the results of `settled` runs are stored.
-    pub(in crate::worker) fn room_in_window(&self, now: Instant, settled: usize) -> usize {
+    pub(in crate::worker) fn window_capacity(&self, now: Instant, settled: usize) -> usize {
         let most = self.rules.config.concurrency + self.window_size(now) + settled;
-        let room = most.saturating_sub(self.held() + self.free_reserved_slots());
-        room.min(self.window.size.jobs_beside(self.window.bytes))
+        let capacity = most.saturating_sub(self.held() + self.free_reserved_slots());
+        capacity.min(self.window.size.jobs_beside(self.window.bytes))
     }
 
     pub(in crate::worker) fn waiting_for_slots(&self) -> usize {

@@ -175,7 +175,7 @@ fn delayed_jobs_that_become_ready_fill_a_batch_that_lingers() {
 }
 
 #[test]
-fn former_names_bring_no_more_jobs_than_a_batch_has_room_for() {
+fn former_names_bring_no_more_jobs_than_a_batch_has_capacity_for() {
     let mut world = World::new(1);
     world.enqueue_many("b", 1);
     let other = KindRule { kind: "b", ..in_batches(Batch::up_to(100).linger(S(20))) };

@@ -242,7 +242,7 @@ fn a_lone_worker_lets_threads_that_hang_use_up_the_attempts_of_their_kind_but_no
 }
 
 #[test]
-fn retries_beside_hung_threads_leave_room_for_healthy_jobs() {
+fn retries_beside_hung_threads_leave_capacity_for_healthy_jobs() {
     // Slots, the cap, slots that another kind has reserved, and jobs that hang.
     for (slots, cap, reserved, hanging) in [(4, None, 0, 2), (5, None, 2, 1), (8, Some(2), 0, 1), (16, None, 0, 9)] {
         let mut world = World::new(1);

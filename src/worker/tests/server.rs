@@ -128,7 +128,7 @@ pub(crate) enum Flaw {
     /// A job disappears when it is retried.
     LosesRetried,
     /// A claim ignores the caps of kinds.
-    NoRoom,
+    IgnoresCapacity,
     /// A settlement does not say that jobs wait in its lanes.
     SilentEnd,
 }

@@ -242,7 +242,7 @@ fn fleet_under(limits: &Limits) -> World {
 }
 
 #[test]
-fn a_job_under_a_limit_that_has_room_needs_no_search() {
+fn a_job_under_a_limit_that_has_capacity_needs_no_search() {
     for limits in [Limits::none().in_all(40), Limits::none().rate_in_all(100, ms(1_000))] {
         assert_eq!(cost(&mut fleet_under(&limits), "limited", None).0, [], "{limits}");
     }

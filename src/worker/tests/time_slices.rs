@@ -106,7 +106,7 @@ fn a_worker_that_stops_loses_its_time_slices_while_its_last_job_runs() {
 }
 
 #[test]
-fn a_worker_without_room_passes_its_job_on_at_once() {
+fn a_full_worker_passes_its_job_on_at_once() {
     let mut world = crew(1, 16);
     world.add(config(1), vec![kind("a")]);
     world.add(config(16), vec![KindRule { cap: Some(1), ..kind("a") }]);

@@ -43,7 +43,7 @@ fn an_import_behind_its_own_limit_waits_for_no_worker_but_another_tenant_does() 
 }
 
 #[test]
-fn a_limit_that_has_room_between_two_jobs_raises_no_alarm() {
+fn a_limit_that_has_capacity_between_two_jobs_raises_no_alarm() {
     let second = Duration::from_secs(1);
     let limits =
         [Limits::none().per_lane(1), Limits::none().rate_per_lane(20, second), Limits::none().rate_in_all(20, second)];

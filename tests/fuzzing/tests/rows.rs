@@ -8,7 +8,7 @@ use tokio_postgres::types::Type;
 use tokio_postgres::{Config, Error, NoTls, Row};
 
 /// Space for all data, so that writing never waits.
-const ROOM: usize = 1 << 22;
+const CAPACITY: usize = 1 << 22;
 
 /// The end of each query.
 const SYNC: &[u8] = b"S\0\0\0\x04";
@@ -21,7 +21,7 @@ pub(crate) type Cell = Option<Vec<u8>>;
 /// # Errors
 /// The client's error if it can't read them as rows.
 pub(crate) fn rows(columns: &[(&str, Type)], values: &[Vec<Cell>]) -> Result<Vec<Row>, Error> {
-    let (near, mut far) = duplex(ROOM);
+    let (near, mut far) = duplex(CAPACITY);
     block_on(async {
         // The greeting can be sent before the client asks for it.
         say(&mut far, &[message(b'R', &[0; 4]), message(b'Z', b"I")].concat()).await;

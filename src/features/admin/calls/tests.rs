@@ -344,7 +344,7 @@ fn a_page_of_large_jobs_is_filled_part_by_part() {
         |inquiry| {
             let find = inquiry.get::<Find>().unwrap();
             asked.push(find.most);
-            // There is room for two.
+            // There is capacity for two.
             Ok(Reply::new::<Find>(table(100, &Find { most: find.most.min(2), ..find.clone() })))
         },
     );

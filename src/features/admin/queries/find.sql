@@ -8,7 +8,8 @@
 --   $9 look int                 how many rows of each table to read, at most
 --   $10 most int                how many jobs to return, at most
 --   $11 content bool            with payload, carry and attachment
---   $12 room bigint             how many bytes of these and of notes to return, at most. The first job always comes.
+--   $12 max_bytes bigint        how many bytes of these and of notes to return, at most. The first
+--                               job always comes.
 --   $13 lane text               NULL: any or none
 --   $14 note text               a part of the note or the error, in upper or lower case (NULL: any)
 --   $15 parent bigint           NULL: any or none
@@ -25,7 +26,8 @@
 --   payload_pkey, journal_run.  With a parent: live_children, finished_children.  With a key: once_pkey, twice for each kind.
 -- A person may have written an id into both tables. Then it is listed once, and as live if that fits.
 -- The order is that of the ids, because a job keeps its id. So pages neither skip nor repeat a job that moves between tables.
-WITH asked (most, content, preview, room) AS (SELECT $10::int, $11::bool, $19::bool, $12::bigint),
+WITH asked (most, content, preview, max_bytes) AS (
+  SELECT $10::int, $11::bool, $19::bool, $12::bigint),
 latest AS MATERIALIZED (
   SELECT job.id FROM unnest($23::bigint[]) chain (id), {schema}.current_job(chain.id) job (id)
   WHERE job.id < $2::bigint AND $15::bigint IS NULL),

@@ -1,8 +1,10 @@
 -- journal: one page of a job's journal, in order.
---   $1 id bigint     the job
---   $2 after bigint  the entry after which the page begins (0: the page begins with the first entry)
---   $3 most int      rows
---   $4 room bigint   how many bytes of notes and attachments to return, at most. The first entry always comes.
+--   $1 id bigint         the job
+--   $2 after bigint      the entry after which the page begins (0: the page begins with the first
+--                        entry)
+--   $3 most int          rows
+--   $4 max_bytes bigint  how many bytes of notes and attachments to return, at most. The first
+--                        entry always comes.
 -- Rows: entry bigint (NULL: the job's end, which is the last), run_no, event, at, claimed_by, note, attachment,
 --   more bool: some entries did not fit.
 -- Locks: none.  Index: journal_pkey, finished_pkey.
@@ -21,7 +23,9 @@ WITH entry AS MATERIALIZED (
   ORDER BY sort_key
   LIMIT $3::int),
 found AS (
-  SELECT e.*, coalesce(octet_length(e.note), 0) + coalesce(octet_length(e.attachment::text), 0) AS bytes, $4::bigint AS room
+  SELECT e.*,
+    coalesce(octet_length(e.note), 0) + coalesce(octet_length(e.attachment::text), 0) AS bytes,
+    $4::bigint AS max_bytes
   FROM entry e),
 {sized}
 SELECT s.entry, s.run_no, s.event, s.at, s.claimed_by, s.note, s.attachment,

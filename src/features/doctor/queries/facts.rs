@@ -64,7 +64,7 @@ pub(crate) struct Facts {
 pub(crate) struct Taken {
     pub(crate) whose: &'static str,
     pub(crate) taken: u64,
-    pub(crate) room: u64,
+    pub(crate) capacity: u64,
 }
 
 impl Facts {

@@ -72,14 +72,14 @@ fn misleading(schedule_times: &[String]) -> Vec<String> {
 
 fn connections(row: &Row) -> Result<Vec<Taken>, ReadError> {
     let mut all = Vec::new();
-    for (whose, taken, room) in [
+    for (whose, taken, capacity) in [
         ("the server", "connections", "room"),
         ("this role", "role_connections", "role_room"),
         ("this database", "database_connections", "database_room"),
     ] {
-        let room: Option<i64> = get(row, room)?;
-        if let Some(room) = room.and_then(|room| u64::try_from(room).ok()) {
-            all.push(Taken { whose, taken: count(row, taken)?, room });
+        let capacity: Option<i64> = get(row, capacity)?;
+        if let Some(capacity) = capacity.and_then(|capacity| u64::try_from(capacity).ok()) {
+            all.push(Taken { whose, taken: count(row, taken)?, capacity });
         }
     }
     Ok(all)

@@ -6,7 +6,7 @@
 --   $7 in_traces bool
 -- Locks: none.  Index: live_pkey, finished_pkey, payload_pkey.
 -- Trap: the sum is computed row by row, so LIMIT 1 keeps it from reading the payloads behind the edge.
-WITH asked (most, content, preview, room) AS (SELECT $6::int, false, $2::bool, $5::bigint),
+WITH asked (most, content, preview, max_bytes) AS (SELECT $6::int, false, $2::bool, $5::bigint),
 look AS MATERIALIZED (
   (SELECT l.id, 1 AS part, l.dedup_key, l.unique_key, l.lane, l.trace, l.payload FROM {schema}.live l
    WHERE l.id < $3::bigint ORDER BY l.id DESC LIMIT $4::int)

@@ -11,7 +11,7 @@ pub(crate) async fn changed(step: &Step, name: &str, may_have_skipped: bool) -> 
         return Ok(answer);
     }
     let_others_replay(step).await;
-    step.check_room()?;
+    step.check_capacity()?;
     let answer = step.marker(name).unwrap_or_else(|| !step.was_passed(may_have_skipped));
     if let Some(stored) = step.earlier(step.store(step.part(name, Part::Changed(answer))?).await?)? {
         step.learn_marker(name, &stored);

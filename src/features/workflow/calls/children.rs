@@ -104,7 +104,7 @@ pub(super) async fn ends(
 /// Copies the ends into the journal, so that a replay needs no other row.
 pub(super) async fn store_ends(step: &Step, name: &str, jobs: &[JobInfo]) -> Result<(), TaskError> {
     for part in step.parts_of_ends(name, jobs)? {
-        step.check_room()?;
+        step.check_capacity()?;
         store_part(step, name, part).await?;
     }
     step.keep_ends(name);

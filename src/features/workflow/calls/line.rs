@@ -68,7 +68,7 @@ async fn is_polled(step: &Step, ahead: &Ahead) -> bool {
 
 /// Pauses the job for these waits when nothing else can go on. Returns the error for the handler.
 pub(super) async fn block(step: &Step, mut waits: Vec<Wait>) -> TaskError {
-    let checked = match step.check_room() {
+    let checked = match step.check_capacity() {
         Ok(()) if step.is_future() => {
             step.check_stuck(&wait_in_line(step, Rank::Blocked, std::mem::take(&mut waits)).await)
         }

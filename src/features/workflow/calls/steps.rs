@@ -114,7 +114,7 @@ pub(super) async fn admit(step: &Step) -> Result<Running<'_>, TaskError> {
 }
 
 pub(super) async fn admit_by(step: &Step, check: fn(&Step) -> Answer<Verdict>) -> Result<Running<'_>, TaskError> {
-    step.check_room()?;
+    step.check_capacity()?;
     step.pass(Moment::BeforeStep);
     loop {
         let reason = match step.admit(check(step).await)? {

@@ -80,7 +80,7 @@ async fn finish(step: &Step, since: SystemTime, receipt: Option<Receipt>) -> Res
 }
 
 pub(super) async fn store_winner(step: &Step, winner: Winner) -> Result<(), TaskError> {
-    step.check_room()?;
+    step.check_capacity()?;
     step.look_ahead();
     let winner = winner.encode()?;
     step.earlier(step.store(step.entry(winner)).await?)?;

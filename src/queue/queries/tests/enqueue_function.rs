@@ -87,7 +87,7 @@ impl Db {
 fn a_job_is_enqueued_with_two_words_of_sql() {
     let mut db = Db::new();
     let id: i64 = db.value(r#"SELECT {schema}.enqueue('send_email', '{"to":"ada"}')"#);
-    let reply = db.claim(Claim { kinds: vec!["send_email"], leases: vec![60.0], room: vec![9], ..claim(ME) });
+    let reply = db.claim(Claim { kinds: vec!["send_email"], leases: vec![60.0], capacities: vec![9], ..claim(ME) });
     let [job] = reply.jobs.as_slice() else { panic!("{reply:?}") };
     assert_eq!((job.id.job, job.payload.get(), job.priority), (id, r#"{"to":"ada"}"#, Priority::Normal));
     let id: i64 = db.value("SELECT {schema}.enqueue('tick', priority => 0, delay => 90)");

@@ -29,7 +29,7 @@ fn a_model_that_ignores_the_fence_differs() {
 
 #[test]
 fn a_model_that_claims_beyond_a_cap_differs() {
-    is_found(Flaw::NoRoom);
+    is_found(Flaw::IgnoresCapacity);
 }
 
 /// The same with another flaw.

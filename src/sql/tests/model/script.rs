@@ -193,7 +193,7 @@ pub(super) enum End {
 pub(super) struct Claim {
     pub(super) kinds: u8,
     pub(super) lease: u64,
-    pub(super) room: [u8; 2],
+    pub(super) capacities: [u8; 2],
     pub(super) floor: u8,
     pub(super) want: u8,
     pub(super) spare: u8,
@@ -362,7 +362,7 @@ impl Author {
         let claim = Claim {
             kinds: self.kinds(),
             lease: self.lease(),
-            room: [self.dice.pick(&[0, 1, 2, 100]), self.dice.pick(&[1, 2, 100, 100])],
+            capacities: [self.dice.pick(&[0, 1, 2, 100]), self.dice.pick(&[1, 2, 100, 100])],
             floor: self.dice.pick(&[0, 0, 0, 1, 2]),
             want: self.dice.pick(&[1, 2, 3, 8]),
             spare: self.dice.pick(&[0, 1, 4]),

@@ -325,7 +325,7 @@ impl Stage<'_> {
         let claim = Claim {
             worker: worker(number),
             leases: kinds.iter().map(|_| seconds(it.lease)).collect(),
-            room: kinds.iter().zip(it.room).map(|(_, room)| room.into()).collect(),
+            capacities: kinds.iter().zip(it.capacities).map(|(_, capacity)| capacity.into()).collect(),
             floor: it.floor.into(),
             want: it.want.into(),
             spare: it.spare.into(),

@@ -25,7 +25,7 @@ const MANY: [&str; 12] = ["k0", "k1", "k2", "k3", "k4", "k5", "k6", "k7", "k8", 
 /// Of more kinds than rows that are looked at, or of as many: `spare` decides.
 fn of_many(want: i32, spare: i32) -> Claim {
     let leases = vec![60.0; MANY.len()];
-    Claim { kinds: MANY.to_vec(), leases, room: vec![1_000; MANY.len()], want, spare, ..claim(ME) }
+    Claim { kinds: MANY.to_vec(), leases, capacities: vec![1_000; MANY.len()], want, spare, ..claim(ME) }
 }
 
 /// Claims, and undoes that.
@@ -48,8 +48,8 @@ fn among_many_kinds_the_same_jobs_are_claimed_as_when_each_kind_is_looked_throug
     let variants: [fn(Claim) -> Claim; 4] = [
         |it| it,
         |it| Claim { floor: 1, ..it },
-        |it| Claim { floor: 2, room: (1..=12).map(|nth| nth % 3 + 1).collect(), ..it },
-        |it| Claim { room: vec![1; 12], ..it },
+        |it| Claim { floor: 2, capacities: (1..=12).map(|nth| nth % 3 + 1).collect(), ..it },
+        |it| Claim { capacities: vec![1; 12], ..it },
     ];
     for want in 1..9 {
         for vary in variants {
@@ -120,7 +120,7 @@ fn among_many_kinds_few_are_looked_through() {
         looks.map(|line| number(line, "rows=") * number(line, "loops=")).sum::<f64>()
     };
     let (many, whole) = (read(2), read(4));
-    assert!((106.0..=112.0).contains(&whole), "nine of each, its room: {whole}");
+    assert!((106.0..=112.0).contains(&whole), "nine of each, its capacity: {whole}");
     assert!((100.0..=104.0).contains(&many), "one of each, and nine of ten: {many}");
 }
 
@@ -240,11 +240,11 @@ fn a_floor_keeps_more_urgent_jobs_out() {
 }
 
 #[test]
-fn a_kind_is_claimed_only_up_to_its_room_and_a_claim_up_to_what_it_wants() {
+fn a_kind_is_claimed_only_up_to_its_capacity_and_a_claim_up_to_what_it_wants() {
     let mut db = Db::new();
     db.enqueue(vec![job("a"); 5]);
     let other = db.enqueue(vec![job("b"); 5]);
-    let reply = db.claim(Claim { room: vec![2, 1_000], want: 4, ..claim(ME) });
+    let reply = db.claim(Claim { capacities: vec![2, 1_000], want: 4, ..claim(ME) });
     let kinds: Vec<&str> = reply.jobs.iter().map(|job| job.kind.as_str()).collect();
     assert_eq!(kinds, ["a", "a", "b", "b"]);
     assert_eq!(ids(&reply)[2..], other[..2]);
@@ -415,7 +415,7 @@ fn a_claim_by_id_gives_a_cap_that_names_share_to_the_most_urgent_job() {
     let mut db = Db::new();
     let [older, urgent] = ["a", "b"].map(|kind| db.enqueue_one(kind));
     db.run("UPDATE {schema}.live SET priority = 0 WHERE kind = 'b'");
-    let reply = db.claim(Claim { room: vec![1, 1], sharers: vec!["b"], ..by_id(&[older, urgent], false) });
+    let reply = db.claim(Claim { capacities: vec![1, 1], sharers: vec!["b"], ..by_id(&[older, urgent], false) });
     assert_eq!((ids(&reply), left(&reply)), (vec![urgent], vec![(older, LeftAs::NeedsSearch)]));
 }
 

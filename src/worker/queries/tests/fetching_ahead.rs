@@ -14,7 +14,7 @@ fn job_in(lane: Option<&str>) -> NewJob {
 impl Db {
     fn fetch_ahead(&mut self, lane: Option<&str>) -> ClaimReply {
         let claim = if lane.is_some() { in_lanes(ME) } else { claim(ME) };
-        self.claim(Claim { want: 100, room: vec![100; claim.kinds.len()], purpose: Purpose::Ahead, ..claim })
+        self.claim(Claim { want: 100, capacities: vec![100; claim.kinds.len()], purpose: Purpose::Ahead, ..claim })
     }
 
     /// Recovery finds that the job has no attempt left, and is a suspect.

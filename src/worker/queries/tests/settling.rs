@@ -352,7 +352,7 @@ fn a_brief_settlement_and_a_claim_are_one_statement_that_tells_them_apart() {
                     bounds,
                     kinds: vec!["a"],
                     leases: vec![60.0],
-                    room: vec![9],
+                    capacities: vec![9],
                     ..claim(ME)
                 }),
             };

@@ -108,9 +108,9 @@ impl Server {
         let (spare, past) = if claim.locks_at_once() { (0, 0) } else { (claim.spare, claim.past) };
         let depth = claim.want + spare + past;
         let mut seen: Vec<(Priority, Duration, i64)> = Vec::new();
-        for (kind, room) in claim.kinds.iter().zip(&claim.room).filter(|(kind, _)| self.is_open(kind)) {
-            let room = if self.flaw == Some(Flaw::NoRoom) { i32::MAX } else { *room };
-            seen.extend(self.first_ready(claim, kind, usize::try_from(room.min(depth)).unwrap()));
+        for (kind, capacity) in claim.kinds.iter().zip(&claim.capacities).filter(|(kind, _)| self.is_open(kind)) {
+            let capacity = if self.flaw == Some(Flaw::IgnoresCapacity) { i32::MAX } else { *capacity };
+            seen.extend(self.first_ready(claim, kind, usize::try_from(capacity.min(depth)).unwrap()));
         }
         seen.sort_unstable();
         seen.truncate(usize::try_from(depth).unwrap());

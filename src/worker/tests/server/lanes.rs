@@ -104,7 +104,7 @@ impl Server {
         most.map_or(usize::MAX, |most| most.saturating_sub(self.running_in(kind, Some(lane))))
     }
 
-    fn room(&self, kind: &str, lane: &str, free_at: &mut Vec<Duration>) -> usize {
+    fn capacity(&self, kind: &str, lane: &str, free_at: &mut Vec<Duration>) -> usize {
         let Some(limits) = self.limits_of(kind, lane).filter(|_| !lane.is_empty()) else { return usize::MAX };
         let permits = self.permits(kind, lane);
         let (starts, next) = self.starts_left(&(kind.to_owned(), lane.to_owned()), limits.rate_per_lane);
@@ -112,10 +112,11 @@ impl Server {
         permits.min(starts)
     }
 
-    /// True if the lane of a job has room for it, beside the jobs that the same claim starts.
+    /// True if the lane of a job has capacity for it, beside the jobs that the same claim starts.
     pub(super) fn fits_lane(&self, row: &Row, starting: &[i64]) -> bool {
-        let room = self.room(row.kind, row.lane(), &mut Vec::new());
-        room > starting.len() || room > starting.iter().filter(|id| self.live[*id].is_in(row.kind, row.lane())).count()
+        let capacity = self.capacity(row.kind, row.lane(), &mut Vec::new());
+        capacity > starting.len()
+            || capacity > starting.iter().filter(|id| self.live[*id].is_in(row.kind, row.lane())).count()
     }
 
     /// True if no other ready job of its lane has to start before it.
@@ -129,7 +130,7 @@ impl Server {
         self.limits_of(kind, "").is_some_and(|limits| limits.in_all.is_some() || limits.rate_in_all.is_some())
     }
 
-    pub(super) fn room_in_kind(&self, kind: &str, free_at: &mut Vec<Duration>) -> usize {
+    pub(super) fn kind_capacity(&self, kind: &str, free_at: &mut Vec<Duration>) -> usize {
         let lane_key = (kind.to_owned(), String::new());
         let Some(limits) = self.lanes.limits.get(&lane_key) else { return usize::MAX };
         let permits =
@@ -143,8 +144,8 @@ impl Server {
         self.live.iter().any(|(id, row)| {
             let is_due = row.state == State::Ready || row.state == State::Scheduled && row.visible <= self.now;
             let is_wanted = search.kinds.contains(&row.kind) && self.is_open(row.kind) && !search.skip.contains(id);
-            let room_in_lane = || self.room(row.kind, row.lane.as_deref().unwrap_or_default(), &mut Vec::new());
-            is_due && is_wanted && self.room_in_kind(row.kind, &mut Vec::new()).min(room_in_lane()) > 0
+            let lane_capacity = || self.capacity(row.kind, row.lane.as_deref().unwrap_or_default(), &mut Vec::new());
+            is_due && is_wanted && self.kind_capacity(row.kind, &mut Vec::new()).min(lane_capacity()) > 0
         })
     }
 
@@ -152,11 +153,11 @@ impl Server {
     pub(super) fn choose_in_lanes(&self, claim: &Claim, round: &Round) -> (Vec<i64>, LanesReply) {
         let want = usize::try_from(claim.want).unwrap();
         let (mut found, mut free_at) = (Vec::new(), Vec::new());
-        for ((nth, kind), room) in claim.kinds.iter().enumerate().zip(&claim.room) {
+        for ((nth, kind), capacity) in claim.kinds.iter().enumerate().zip(&claim.capacities) {
             if !self.is_open(kind) {
                 continue;
             }
-            let mut slots = want.min(usize::try_from(*room).unwrap()).min(self.room_in_kind(kind, &mut free_at));
+            let mut slots = want.min(usize::try_from(*capacity).unwrap()).min(self.kind_capacity(kind, &mut free_at));
             let mut tiers = [Priority::High, Priority::Normal, Priority::Low];
             tiers.rotate_left(round.favour.map_or(0, |it| it.floor.try_into().unwrap()));
             let mut by_priority =
@@ -167,14 +168,17 @@ impl Server {
                 let mut order: Vec<&str> = lanes.keys().copied().collect();
                 let after = self.lanes.reached.get(*kind).cloned().unwrap_or_default();
                 order.sort_by_key(|lane| (*lane <= after.as_str(), *lane));
-                let mut rooms: Vec<usize> = order.iter().map(|lane| self.room(kind, lane, &mut free_at)).collect();
+                let mut capacities: Vec<usize> =
+                    order.iter().map(|lane| self.capacity(kind, lane, &mut free_at)).collect();
                 let (mut jobs, mut ages) = (Vec::new(), Vec::new());
-                while slots > 0 && order.iter().zip(&rooms).any(|(lane, room)| *room > 0 && !lanes[lane].is_empty()) {
-                    for (lane, room) in order.iter().zip(&mut rooms) {
+                while slots > 0
+                    && order.iter().zip(&capacities).any(|(lane, capacity)| *capacity > 0 && !lanes[lane].is_empty())
+                {
+                    for (lane, capacity) in order.iter().zip(&mut capacities) {
                         let ready = lanes.get_mut(lane).unwrap();
-                        if slots > 0 && *room > 0 && !ready.is_empty() {
+                        if slots > 0 && *capacity > 0 && !ready.is_empty() {
                             let (age, id) = ready.remove(0);
-                            (slots, *room) = (slots - 1, *room - 1);
+                            (slots, *capacity) = (slots - 1, *capacity - 1);
                             jobs.push((nth, (*lane).to_owned(), id));
                             ages.push(age);
                         }
@@ -195,24 +199,26 @@ impl Server {
             .iter()
             .filter(|kind| self.has_limits(kind))
             .flat_map(|kind| self.behind_cursor(claim, kind, claim.floor).map(|(_, row)| row));
-        let is_seen = |row: &Row| self.room(row.kind, row.lane.as_deref().unwrap_or_default(), &mut Vec::new()) > 0;
+        let is_seen = |row: &Row| self.capacity(row.kind, row.lane.as_deref().unwrap_or_default(), &mut Vec::new()) > 0;
         let served =
             found.iter().any(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id])) || limited_jobs.any(is_seen);
-        let (mut rooms, mut starting, mut more) = (claim.rooms(), Vec::new(), false);
+        let (mut capacities, mut starting, mut more) = (claim.encoded_capacities(), Vec::new(), false);
         found.retain(|(_, _, (nth, _, id))| {
-            let index = usize::try_from(-rooms[*nth] - 1).unwrap_or(*nth);
-            // Another priority or kind may have taken the room.
+            let index = usize::try_from(-capacities[*nth] - 1).unwrap_or(*nth);
+            // Another priority or kind may have taken the capacity.
             let fits_lane = self.fits_lane(&self.live[id], &starting);
             more |= !fits_lane;
-            let fits = rooms[index] > 0 && fits_lane;
-            rooms[index] -= i32::from(fits);
+            let fits = capacities[index] > 0 && fits_lane;
+            capacities[index] -= i32::from(fits);
             starting.extend(fits.then_some(*id));
             fits
         });
         more &= found.len() < want;
-        let has_room =
-            |row: &Row| claim.kinds.iter().zip(&claim.room).any(|(kind, room)| *kind == row.kind && *room > 0);
-        let is_asked_for = |id| self.live.get(id).is_some_and(|row: &Row| row.state == State::Ready && has_room(row));
+        let has_capacity = |row: &Row| {
+            claim.kinds.iter().zip(&claim.capacities).any(|(kind, capacity)| *kind == row.kind && *capacity > 0)
+        };
+        let is_asked_for =
+            |id| self.live.get(id).is_some_and(|row: &Row| row.state == State::Ready && has_capacity(row));
         let busy = found.len() < want && self.locked.iter().any(is_asked_for);
         found.truncate(want);
         let free_in = free_at.into_iter().min().map(|at| at.saturating_sub(self.now).as_secs_f64());
@@ -289,8 +295,8 @@ impl Server {
     /// Seconds until the next start of this kind and lane, if a rate is used up.
     pub(super) fn free_in(&self, kind: &str, lane: &str) -> Option<f64> {
         let mut free_at = Vec::new();
-        self.room_in_kind(kind, &mut free_at);
-        self.room(kind, lane, &mut free_at);
+        self.kind_capacity(kind, &mut free_at);
+        self.capacity(kind, lane, &mut free_at);
         free_at.into_iter().min().map(|at| at.saturating_sub(self.now).as_secs_f64())
     }
 

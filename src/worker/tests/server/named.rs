@@ -13,20 +13,23 @@ impl Server {
         let mut rows = Vec::from_iter(rows.filter(|(_, row)| row.state == State::Ready));
         rows.sort_by_key(|(id, row)| (row.priority, row.created, **id));
         rows.dedup_by_key(|(id, _)| **id);
-        let (mut want, mut rooms, mut jobs, mut left) = (claim.want, claim.rooms(), Vec::new(), Vec::new());
+        let (mut want, mut capacities, mut jobs, mut left) =
+            (claim.want, claim.encoded_capacities(), Vec::new(), Vec::new());
         let mut unblocked = named.unblocked.clone();
         for (&id, row) in rows {
             let needs = self.kind_needs.get(row.kind).copied().unwrap_or(0);
             let is_open = needs <= 1 && !self.paused_kinds.contains(row.kind);
             let Some(nth) = claim.kinds.iter().position(|kind| is_open && *kind == row.kind) else { continue };
-            let own = usize::try_from(-rooms[nth] - 1).unwrap_or(nth);
-            let fits = want > 0 && (rooms[own] > 0 || self.flaw == Some(Flaw::NoRoom)) && !claim.skip.contains(&id);
+            let own = usize::try_from(-capacities[nth] - 1).unwrap_or(nth);
+            let fits = want > 0
+                && (capacities[own] > 0 || self.flaw == Some(Flaw::IgnoresCapacity))
+                && !claim.skip.contains(&id);
             let is_limited = self.has_limits(row.kind) || needs == 1;
             let taken = jobs.iter().filter(|id| self.live[*id].kind == row.kind).count();
             let is_unblocked = unblocked.contains(&row.kind) || !self.has_limit_in_all(row.kind);
-            let has_room = is_unblocked && self.room_in_kind(row.kind, &mut Vec::new()) > taken;
+            let has_capacity = is_unblocked && self.kind_capacity(row.kind, &mut Vec::new()) > taken;
             let is_late = row.start_by.is_some_and(|at| at < self.now);
-            let reason = if fits && row.losses < 2 && (!is_limited || has_room && !is_late) {
+            let reason = if fits && row.losses < 2 && (!is_limited || has_capacity && !is_late) {
                 self.check_lane(id, row, &jobs).or(self.locked.contains(&id).then_some(LeftAs::Locked))
             } else if is_limited || !row.lane().is_empty() {
                 Some(LeftAs::NeedsLanes)
@@ -39,7 +42,7 @@ impl Server {
             let is_kept = fits && reason != Some(LeftAs::Locked);
             if is_kept && reason != Some(LeftAs::QueuedInLane) {
                 want -= 1;
-                rooms[own] -= i32::from(rooms[own] > 0);
+                capacities[own] -= i32::from(capacities[own] > 0);
             }
             match reason {
                 None => jobs.push(id),

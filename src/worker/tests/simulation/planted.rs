@@ -31,7 +31,7 @@ fn a_job_that_is_lost_is_found() {
 
 #[test]
 fn a_claim_that_ignores_caps_is_found() {
-    is_found(Flaw::NoRoom, "never more handlers of a kind than its cap", 16);
+    is_found(Flaw::IgnoresCapacity, "never more handlers of a kind than its cap", 16);
 }
 
 #[test]

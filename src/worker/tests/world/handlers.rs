@@ -86,7 +86,7 @@ impl World {
         }
         self.lost.run_started(node, id, job.claimed_at - job.slot_wait);
         self.nodes[node].handlers.insert(id, Handler { kind, slot: batch.unwrap_or(id), started: false, report_start });
-        self.assert_room(node, kind);
+        self.assert_capacity(node, kind);
         let waits = self.behaviour_of(node, id).filter(|_| batch.is_none()).map(|it| it.waits).unwrap_or_default();
         if waits.is_zero() {
             self.handler_starts(node, id);
@@ -95,7 +95,7 @@ impl World {
         }
     }
 
-    fn assert_room(&self, node: usize, kind: usize) {
+    fn assert_capacity(&self, node: usize, kind: usize) {
         let running = &self.nodes[node].handlers;
         assert!(slots_of(running, |_| true) <= self.nodes[node].concurrency, "never more handlers than slots");
         if let Some(slots) = &self.shared_slots {

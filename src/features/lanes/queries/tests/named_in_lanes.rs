@@ -54,7 +54,7 @@ fn a_job_in_a_quiet_lane_starts_by_its_id_and_leaves_nothing_behind() {
 }
 
 #[test]
-fn claims_by_id_and_searches_share_the_room_of_a_lane() {
+fn claims_by_id_and_searches_share_the_capacity_of_a_lane() {
     for limits in [Limits::none().per_lane(3), Limits::none().rate_per_lane(10, 1_000 * SECOND).burst(3)] {
         for (lane, other) in [("x", "a"), ("/shared", "b")] {
             let mut db = under(&limits);

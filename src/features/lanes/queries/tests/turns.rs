@@ -237,7 +237,7 @@ fn two_claims_serve_a_lane_without_limits_at_the_same_time() {
 }
 
 #[test]
-fn room_in_a_shared_lane_goes_to_the_most_urgent_job_and_other_kinds_hear_of_it() {
+fn capacity_in_a_shared_lane_goes_to_the_most_urgent_job_and_other_kinds_hear_of_it() {
     let mut db = Db::new();
     ["a", "b", "c"].into_iter().for_each(|kind| db.limit(kind, "", Limits::none().per_lane(1)));
     let shared = |kind, priority| NewJob { priority, lane: Some("/x/1".to_owned()), ..job(kind) };
@@ -298,7 +298,7 @@ fn a_claim_for_150_kinds_holds_few_locks() {
          SELECT n % 150, -1, n, '1' FROM generate_series(1, 9000) n; BEGIN",
     );
     let kinds = (0..150).map(|nth| &*nth.to_string().leak()).collect();
-    let claim = Some(Claim { kinds, leases: vec![60.0; 150], room: vec![100; 150], want: 100, ..of_both() });
+    let claim = Some(Claim { kinds, leases: vec![60.0; 150], capacities: vec![100; 150], want: 100, ..of_both() });
     let reply = ask_inside(&mut db.client, &db.texts, &SettleAndClaim { settle: None, claim }).unwrap();
     let locks: i64 = db.value("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()");
     db.run("COMMIT");
@@ -355,7 +355,7 @@ fn changes_do_not_pile_up_under_a_name_that_was_rolled_back() {
     db.ask(declaration(ME, &["a"], limits()));
     db.ask(Leave("new".into()));
     db.enqueue(vec![in_lane("x"); 20]);
-    let claim = || Claim { kinds: vec!["a"], leases: vec![60.0], room: vec![10], ..in_lanes(ME) };
+    let claim = || Claim { kinds: vec!["a"], leases: vec![60.0], capacities: vec![10], ..in_lanes(ME) };
     for nth in 0..20 {
         let run = (0..5).find_map(|_| db.claim(claim()).jobs.pop()).unwrap().id;
         if nth == 19 {
@@ -408,7 +408,7 @@ fn an_older_worker_announces_a_free_lane_that_it_has_no_slot_for() {
 }
 
 #[test]
-fn the_names_of_a_kind_have_one_round_and_hear_of_each_others_room() {
+fn the_names_of_a_kind_have_one_round_and_hear_of_each_others_capacity() {
     let mut db = Db::new();
     db.run("INSERT INTO {schema}.kind_state (kind, names) VALUES ('a', '{b,a}'), ('b', '{b,a}')");
     db.limit("b", "", Limits::none().in_all(4));
@@ -475,7 +475,7 @@ fn a_choice_between_queues_reads_few_turns_for_each_job() {
         let (before, mut cursor) = (db.value::<i64>(read), None);
         for _ in 0..100 {
             let round = Some(round_after(cursor, &["a", "b"]));
-            let claim = Some(Claim { want, room: vec![1, 1], round, ..of_both() });
+            let claim = Some(Claim { want, capacities: vec![1, 1], round, ..of_both() });
             let reply = ask_inside(&mut db.client, &db.texts, &SettleAndClaim { settle: None, claim });
             let reply = reply.unwrap().claim.unwrap();
             assert_eq!(reply.size(), 1);

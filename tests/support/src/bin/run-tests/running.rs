@@ -25,7 +25,7 @@ pub(crate) struct Threads {
 }
 
 impl Threads {
-    fn have_room(self, next: Estimate, running: &[(String, Estimate)]) -> bool {
+    fn have_capacity(self, next: Estimate, running: &[(String, Estimate)]) -> bool {
         let sleepers = running.iter().filter(|(_, it)| it.sleeps).count() + usize::from(next.sleeps);
         let on_other_threads = running.len() + 1 - sleepers.min(self.for_sleepers);
         on_other_threads <= self.for_any
@@ -43,7 +43,7 @@ pub(crate) fn run(
     let mut started = 0;
     let (sender, ends) = channel();
     loop {
-        while let Some((mut test, estimate)) = plan.take(|next| threads.have_room(next, &running)) {
+        while let Some((mut test, estimate)) = plan.take(|next| threads.have_capacity(next, &running)) {
             started += 1;
             running.push((test.name.clone(), estimate));
             test.command.envs(variables.iter().cloned());
