@@ -117,9 +117,9 @@ impl ConnectionDriver {
         up.in_flight.push_back(Execution { id, answer: maybe_done(answer), is_sent, cancel_on_drop });
     }
 
-    /// Returns the next news. Poll it until it is pending.
+    /// Returns the next event. Poll it until it is pending.
     pub(super) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<ConnectionEvent> {
-        let news = match &mut self.state {
+        let event = match &mut self.state {
             DriverState::Down => return Poll::Pending,
             DriverState::Connecting(connecting) => ready!(connecting.as_mut().poll(cx)).map(|(connection, node)| {
                 let route = connection.route;
@@ -129,7 +129,7 @@ impl ConnectionDriver {
             }),
             DriverState::Up(up) => ready!(up.poll(cx)),
         };
-        Poll::Ready(news.unwrap_or_else(|fault| {
+        Poll::Ready(event.unwrap_or_else(|fault| {
             self.disconnect();
             ConnectionEvent::Lost(self.epoch, fault)
         }))
@@ -184,7 +184,7 @@ impl Up {
 }
 
 /// `true` if a reply says only that the connection is closed. The connection itself knows the reason.
-fn only_says_closed(news: &ConnectionEvent) -> bool {
-    let ConnectionEvent::Reply(_, Err(fault)) = news else { return false };
+fn only_says_closed(event: &ConnectionEvent) -> bool {
+    let ConnectionEvent::Reply(_, Err(fault)) = event else { return false };
     fault.source.as_ref().is_some_and(|error| error.is_closed())
 }

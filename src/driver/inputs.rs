@@ -44,10 +44,10 @@ impl<M> Inputs<M> {
             None => self.alarm.clear(),
         }
         poll_fn(|cx| {
-            let mut news = Vec::new();
-            self.gather(connections, cx, &mut news);
+            let mut events = Vec::new();
+            self.gather(connections, cx, &mut events);
             let rings = Pin::new(&mut self.alarm).poll(cx).is_ready();
-            if news.is_empty() && !rings { Poll::Pending } else { Poll::Ready(news) }
+            if events.is_empty() && !rings { Poll::Pending } else { Poll::Ready(events) }
         })
         .await
     }
@@ -57,27 +57,27 @@ impl<M> Inputs<M> {
         self.inbox.as_ref().is_some_and(|inbox| !inbox.is_empty())
     }
 
-    fn gather(&mut self, connections: &mut [ConnectionDriver], cx: &mut Context<'_>, news: &mut Vec<Incoming<M>>) {
+    fn gather(&mut self, connections: &mut [ConnectionDriver], cx: &mut Context<'_>, events: &mut Vec<Incoming<M>>) {
         for (nth, connection) in connections.iter_mut().enumerate() {
             while let Poll::Ready(it) = connection.poll(cx) {
-                news.push(Incoming::Connection(nth, it));
-                if news.len() >= MOST_AT_ONCE {
+                events.push(Incoming::Connection(nth, it));
+                if events.len() >= MOST_AT_ONCE {
                     break;
                 }
             }
         }
         // A batch reports all its jobs at once.
-        news.reserve(self.inbox.as_ref().map_or(0, |inbox| inbox.len().min(MOST_AT_ONCE)));
+        events.reserve(self.inbox.as_ref().map_or(0, |inbox| inbox.len().min(MOST_AT_ONCE)));
         while let Some(inbox) = &mut self.inbox {
             match inbox.as_mut().poll_next(cx) {
-                Poll::Ready(Some(message)) => news.push(Incoming::Message(message)),
+                Poll::Ready(Some(message)) => events.push(Incoming::Message(message)),
                 Poll::Ready(None) => {
                     self.inbox = None;
-                    news.push(Incoming::Closed);
+                    events.push(Incoming::Closed);
                 }
                 Poll::Pending => break,
             }
-            if news.len() >= MOST_AT_ONCE {
+            if events.len() >= MOST_AT_ONCE {
                 break;
             }
         }

@@ -20,7 +20,7 @@ use crate::job::submit::{NewJob, Submit};
 use crate::job::task::Task;
 use crate::queue::call::{CallId, RecoveredStale, Request, Response, WaitForEnd};
 use crate::queue::enqueue_tasks::EnqueueTasks;
-use crate::queue::following::{Followed, JobNews};
+use crate::queue::following::{Followed, JobEvents};
 use crate::queue::in_transaction::EnqueueInTransaction;
 use crate::queue::raw_job::RawJob;
 use crate::queue::runner::Runner;
@@ -248,18 +248,18 @@ impl QueueHandle {
     }
 
     /// Waits until a job has more progress or output than its follower has seen, or has ended.
-    pub(crate) async fn news_of(
+    pub(crate) async fn events_of(
         &self,
         job: JobId,
         check_kind: Option<KindCheck>,
         seen: Followed,
         until: Instant,
-    ) -> Result<JobNews, Error> {
+    ) -> Result<JobEvents, Error> {
         let caller = Arc::new(());
         let request = WaitForEnd { job, check_kind, until, caller: Arc::downgrade(&caller), followed: Some(seen) };
         match self.call(Request::Wait(request)).await.map_err(|error| error.waiting_for(job))? {
-            Response::News(news) => Ok(*news),
-            Response::Ended(end) => Ok(JobNews { end: Some(end), ..JobNews::default() }),
+            Response::JobEvents(events) => Ok(*events),
+            Response::Ended(end) => Ok(JobEvents { end: Some(end), ..JobEvents::default() }),
             _ => Err(has_ended()),
         }
     }

@@ -40,7 +40,7 @@ impl fmt::Display for Progress {
     }
 }
 
-/// News of a job that you follow. `R` is the type of its result.
+/// An event of a job that you follow. `R` is the type of its result.
 #[derive(Clone, Debug)]
 #[expect(clippy::exhaustive_enums, reason = "a reader has to handle each of them")]
 pub enum Update<R> {

@@ -16,8 +16,8 @@ impl QueueEngine {
         if call.request.should_retry(&found) {
             self.blocked.push(now, call);
         } else {
-            call.request.announce(&found, &mut self.news);
-            if !self.news.cancelled.is_empty() {
+            call.request.announce(&found, &mut self.notifications);
+            if !self.notifications.cancelled.is_empty() {
                 self.cancels.hold(now, call.id);
             }
             self.finish(call.id, Response::Found(found));

@@ -10,7 +10,7 @@ use crate::job::ended::{Ended, KindCheck};
 use crate::job::enqueued::Enqueued;
 use crate::job::id::JobId;
 use crate::job::submit::NewJobs;
-use crate::queue::following::{Followed, JobNews};
+use crate::queue::following::{Followed, JobEvents};
 use crate::queue::queries::CopyJobs;
 use crate::queue::queries::keyed::{Candidate, KeyedAnswer, KeyedJob};
 use crate::sql::statement::{AnyStatement, Reply};
@@ -73,7 +73,7 @@ pub(crate) enum Response {
     Recovered(RecoveredStale),
     Found(Reply),
     Ended(Ended<Option<Json>>),
-    News(Box<JobNews>),
+    JobEvents(Box<JobEvents>),
 }
 
 /// A request to answer when a job has ended.

@@ -18,7 +18,7 @@ pub(crate) struct Followed {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct JobNews {
+pub(crate) struct JobEvents {
     pub(crate) page: OutputPage,
     pub(crate) created_at: Option<f64>,
     /// Only with the last page.
@@ -29,7 +29,7 @@ pub(crate) struct JobNews {
 
 impl Followed {
     /// `None` means that the caller goes on waiting.
-    pub(super) fn news(&self, job: i64, page: &OutputPage, ends: &Ends) -> Option<JobNews> {
+    pub(super) fn events(&self, job: i64, page: &OutputPage, ends: &Ends) -> Option<JobEvents> {
         let (end, successor, has_more) = match ends.ended.get(&job) {
             Some(JobEnd::Known(end)) if !page.has_more => (Some(end.clone()), None, false),
             Some(JobEnd::Continued { successor, .. }) if !page.has_more => (None, Some(*successor), false),
@@ -38,7 +38,7 @@ impl Followed {
         };
         let is_new =
             end.is_some() || successor.is_some() || has_more || !page.rows.is_empty() || page.progress != self.progress;
-        is_new.then(|| JobNews {
+        is_new.then(|| JobEvents {
             page: OutputPage { has_more, ..page.clone() },
             created_at: ends.created_at.get(&job).copied(),
             end,

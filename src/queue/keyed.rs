@@ -253,9 +253,9 @@ impl QueueEngine {
     }
 
     fn keyed_respond(&mut self, call: &KeyedCall, first: KeyedAnswer, others: Vec<KeyedAnswer>) {
-        let mut has_news = false;
+        let mut must_notify = false;
         for (keyed, answer) in call.jobs().zip([&first].into_iter().chain(&others)) {
-            has_news |= self.announce_keyed(&keyed.job, answer);
+            must_notify |= self.announce_keyed(&keyed.job, answer);
         }
         let first = KeyedResponse::new(first, Some(call.deadline));
         // The time of a follower begins when it leads a chain.
@@ -265,7 +265,7 @@ impl QueueEngine {
         } else {
             Response::Keyed(first)
         };
-        if has_news {
+        if must_notify {
             self.done.push((call.id, response));
         } else {
             self.answer(call.id, Ok(response));
@@ -284,9 +284,9 @@ impl QueueEngine {
         }
         let notifies = wakes && self.settings.notify;
         if notifies && effect == Effect::Inserted {
-            self.news.add_named(&job.kind, id, due_in);
+            self.notifications.add_named(&job.kind, id, due_in);
         } else if notifies {
-            self.news.add_job(&job.kind, due_in);
+            self.notifications.add_job(&job.kind, due_in);
         }
         notifies
     }

@@ -49,8 +49,8 @@ use crate::queue::queries::{Enqueue, ReserveIds};
 use crate::schema::check::{CheckVersion, Version};
 use crate::schema::migration::check_version;
 use crate::schema::setup::CheckSetup;
-use crate::sql::news::News;
 use crate::sql::notify::{Naming, Notify};
+use crate::sql::pending_notifications::PendingNotifications;
 use crate::sql::session::LockWait;
 use crate::sql::statement::{AnyStatement, Reply};
 use crate::time::{later, sooner};
@@ -60,7 +60,7 @@ use blocked::BlockedCalls;
 use call::{Call, CallId, RecoveredStale, Request, Response, WaitingCalls, overloaded, timed_out};
 use cancels::HeldCancels;
 use keyed::{KeyedCall, KeyedCalls, merge_too_slow};
-use notifying::SentNews;
+use notifying::SentNotification;
 use recovering::find_stale;
 use settings::QueueSettings;
 use waiting::{Look, Waiters};
@@ -98,7 +98,7 @@ enum QueuePurpose {
     Check,
     CheckSetup,
     /// With the notification that was sent behind it.
-    Enqueue(Vec<Call<NewJobs>>, Option<SentNews>),
+    Enqueue(Vec<Call<NewJobs>>, Option<SentNotification>),
     /// Reserves ids for the rows of a COPY.
     Reserve(Call<NewJobs>),
     Keyed(Vec<KeyedCall>),
@@ -169,11 +169,11 @@ pub(crate) struct QueueEngine {
     cancels: HeldCancels,
     /// The next statement of the recovery in progress.
     recovery: Option<(AnyStatement, QueuePurpose)>,
-    news: News,
-    /// Calls that are done, and are answered when `news` has been sent.
+    notifications: PendingNotifications,
+    /// Calls that are done, and are answered when `notifications` have been sent.
     done: Vec<(CallId, Response)>,
     /// A refused notification, in the form in which it is sent again, and its calls.
-    refused_news: Option<(AnyStatement, QueuePurpose)>,
+    refused_notification: Option<(AnyStatement, QueuePurpose)>,
     /// The server has accepted a notification.
     is_heard: bool,
     /// The latest fault since the last successful statement. Calls that time out report it.
@@ -208,9 +208,9 @@ impl QueueEngine {
             blocked: BlockedCalls::default(),
             cancels: HeldCancels::default(),
             recovery: None,
-            news: News::default(),
+            notifications: PendingNotifications::default(),
             done: Vec::new(),
-            refused_news: None,
+            refused_notification: None,
             is_heard: false,
             trouble: None,
             one_by_one: 0,
@@ -299,7 +299,7 @@ impl QueueEngine {
         if self.connection.is_idle() {
             if let Some((statement, purpose)) = self.next(now) {
                 let id = self.execute(statement, self.lock_wait(&purpose));
-                let purpose = self.send_news_behind(purpose);
+                let purpose = self.notify_behind(purpose);
                 self.connection.sent(id, purpose, now);
             }
         }
@@ -333,7 +333,7 @@ impl QueueEngine {
     }
 
     fn has_work(&self) -> bool {
-        self.has_callers() || !self.done.is_empty() || self.refused_news.is_some() || self.recovery.is_some()
+        self.has_callers() || !self.done.is_empty() || self.refused_notification.is_some() || self.recovery.is_some()
     }
 
     /// Calls wait for a statement.
@@ -379,7 +379,7 @@ impl QueueEngine {
             return self.next_alone();
         }
         let jobs = calls.iter().map(|call| call.request.clone()).collect();
-        let keeps_ids = self.may_send_news_behind() && notifying::naming_of(&calls) == Naming::KeptIds;
+        let keeps_ids = self.may_notify_behind() && notifying::naming_of(&calls) == Naming::KeptIds;
         Some((Enqueue { calls: jobs, channel: None, keeps_ids }.into(), QueuePurpose::Enqueue(calls, None)))
     }
 
@@ -439,9 +439,9 @@ impl QueueEngine {
                 }
             }
             QueuePurpose::CheckSetup => self.setup_checked(now, &reply.take::<CheckSetup>()?),
-            QueuePurpose::Enqueue(calls, news) => {
-                self.inserted(calls, &reply.take::<Enqueue>()?, news.is_some());
-                self.expect_news(now, news);
+            QueuePurpose::Enqueue(calls, sent_notification) => {
+                self.inserted(calls, &reply.take::<Enqueue>()?, sent_notification.is_some());
+                self.expect_notification(now, sent_notification);
             }
             QueuePurpose::Reserve(call) => self.reserved(call, reply.take::<ReserveIds>()?),
             QueuePurpose::Keyed(calls) => self.keyed_answered(now, calls, reply.take::<EnqueueKeyed>()?),
@@ -456,9 +456,9 @@ impl QueueEngine {
             QueuePurpose::Want => {}
             QueuePurpose::Wake => {
                 let woken = reply.take::<Wake>()?;
-                woken.jobs.iter().for_each(|(job, kind)| self.news.add_named(kind, *job, 0.0));
-                woken.kinds.iter().for_each(|kind| self.news.add_job(kind, 0.0));
-                self.news.cancelled.extend(woken.cancelled);
+                woken.jobs.iter().for_each(|(job, kind)| self.notifications.add_named(kind, *job, 0.0));
+                woken.kinds.iter().for_each(|kind| self.notifications.add_job(kind, 0.0));
+                self.notifications.cancelled.extend(woken.cancelled);
             }
         }
         Ok(())
@@ -514,9 +514,9 @@ impl QueueEngine {
                 }
             }
             QueuePurpose::CheckSetup => self.setup_check_failed(now, fault),
-            QueuePurpose::Enqueue(calls, news) => {
+            QueuePurpose::Enqueue(calls, sent_notification) => {
                 self.insert_failed(now, calls, fault);
-                self.expect_news(now, news);
+                self.expect_notification(now, sent_notification);
             }
             QueuePurpose::Keyed(calls) => self.keyed_failed(now, calls, fault),
             // The ids may be reserved or not, but no job was sent.
@@ -524,7 +524,7 @@ impl QueueEngine {
             QueuePurpose::Notify(answers, notify) => self.notification_failed(answers, notify),
             QueuePurpose::Inquire(call) => self.inquiry_failed(now, call, fault),
             QueuePurpose::Look(_) => self.look_failed(now, fault),
-            QueuePurpose::Wake => self.news.has_left_wakes = fault.is_lock_timeout(),
+            QueuePurpose::Wake => self.notifications.has_left_wakes = fault.is_lock_timeout(),
             // The call is tried again anyway.
             QueuePurpose::Want => {}
             // The caller does not learn how many jobs earlier passes have recovered, but no job is lost.

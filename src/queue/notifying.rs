@@ -11,9 +11,9 @@ use std::time::Instant;
 use crate::connection::state::StatementId;
 use crate::handler::queries::wake::Wake;
 use crate::job::submit::NewJobs;
-use crate::sql::news::News;
 use crate::sql::notification::FEW_JOBS;
 use crate::sql::notify::{Naming, Notify};
+use crate::sql::pending_notifications::PendingNotifications;
 use crate::sql::session::LockWait;
 use crate::sql::statement::AnyStatement;
 
@@ -21,7 +21,7 @@ use super::call::{Call, CallId, Response};
 use super::{QueueEngine, QueuePurpose};
 
 /// A notification that was sent behind new jobs.
-pub(super) type SentNews = (StatementId, Notify);
+pub(super) type SentNotification = (StatementId, Notify);
 
 /// The most bytes of payloads for which a notification certainly reaches the server together with the jobs.
 const TOGETHER: usize = 4_096;
@@ -33,23 +33,23 @@ impl QueueEngine {
     }
 
     /// A pooler could give the two transactions to two sessions.
-    pub(super) fn may_send_news_behind(&self) -> bool {
+    pub(super) fn may_notify_behind(&self) -> bool {
         self.settings.notify && !self.settings.pooled
     }
 
     /// Sends the notification about new jobs behind them, if it is known without the answer.
-    pub(super) fn send_news_behind(&mut self, purpose: QueuePurpose) -> QueuePurpose {
+    pub(super) fn notify_behind(&mut self, purpose: QueuePurpose) -> QueuePurpose {
         let small = purpose.bytes() <= TOGETHER && !purpose.is_copy();
         match purpose {
-            QueuePurpose::Enqueue(calls, None) if small && self.may_send_news_behind() => {
-                let mut news = News::default();
+            QueuePurpose::Enqueue(calls, None) if small && self.may_notify_behind() => {
+                let mut notifications = PendingNotifications::default();
                 for job in calls.iter().flat_map(|call| call.request.rows()) {
                     if job.delay > 0.0 || job.due_at.is_some() {
                         return QueuePurpose::Enqueue(calls, None);
                     }
-                    news.add_job(&job.kind, 0.0);
+                    notifications.add_job(&job.kind, 0.0);
                 }
-                let notify = Notify { naming: naming_of(&calls), ..news.take_notification(&self.channel) };
+                let notify = Notify { naming: naming_of(&calls), ..notifications.take_notification(&self.channel) };
                 let id = self.execute(notify.clone().into(), LockWait::Long);
                 QueuePurpose::Enqueue(calls, Some((id, notify)))
             }
@@ -58,8 +58,8 @@ impl QueueEngine {
     }
 
     /// The jobs before this notification have got their answer. Now it is the statement in flight.
-    pub(super) fn expect_news(&mut self, now: Instant, news: Option<SentNews>) {
-        if let Some((id, notify)) = news {
+    pub(super) fn expect_notification(&mut self, now: Instant, sent: Option<SentNotification>) {
+        if let Some((id, notify)) = sent {
             let answers = std::mem::take(&mut self.done);
             self.connection.sent(id, QueuePurpose::Notify(answers, notify), now);
         }
@@ -67,21 +67,21 @@ impl QueueEngine {
 
     /// Wakes the jobs that may go on. If one is locked, the workers are told to. After other failures, they find the jobs when they poll.
     pub(super) fn next_wake(&mut self) -> Option<(AnyStatement, QueuePurpose)> {
-        let jobs: Vec<i64> = std::mem::take(&mut self.news.may_go_on).into_iter().collect();
+        let jobs: Vec<i64> = std::mem::take(&mut self.notifications.may_go_on).into_iter().collect();
         (!jobs.is_empty()).then(|| (Wake { jobs, after: None, waits: true }.into(), QueuePurpose::Wake))
     }
 
     /// The next notification, and the calls that are answered when it has been sent.
     pub(super) fn next_notification(&mut self) -> Option<(AnyStatement, QueuePurpose)> {
-        if self.refused_news.is_some() {
-            return self.refused_news.take();
+        if self.refused_notification.is_some() {
+            return self.refused_notification.take();
         }
         let answers = std::mem::take(&mut self.done);
-        if self.news.is_empty() {
+        if self.notifications.is_empty() {
             self.answer_all(answers);
             return None;
         }
-        let notify = (!answers.is_empty()).then(|| self.news.take_notification(&self.channel))?;
+        let notify = (!answers.is_empty()).then(|| self.notifications.take_notification(&self.channel))?;
         Some((notify.clone().into(), QueuePurpose::Notify(answers, notify)))
     }
 
@@ -90,15 +90,15 @@ impl QueueEngine {
     pub(super) fn notification_failed(&mut self, answers: Vec<(CallId, Response)>, notify: Notify) {
         if self.connection.is_up() && !notify.keys.is_empty() {
             let notify = Notify { keys: Vec::new(), naming: Naming::None, ..notify };
-            self.refused_news = Some((notify.clone().into(), QueuePurpose::Notify(answers, notify)));
+            self.refused_notification = Some((notify.clone().into(), QueuePurpose::Notify(answers, notify)));
         } else {
             self.answer_all(answers);
         }
     }
 
-    /// Answers a call now, or after the next notification if there is news.
+    /// Answers a call now, or after the next notification if one is pending.
     pub(super) fn finish(&mut self, id: CallId, response: Response) {
-        if self.news.is_empty() {
+        if self.notifications.is_empty() {
             self.answer(id, Ok(response));
         } else {
             self.done.push((id, response));

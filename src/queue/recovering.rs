@@ -30,15 +30,15 @@ impl QueueEngine {
             let (job, run) = (row.id.job_id(), row.id.run_count());
             self.observe(Event::Recovered { job, run, kind: row.kind.clone().into(), status: row.status });
             if let Some(kind) = &row.vacated {
-                self.news.add_job(kind, 0.0);
+                self.notifications.add_job(kind, 0.0);
             }
-            self.news.may_go_on.extend(row.parent);
+            self.notifications.may_go_on.extend(row.parent);
             match row.status {
                 JobStatus::Dead => done.dead += 1,
                 JobStatus::Cancelled => done.cancelled += 1,
                 _ => {
                     done.repended += 1;
-                    self.news.add_job(&row.kind, row.delay);
+                    self.notifications.add_job(&row.kind, row.delay);
                 }
             }
         }

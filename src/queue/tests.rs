@@ -122,7 +122,10 @@ impl TestQueue {
                 }
                 QueueOutput::Execute(id, statement, _) => {
                     let follows = statement.is::<Notify>() && self.in_flight.len() == 1;
-                    assert!(self.in_flight.is_empty() || follows, "one statement in flight, and perhaps its news");
+                    assert!(
+                        self.in_flight.is_empty() || follows,
+                        "one statement in flight, and perhaps its notification"
+                    );
                     self.in_flight.push_back((id, statement));
                 }
                 QueueOutput::Answer(id, answer) => {
@@ -265,8 +268,8 @@ fn behind_a_pooler_a_few_jobs_are_named_and_leave_nothing_in_the_session() {
         queue.enqueue_many(1, jobs);
         assert!(!queue.sent().get::<Enqueue>().unwrap().keeps_ids);
         queue.store();
-        let news = crate::sql::notification::parse(&queue.sent().get::<Notify>().unwrap().payload);
-        assert_eq!(news.jobs.map(|(_, ids)| ids.len()), named);
+        let notification = crate::sql::notification::parse(&queue.sent().get::<Notify>().unwrap().payload);
+        assert_eq!(notification.jobs.map(|(_, ids)| ids.len()), named);
     }
 }
 

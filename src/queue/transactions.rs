@@ -132,8 +132,8 @@ impl<C: Client> Borrowed<C> {
             };
             results.push(rows(client, statement).await?);
         }
-        if let Some((channel, news)) = texts.news_of(operation) {
-            rows(client, Statement::typed(texts, TELL, vec![param(channel), param(news)])).await?;
+        if let Some((channel, notification)) = texts.notification_of(operation) {
+            rows(client, Statement::typed(texts, TELL, vec![param(channel), param(notification)])).await?;
         }
         Ok(results)
     }

@@ -81,16 +81,16 @@ impl Waiter {
         let kind = self.request.check_kind.zip(ends.kinds.get(&self.request.job.get()));
         match kind.map(|(check, names)| check(names)) {
             Some(Err(error)) => Some(Err(error)),
-            _ => self.news(now, ends).map(Ok),
+            _ => self.events(now, ends).map(Ok),
         }
     }
 
-    fn news(&mut self, now: Instant, ends: &Ends) -> Option<Response> {
+    fn events(&mut self, now: Instant, ends: &Ends) -> Option<Response> {
         let job = self.request.job.get();
         if let Some(followed) = self.request.followed {
             let page = ends.output.get(&self.reader()?)?;
             self.looked = Some(now);
-            return followed.news(job, page, ends).map(|news| Response::News(Box::new(news)));
+            return followed.events(job, page, ends).map(|events| Response::JobEvents(Box::new(events)));
         }
         match ends.ended.get(&job) {
             Some(JobEnd::Known(end)) => return Some(Response::Ended(end.clone())),

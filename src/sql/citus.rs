@@ -148,7 +148,7 @@ impl Texts {
     }
 
     /// The channel and the text with which the application's transaction has to notify the workers of its own server.
-    pub(crate) fn news_of(&self, statement: &dyn AnyOperation) -> Option<(&str, String)> {
+    pub(crate) fn notification_of(&self, statement: &dyn AnyOperation) -> Option<(&str, String)> {
         let kinds = if self.is_distributed()? { statement.notified_kinds()? } else { return None };
         let is_passed_on = statement.commands().iter().all(|command| matches!(command.text.on_citus, OnCitus::Home));
         is_passed_on.then(|| (self.schema.as_str(), notification::encode(&kinds, Duration::ZERO)))

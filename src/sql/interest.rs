@@ -27,7 +27,7 @@ pub(crate) fn of_worker(channel: &str, kinds: &[&str]) -> Vec<i64> {
 
 /// The keys of the locks that workers hold if they listen for these kinds. No keys means that the kinds are too many,
 /// or not known, so that all workers have to be told.
-pub(crate) fn in_news_of(channel: &str, kinds: &[&str]) -> Vec<i64> {
+pub(crate) fn in_notification_of(channel: &str, kinds: &[&str]) -> Vec<i64> {
     if kinds.is_empty() || kinds.len() > MOST || kinds.contains(&super::notification::ALL) {
         return Vec::new();
     }
@@ -76,23 +76,23 @@ mod tests {
     }
 
     #[test]
-    fn news_of_a_kind_find_whoever_has_it_and_whoever_has_too_many() {
+    fn notifications_of_a_kind_find_whoever_has_it_and_whoever_has_too_many() {
         let kinds: Vec<String> = (0..=MOST).map(|nth| format!("kind {nth}")).collect();
         let kinds: Vec<&str> = kinds.iter().map(String::as_str).collect();
         let (few, many) = (of_worker("s", &kinds[..MOST]), of_worker("s", &kinds));
         assert_eq!((few.len(), many.len()), (MOST, 1), "more kinds than locks are one interest");
         for kind in &kinds[..MOST] {
-            let keys = in_news_of("s", &[kind]);
+            let keys = in_notification_of("s", &[kind]);
             assert!(keys.iter().any(|key| few.contains(key)) && keys.contains(&many[0]), "{kind}");
         }
-        let foreign = in_news_of("s", &["foreign"]);
+        let foreign = in_notification_of("s", &["foreign"]);
         assert!(!foreign.iter().any(|key| few.contains(key)) && foreign.contains(&many[0]));
     }
 
     #[test]
-    fn news_of_no_kind_or_of_too_many_are_for_everybody() {
-        assert!(in_news_of("s", &[]).is_empty());
-        assert!(in_news_of("s", &["a"; MOST + 1]).is_empty());
-        assert_eq!(in_news_of("s", &["a"; MOST]).len(), MOST + 1);
+    fn notifications_of_no_kind_or_of_too_many_are_for_everybody() {
+        assert!(in_notification_of("s", &[]).is_empty());
+        assert!(in_notification_of("s", &["a"; MOST + 1]).is_empty());
+        assert_eq!(in_notification_of("s", &["a"; MOST]).len(), MOST + 1);
     }
 }

@@ -10,10 +10,10 @@ pub(crate) mod code;
 mod hints;
 pub(crate) mod interest;
 pub(crate) mod job_rows;
-pub(crate) mod news;
 pub(crate) mod notification;
 pub(crate) mod notify;
 pub(crate) mod param;
+pub(crate) mod pending_notifications;
 pub(crate) mod prelude;
 pub(crate) mod rows;
 #[cfg(any(test, fuzzing))]
@@ -32,8 +32,8 @@ use std::time::SystemTime;
 
 use crate::connection::fault::ReadError;
 
-use news::News;
 use param::Param;
+use pending_notifications::PendingNotifications;
 use rows::Row;
 use text::Text;
 
@@ -90,7 +90,7 @@ pub(crate) trait Operation: Debug + Send + Sync + 'static {
     }
 
     /// Adds what workers have to hear after the commit.
-    fn announce(&self, _: &Self::Output, _: &mut News) {}
+    fn announce(&self, _: &Self::Output, _: &mut PendingNotifications) {}
 
     /// The kinds whose workers the SQL notifies by itself, if it does.
     fn notified_kinds(&self) -> Option<Vec<&str>> {

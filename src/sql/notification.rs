@@ -1,4 +1,4 @@
-//! The text of a notification: which kinds have news, and when.
+//! The text of a notification: which kinds it is about, and when.
 //!
 //! `v1;resize,send_email;1500`: jobs of these kinds become claimable in 1,500 ms. It is a hint. A worker that
 //! misunderstands one looks once too often, or finds the job at its next poll. The time is relative, so that clocks
@@ -9,7 +9,7 @@
 //! 1970.
 //!
 //! Another part, `;cancel=17,18`, names running jobs that were asked to end. `cancel=*` means that they are too many to
-//! name. Code that does not know this part reads the rest. If the text has no other news, it is
+//! name. Code that does not know this part reads the rest. If the text says nothing else, it is
 //! `v1;*;3153600000000;cancel=17`: a job becomes claimable in a hundred years, so no worker looks.
 //!
 //! `;schedules` says that someone has changed a schedule.

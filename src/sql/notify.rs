@@ -28,7 +28,7 @@ impl Notify {
     /// Says that jobs of these kinds become claimable after `due_in`. No kinds means jobs of any kind. It also asks
     /// these running jobs, whose kinds are not known here, to end.
     pub(crate) fn new(channel: &str, kinds: &[&str], due_in: Duration, cancelled: &[i64]) -> Self {
-        let keys = if cancelled.is_empty() { interest::in_news_of(channel, kinds) } else { Vec::new() };
+        let keys = if cancelled.is_empty() { interest::in_notification_of(channel, kinds) } else { Vec::new() };
         let payload = notification::encode_all(kinds, due_in, cancelled);
         Self { channel: channel.to_owned(), payload, keys, naming: Naming::None }
     }

@@ -8,7 +8,7 @@ use std::time::SystemTime;
 
 use crate::connection::fault::{Fault, ReadError};
 
-use super::news::News;
+use super::pending_notifications::PendingNotifications;
 use super::rows::Row;
 use super::{Command, Operation};
 
@@ -93,7 +93,7 @@ pub(crate) trait AnyOperation: Debug + Send + Sync {
     fn doing(&self) -> &'static str;
     fn writes(&self) -> bool;
     fn should_retry(&self, reply: &Reply) -> bool;
-    fn announce(&self, reply: &Reply, news: &mut News);
+    fn announce(&self, reply: &Reply, notifications: &mut PendingNotifications);
     fn notified_kinds(&self) -> Option<Vec<&str>>;
     fn is_batch(&self) -> bool;
     fn after_lock_timeout(&self) -> Option<AnyStatement>;
@@ -125,9 +125,9 @@ impl<O: Operation> AnyOperation for O {
         reply.get::<O>().is_some_and(|output| O::should_retry(self, output))
     }
 
-    fn announce(&self, reply: &Reply, news: &mut News) {
+    fn announce(&self, reply: &Reply, notifications: &mut PendingNotifications) {
         if let Some(output) = reply.get::<O>() {
-            O::announce(self, output, news);
+            O::announce(self, output, notifications);
         }
     }
 

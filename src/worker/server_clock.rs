@@ -78,9 +78,9 @@ impl ServerClock {
 
     /// When the jobs of a notification are due. The notification comes with the commit, which may be long after it was
     /// written.
-    pub(super) fn due_here(&self, now: Instant, news: &Notification) -> Instant {
-        let if_at_once = later(now, news.due_in);
-        let known = news.due_at.and_then(|at| self.here(at));
+    pub(super) fn due_here(&self, now: Instant, notification: &Notification) -> Instant {
+        let if_at_once = later(now, notification.due_in);
+        let known = notification.due_at.and_then(|at| self.here(at));
         known.filter(|at| later(*at, AT_ONCE) < if_at_once).unwrap_or(if_at_once)
     }
 }

@@ -26,7 +26,7 @@ const EFFECTS: &str =
     "CREATE TABLE public.effect (part int, site text, what text); GRANT ALL ON public.effect TO PUBLIC;";
 const DISTRIBUTE_EFFECTS: &str = "SELECT create_distributed_table('public.effect', 'part', shard_count => 4);";
 
-/// Some news reach workers only with their poll there.
+/// Workers learn of some events only with their poll there.
 const POLL: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Copy, Debug)]

@@ -1,4 +1,4 @@
-//! Reads a job's news page by page, for the `Follow` of both front-ends.
+//! Reads a job's events page by page, for the `Follow` of both front-ends.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -17,12 +17,12 @@ use crate::job::ended::{Ended, KindCheck};
 use crate::job::id::JobId;
 use crate::job::output::{OutputCursor, Update, updates};
 use crate::limits::MAX_OUTPUT;
-use crate::queue::following::{Followed, JobNews};
+use crate::queue::following::{Followed, JobEvents};
 use crate::queue::queries::output::OutputPage;
 use crate::queue::runner::Runner;
 
 /// `None` means that no job has the key.
-type Reading = Pin<Box<dyn Future<Output = Result<Option<(JobId, JobNews)>, Error>> + Send>>;
+type Reading = Pin<Box<dyn Future<Output = Result<Option<(JobId, JobEvents)>, Error>> + Send>>;
 
 pub(crate) struct Follower<R> {
     queue: QueueHandle,
@@ -79,7 +79,7 @@ impl<R: DeserializeOwned> Follower<R> {
             let answer = ready!(self.reading.get_or_insert_with(begin).as_mut().poll(cx));
             self.reading = None;
             match answer {
-                Ok(Some((job, news))) => self.learn(job, news),
+                Ok(Some((job, events))) => self.learn(job, events),
                 Ok(None) => self.end(Ok(Ended::Gone)),
                 Err(error) => self.end(Err(error)),
             }
@@ -87,7 +87,7 @@ impl<R: DeserializeOwned> Follower<R> {
         Poll::Ready(self.unread.pop_front())
     }
 
-    fn learn(&mut self, job: JobId, JobNews { page, created_at, end, successor }: JobNews) {
+    fn learn(&mut self, job: JobId, JobEvents { page, created_at, end, successor }: JobEvents) {
         self.job = job.into();
         let end = end.or_else(|| (successor.is_none() && self.is_last_page(&page)).then_some(Ended::Late(job)));
         self.seen.cursor = OutputCursor { job: Some(job.get()), position: self.seen.cursor.position_in(job.get()) };
@@ -122,7 +122,7 @@ async fn read(
     check_kind: Option<KindCheck>,
     seen: Followed,
     until: Instant,
-) -> Result<Option<(JobId, JobNews)>, Error> {
+) -> Result<Option<(JobId, JobEvents)>, Error> {
     let Some(mut job) = job_id(&queue, job).await? else { return Ok(None) };
     // A reader that resumes may have stopped on the other side of a handover.
     if let Some(last_read) = seen.cursor.job.map(JobId).filter(|last_read| *last_read != job) {
@@ -131,7 +131,7 @@ async fn read(
             job = last_read;
         }
     }
-    Ok(Some((job, queue.news_of(job, check_kind, seen, until).await?)))
+    Ok(Some((job, queue.events_of(job, check_kind, seen, until).await?)))
 }
 
 impl<R> fmt::Debug for Follower<R> {

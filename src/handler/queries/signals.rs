@@ -65,8 +65,10 @@ impl Operation for SendSignal {
         Some(WantRecipient { job: self.job, kinds: self.kinds.clone(), key: self.key.clone() }.into())
     }
 
-    fn announce(&self, (outcome, job): &Self::Output, news: &mut News) {
-        news.may_go_on.extend(job.filter(|_| matches!(outcome, SignalOutcome::Sent | SignalOutcome::NotNeeded)));
+    fn announce(&self, (outcome, job): &Self::Output, notifications: &mut PendingNotifications) {
+        notifications
+            .may_go_on
+            .extend(job.filter(|_| matches!(outcome, SignalOutcome::Sent | SignalOutcome::NotNeeded)));
     }
 }
 

@@ -1,5 +1,5 @@
 -- enqueue: insert jobs.
---   $1 news text           the notification for the commit, without the times (NULL: the caller notifies workers)
+--   $1 notification text   for the commit, without the times (NULL: the caller notifies workers)
 --   $2 keeps_ids bool      leave the IDs in the session, for notify.sql
 --   $3 kinds text[]  $4 priorities smallint[] (0 high, 1 normal, 2 low)  $5 payloads json[]
 --   $6 dedup_keys text[]   (NULL: none; this statement does not look for duplicates)

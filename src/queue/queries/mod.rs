@@ -79,11 +79,11 @@ impl Operation for Enqueue {
 
     fn commands(&self) -> Vec<Command<'_>> {
         let rows: Vec<&NewJob> = self.calls.iter().flat_map(NewJobs::rows).collect();
-        let news = self.channel.is_some().then(|| news(&rows));
+        let notification = self.channel.is_some().then(|| notification(&rows));
         if let [job] = rows[..] {
-            return vec![Command::new(ENQUEUE_ONE, [param(news)].into_iter().chain(values(job)).collect())];
+            return vec![Command::new(ENQUEUE_ONE, [param(notification)].into_iter().chain(values(job)).collect())];
         }
-        let params = [param(news), param(self.keeps_ids)].into_iter().chain(columns(&rows));
+        let params = [param(notification), param(self.keeps_ids)].into_iter().chain(columns(&rows));
         vec![Command::new(Self::TEXT, params.collect())]
     }
 
@@ -137,7 +137,7 @@ fn values(job: &NewJob) -> [Param<'_>; 9] {
 }
 
 /// The notification about these jobs, without the time.
-fn news(rows: &[&NewJob]) -> String {
+fn notification(rows: &[&NewJob]) -> String {
     let kinds: BTreeSet<&str> = rows.iter().map(|row| &*row.kind).collect();
     notification::encode_kinds(&kinds.into_iter().collect::<Vec<_>>())
 }

@@ -29,13 +29,13 @@ fn refused(session: &mut Client, db: &Db, keys: Vec<i64>) -> Vec<i64> {
     ask(session, &db.texts, &ShowInterest { keys })
 }
 
-/// Says that there is news of these kinds; whether anybody was told.
+/// Sends a notification for these kinds. Returns whether anybody was told.
 fn tell(db: &mut Db, kinds: &[&str]) -> bool {
-    let notify = news(db, kinds);
+    let notify = notify_of(db, kinds);
     db.ask(notify)
 }
 
-fn news(db: &Db, kinds: &[&str]) -> Notify {
+fn notify_of(db: &Db, kinds: &[&str]) -> Notify {
     Notify::new(db.schema.as_str(), kinds, Duration::ZERO, &[])
 }
 
@@ -55,7 +55,7 @@ pub(super) fn heard(db: &mut Db, listener: &mut Client) -> Vec<String> {
 }
 
 #[test]
-fn news_of_a_kind_are_told_if_somebody_is_interested_in_it_and_else_not() {
+fn notifications_of_a_kind_are_sent_if_somebody_is_interested_in_it_and_else_not() {
     let mut db = Db::new();
     let mut listener = listener(&db);
     assert!(!tell(&mut db, &["a"]), "listening alone is no interest");
@@ -80,7 +80,7 @@ fn an_interest_in_more_kinds_than_locks_is_told_of_every_kind() {
 }
 
 #[test]
-fn news_of_any_kind_and_of_cancellations_are_always_told() {
+fn notifications_of_any_kind_and_of_cancellations_are_always_sent() {
     let mut db = Db::new();
     let mut listener = listener(&db);
     assert!(tell(&mut db, &[]) && tell(&mut db, &["a"; 17]));
@@ -116,10 +116,10 @@ fn an_interest_ends_with_its_session_and_no_sooner() {
 fn nobody_is_told_of_what_only_the_teller_is_interested_in() {
     let mut db = Db::new();
     let mut worker = interested(&db, &["a"]);
-    let (news, texts) = (news(&db, &["a"]), db.texts.clone());
-    assert!(!ask(&mut worker, &texts, &news));
+    let (notification, texts) = (notify_of(&db, &["a"]), db.texts.clone());
+    assert!(!ask(&mut worker, &texts, &notification));
     let _other = interested(&db, &["a"]);
-    assert!(ask(&mut worker, &texts, &news));
+    assert!(ask(&mut worker, &texts, &notification));
     assert!(tell(&mut db, &["a"]), "its own interest is still there");
 }
 
@@ -134,10 +134,10 @@ fn an_interest_of_another_schema_is_none_here() {
 #[test]
 fn an_interest_that_is_being_tried_is_refused_at_once_and_can_be_said_again() {
     let mut db = Db::new();
-    let (news, sql) = (news(&db, &["b"]), db.texts.sql(Notify::TEXT).to_owned());
+    let (notification, sql) = (notify_of(&db, &["b"]), db.texts.sql(Notify::TEXT).to_owned());
     let mut producer = session();
     let mut open = producer.transaction().unwrap();
-    let commands = news.commands();
+    let commands = notification.commands();
     open.query_typed(&sql, &typed(&commands[0].params)).unwrap();
     assert!(tell(&mut db, &["b"]), "two who try at once tell for nothing");
     let mut worker = session();

@@ -9,7 +9,7 @@ use super::*;
 use crate::sql::notification::parse;
 
 fn relay(db: &mut Db, opens: bool) -> OutboxState {
-    db.ask(RelayNews { opens })
+    db.ask(RelayNotifications { opens })
 }
 
 /// An open transaction whose notification is in the outbox. On a busy machine, the outbox may close before it comes.
@@ -136,8 +136,9 @@ fn a_worker_has_a_rank_until_it_says_otherwise_or_its_session_ends() {
 
 /// The jobs that each notification about ready ones names.
 fn named(db: &mut Db, listener: &mut Client) -> Vec<Vec<i64>> {
-    let ready = heard(db, listener).into_iter().map(|text| parse(&text)).filter(|news| news.due_in.is_zero());
-    ready.map(|news| news.jobs.map(|(_, ids)| ids).unwrap_or_default()).collect()
+    let ready =
+        heard(db, listener).into_iter().map(|text| parse(&text)).filter(|notification| notification.due_in.is_zero());
+    ready.map(|notification| notification.jobs.map(|(_, ids)| ids).unwrap_or_default()).collect()
 }
 
 #[test]

@@ -367,7 +367,7 @@ fn workflows() -> Vec<AnyStatement> {
         .into(),
         RunNow::end_backoff(first_job(JobStatus::Pending)).into(),
         RunNow::replay(first_job(JobStatus::Pending)).into(),
-        RelayNews { opens: false }.into(),
+        RelayNotifications { opens: false }.into(),
         Wake { jobs: vec![1], after: Some(0), waits: false }.into(),
         Wake { jobs: vec![1], after: None, waits: true }.into(),
         StoreChildren { worker: ME.into(), id, name: "s".into(), jobs: vec![job("a")].into(), began_at: None }.into(),

@@ -67,31 +67,35 @@ impl Notifier {
         if self.is_echo(payload) {
             return;
         }
-        let news = notification::parse(payload);
-        if news.relay {
+        let notification = notification::parse(payload);
+        if notification.relay {
             cx.out.notice(Notice::Outbox(OutboxState::Open));
-        } else if news.commits > 0 {
+        } else if notification.commits > 0 {
             cx.out.notice(Notice::Committed);
         }
-        if news.peers {
+        if notification.peers {
             cx.out.notice(Notice::PeersChanged);
         }
-        if news.schedules {
+        if notification.schedules {
             cx.out.notice(Notice::SchedulesChanged);
         }
-        if news.wakes {
+        if notification.wakes {
             cx.out.notice(Notice::WakesLeft);
         }
-        let kinds: BTreeSet<usize> = match &news.kinds {
+        let kinds: BTreeSet<usize> = match &notification.kinds {
             Kinds::Some(names) => names.iter().filter_map(|name| cx.rules.kind_index(name)).collect(),
             Kinds::All => (0..cx.rules.kinds.len()).collect(),
         };
-        match &news.jobs {
+        match &notification.jobs {
             _ if kinds.is_empty() => {}
-            _ if !news.is_about_jobs() => news.wake.into_iter().for_each(|job| cx.out.notice(Notice::MayResume(job))),
-            _ if !news.due_in.is_zero() => cx.out.notice(Notice::DueAt(cx.connections.clock().due_here(cx.now, &news))),
+            _ if !notification.is_about_jobs() => {
+                notification.wake.into_iter().for_each(|job| cx.out.notice(Notice::MayResume(job)))
+            }
+            _ if !notification.due_in.is_zero() => {
+                cx.out.notice(Notice::DueAt(cx.connections.clock().due_here(cx.now, &notification)))
+            }
             // It may stand for a notification that has failed, also for one of a due time.
-            _ if news.kinds == Kinds::All => {
+            _ if notification.kinds == Kinds::All => {
                 [Notice::Claimable, Notice::PollWanted].into_iter().for_each(|it| cx.out.notice(it))
             }
             Some((claimant, jobs)) => {
@@ -101,7 +105,7 @@ impl Notifier {
             }
             None => kinds.into_iter().for_each(|kind| cx.out.notice(Notice::Ready(kind))),
         }
-        cx.out.notice(Notice::CancelRequested(news.cancelled));
+        cx.out.notice(Notice::CancelRequested(notification.cancelled));
     }
 
     fn sent(&mut self, cx: &WorkerContext, sent: &Notify, reply: Replied<'_, Notify>) -> Handled {

@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use crate::worker::prelude::*;
-use crate::worker::queries::relay::{OutboxState, RelayNews};
+use crate::worker::queries::relay::{OutboxState, RelayNotifications};
 use crate::worker::time_slices::BEAT;
 
 /// The outbox opens if so many commits have come within this time. That is the rate at which it stays open, too, because
@@ -38,7 +38,7 @@ impl Duty for OutboxBeats {
 
     fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         (takes_part(cx) && self.relay.take(cx.now))
-            .then(|| Call::new(RelayNews { opens: self.is_busy(cx) }, Self::relayed))
+            .then(|| Call::new(RelayNotifications { opens: self.is_busy(cx) }, Self::relayed))
     }
 
     fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
@@ -79,7 +79,12 @@ impl Duty for OutboxBeats {
 }
 
 impl OutboxBeats {
-    fn relayed(&mut self, cx: &WorkerContext, _: &RelayNews, reply: Replied<'_, RelayNews>) -> Handled {
+    fn relayed(
+        &mut self,
+        cx: &WorkerContext,
+        _: &RelayNotifications,
+        reply: Replied<'_, RelayNotifications>,
+    ) -> Handled {
         cx.out.notice(Notice::Outbox(reply.inspect_err(|_| self.relay.set(cx.now))?));
         Ok(())
     }

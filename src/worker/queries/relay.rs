@@ -3,7 +3,7 @@
 use crate::sql::prelude::*;
 
 #[derive(Clone, Debug)]
-pub(crate) struct RelayNews {
+pub(crate) struct RelayNotifications {
     /// Open the outbox for a second, however few transactions have used it.
     pub(crate) opens: bool,
 }
@@ -29,7 +29,7 @@ impl OutboxState {
     }
 }
 
-impl Operation for RelayNews {
+impl Operation for RelayNotifications {
     type Output = OutboxState;
     const TEXT: Text = sql!("relay");
     const WRITES: bool = true;

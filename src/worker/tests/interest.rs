@@ -181,7 +181,7 @@ fn a_job_that_is_pending_again_is_announced_only_if_another_worker_is_interested
         world.enqueue("a", Priority::Normal, Duration::ZERO);
         let before = world.notified;
         world.run_until(S(2));
-        let news = (world.nodes[node].sent("notify"), world.notified - before);
-        assert_eq!(news, (1, told), "{others}");
+        let notified = (world.nodes[node].sent("notify"), world.notified - before);
+        assert_eq!(notified, (1, told), "{others}");
     }
 }

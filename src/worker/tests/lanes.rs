@@ -366,7 +366,7 @@ fn each_claim_of_a_drain_is_a_full_search() {
 }
 
 #[test]
-fn a_survey_lasts_until_there_is_news_and_less_long_without_notifications() {
+fn a_survey_lasts_until_a_notification_comes_and_less_long_without_notifications() {
     let lasts_after = |event: fn(&mut World)| {
         let mut world = World::new(1);
         world.behave(|_, _| Behaviour::takes(ms(100)));

@@ -38,7 +38,7 @@ use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
 use crate::worker::queries::next_work::{NextWork, WorkAhead};
 use crate::worker::queries::own_claims::OwnClaims;
 use crate::worker::queries::peers::{HoldRank, ListPeers};
-use crate::worker::queries::relay::{OutboxState, RelayNews};
+use crate::worker::queries::relay::{OutboxState, RelayNotifications};
 use crate::worker::queries::renew::Renew;
 use crate::worker::queries::window::{CheckWindow, RecordStarts};
 use crate::worker::recovery::queries::{Recover, Stale};
@@ -348,8 +348,8 @@ impl Server {
             Reply::new::<Notify>(true)
         } else if statement.is::<ShowInterest>() {
             Reply::new::<ShowInterest>(Vec::new())
-        } else if statement.is::<RelayNews>() {
-            Reply::new::<RelayNews>(OutboxState::Over)
+        } else if statement.is::<RelayNotifications>() {
+            Reply::new::<RelayNotifications>(OutboxState::Over)
         } else if statement.is::<ListPeers>() {
             Reply::new::<ListPeers>(Vec::new())
         } else if statement.is::<HoldRank>() {

@@ -11,7 +11,7 @@ use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
 use crate::worker::kinds::KindRule;
-use crate::worker::queries::relay::RelayNews;
+use crate::worker::queries::relay::RelayNotifications;
 
 fn service(workers: usize, slots: usize) -> World {
     let mut world = World::new(1);
@@ -46,7 +46,7 @@ fn a_single_job_needs_no_search_with_or_without_a_lane() {
 }
 
 #[test]
-fn news_without_ids_searches_only_its_kind() {
+fn a_notification_without_ids_searches_only_its_kind() {
     let mut world = service(1, 16);
     world.nodes[0].searches.clear();
     world.enqueue_many("a", 2);
@@ -74,7 +74,7 @@ fn a_job_that_waits_for_an_hour_causes_no_search_for_other_lanes() {
 fn a_bulk_overtakes_no_urgent_job_in_the_outbox() {
     let mut world = service(2, 2);
     world.behave(|_, _| Behaviour::takes(ms(10_000)));
-    world.relay(&RelayNews { opens: true });
+    world.relay(&RelayNotifications { opens: true });
     world.run_until(ms(1_105));
     let urgent = world.server.enqueue_new(&NewJob { priority: Priority::High, ..new_job("b") }).id;
     assert!(!world.announce_with_commit("b", urgent));
@@ -84,7 +84,7 @@ fn a_bulk_overtakes_no_urgent_job_in_the_outbox() {
 }
 
 #[test]
-fn priority_and_age_decide_among_the_kinds_that_have_news() {
+fn priority_and_age_decide_among_the_kinds_that_have_notifications() {
     let mut world = service(1, 1);
     let jobs = [("c", Priority::Normal), ("a", Priority::Normal), ("b", Priority::High)];
     let [older, younger, urgent] = jobs.map(|(kind, priority)| world.enqueue(kind, priority, Duration::ZERO));

@@ -20,19 +20,19 @@ const LANES_OF_A_CLAIM: usize = 100;
 
 pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut Vec<Breach>) {
     // Each worker may look after each action and each commit. It also promotes or cancels jobs that never run.
-    let is_news = |it: &Batch| {
+    let causes_a_look = |it: &Batch| {
         matches!(it.via, None | Some(Via::Sql))
             || it.dedup_keys + it.once_keys > 0
             || it.delay > 0
             || it.start_within.is_some()
     };
-    let tasks = history.tasks.iter().filter(|task| is_news(&task.batch)).count();
-    let news = (tasks + history.actions.len() + history.calls.len()) * history.workers.len();
+    let tasks = history.tasks.iter().filter(|task| causes_a_look(&task.batch)).count();
+    let events = (tasks + history.actions.len() + history.calls.len()) * history.workers.len();
     // Claims step over cancelled jobs, and retention deletes them.
     let passed = history.tasks.len() / 4;
     let checks = checks_for_limits(history);
     let units = work(history, since)
-        + (news + passed + checks / LANES_OF_A_CLAIM + START * history.workers.len()) as f64
+        + (events + passed + checks / LANES_OF_A_CLAIM + START * history.workers.len()) as f64
         + looks(history, since);
     // Claims must step over the index entries that a snapshot keeps.
     let buffers = if history.has(|it| matches!(it, Action::HoldSnapshot | Action::Litter(_))) {

@@ -135,7 +135,7 @@ fn has_a_reason(history: &History, run: &Run) -> Option<Breach> {
         .calls_for(Verb::RunNow, run.kind, run.job)
         .any(|it| it.job.is_some() && it.ended > earlier.began && it.began < run.began);
     let is_merged = history.tasks.iter().any(|it| it.job == Some(run.job) && it.has_met && it.ended > earlier.began);
-    let has_news = |line: &Line| {
+    let has_event = |line: &Line| {
         let is_dead = |it: &Run| run.has_child(line, it.origin) && it.ended.is_some() && may_die(it);
         line.worked
             || line.op.children().is_some_and(|batch| has_requeues(history, batch.kind, earlier.began))
@@ -143,7 +143,7 @@ fn has_a_reason(history: &History, run: &Run) -> Option<Breach> {
     };
     let is_requeued = run.claim.requeues != earlier.claim.requeues;
     let is_replayed = history.has_since(earlier.began, |it| *it == Action::Replay(run.kind));
-    (is_same && !is_hurried && !is_replayed && !is_merged && !is_requeued && !run.open_lines().any(has_news))
+    (is_same && !is_hurried && !is_replayed && !is_merged && !is_requeued && !run.open_lines().any(has_event))
         .then(|| Check::Runs.of(run.job, format!("run {} found none of its waits over", run.number)))
 }
 

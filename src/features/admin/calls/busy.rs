@@ -7,7 +7,7 @@ use std::time::Duration;
 use crate::error::{Error, ErrorKind};
 use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::queue::runner::Runner;
-use crate::sql::prelude::{Command, News, Operation, ReadError, Row, Text};
+use crate::sql::prelude::{Command, Operation, PendingNotifications, ReadError, Row, Text};
 
 /// How long requests give way.
 const LONGEST_WAIT: Duration = Duration::from_secs(3);
@@ -109,8 +109,8 @@ impl<O: Operation> Operation for WhileBusy<O> {
         (self.are_all_busy)(output) && self.tries.fetch_add(1, Ordering::Relaxed) < MOST_TRIES
     }
 
-    fn announce(&self, output: &Self::Output, news: &mut News) {
-        self.operation.announce(output, news);
+    fn announce(&self, output: &Self::Output, notifications: &mut PendingNotifications) {
+        self.operation.announce(output, notifications);
     }
 
     fn is_batch(&self) -> bool {

@@ -44,10 +44,10 @@ impl Operation for Cancel {
         !self.0.patient
     }
 
-    fn announce(&self, answers: &Self::Output, news: &mut News) {
-        touch::announce(answers, news);
+    fn announce(&self, answers: &Self::Output, notifications: &mut PendingNotifications) {
+        touch::announce(answers, notifications);
         let running = answers.iter().filter(|(_, answer)| *answer == Touched::Outcome(CancelOutcome::Requested, None));
-        news.cancelled.extend(running.map(|(id, _)| id));
+        notifications.cancelled.extend(running.map(|(id, _)| id));
     }
 }
 
@@ -94,7 +94,7 @@ impl Operation for CancelBatch {
         self.cancel.read(rows)
     }
 
-    fn announce(&self, answers: &Self::Output, news: &mut News) {
-        self.cancel.announce(answers, news);
+    fn announce(&self, answers: &Self::Output, notifications: &mut PendingNotifications) {
+        self.cancel.announce(answers, notifications);
     }
 }

@@ -68,9 +68,9 @@ impl Operation for ChangePending {
     }
 
     /// It names no IDs, because the jobs may have moved to where searches have been already.
-    fn announce(&self, reply: &Self::Output, news: &mut News) {
+    fn announce(&self, reply: &Self::Output, notifications: &mut PendingNotifications) {
         for (kind, due_in) in &reply.changed {
-            news.add_job(kind, *due_in);
+            notifications.add_job(kind, *due_in);
         }
     }
 }

@@ -39,7 +39,7 @@ impl Operation for Delete {
         !self.0.patient
     }
 
-    fn announce(&self, answers: &Self::Output, news: &mut News) {
-        touch::announce(answers, news);
+    fn announce(&self, answers: &Self::Output, notifications: &mut PendingNotifications) {
+        touch::announce(answers, notifications);
     }
 }

@@ -44,8 +44,8 @@ impl Operation for ResumeKind {
     }
 
     /// Even if nothing has changed: an earlier call may have done it and lost its reply.
-    fn announce(&self, _: &Self::Output, news: &mut News) {
-        news.add_job(&self.0, 0.0);
+    fn announce(&self, _: &Self::Output, notifications: &mut PendingNotifications) {
+        notifications.add_job(&self.0, 0.0);
     }
 }
 

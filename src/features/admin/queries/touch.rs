@@ -61,11 +61,11 @@ impl<T> Touched<T> {
     }
 }
 
-pub(crate) fn announce<T>(answers: &[(i64, Touched<T>)], news: &mut News) {
+pub(crate) fn announce<T>(answers: &[(i64, Touched<T>)], notifications: &mut PendingNotifications) {
     for (id, answer) in answers {
         match answer {
-            Touched::Outcome(_, Some(kind)) => news.add_job(kind, 0.0),
-            Touched::MayGoOn => _ = news.may_go_on.insert(*id),
+            Touched::Outcome(_, Some(kind)) => notifications.add_job(kind, 0.0),
+            Touched::MayGoOn => _ = notifications.may_go_on.insert(*id),
             _ => {}
         }
     }

@@ -64,8 +64,8 @@ impl Operation for LiftCooldown {
     }
 
     /// Even if nothing has changed: an earlier call may have done it and lost its reply.
-    fn announce(&self, _: &Self::Output, news: &mut News) {
-        news.add_job(if self.kind.is_empty() { ALL } else { &self.kind }, 0.0);
+    fn announce(&self, _: &Self::Output, notifications: &mut PendingNotifications) {
+        notifications.add_job(if self.kind.is_empty() { ALL } else { &self.kind }, 0.0);
     }
 }
 

@@ -200,10 +200,10 @@ impl Operation for EndLeases {
         Ok(Some(EndedLeases { ended, skipped, held_by: get(row, "holder")? }))
     }
 
-    /// News of all kinds makes workers poll, and a poll finds the expired leases.
-    fn announce(&self, done: &Self::Output, news: &mut News) {
+    /// A notification for all kinds makes workers poll, and a poll finds the expired leases.
+    fn announce(&self, done: &Self::Output, notifications: &mut PendingNotifications) {
         if done.is_some_and(|done| done.ended + done.skipped > 0) {
-            news.add_job(notification::ALL, 0.0);
+            notifications.add_job(notification::ALL, 0.0);
         }
     }
 }

@@ -108,13 +108,13 @@ impl Operation for Requeue {
         !self.touch.patient && self.mode != Mode::DryRun
     }
 
-    fn announce(&self, requeued: &Self::Output, news: &mut News) {
+    fn announce(&self, requeued: &Self::Output, notifications: &mut PendingNotifications) {
         if self.mode == Mode::DryRun {
             return;
         }
         for ((_, answer), due_in) in requeued.answers.iter().zip(&requeued.due_in) {
             if let Touched::Outcome(_, Some(kind)) = answer {
-                news.add_job(kind, due_in.unwrap_or(0.0));
+                notifications.add_job(kind, due_in.unwrap_or(0.0));
             }
         }
     }

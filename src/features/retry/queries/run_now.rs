@@ -84,7 +84,7 @@ impl Operation for RunNow {
         !self.touch.patient
     }
 
-    fn announce(&self, answers: &Self::Output, news: &mut News) {
-        touch::announce(answers, news);
+    fn announce(&self, answers: &Self::Output, notifications: &mut PendingNotifications) {
+        touch::announce(answers, notifications);
     }
 }

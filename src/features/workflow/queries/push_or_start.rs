@@ -50,10 +50,10 @@ impl Operation for PushOrStart {
         self.signal.after_lock_timeout()
     }
 
-    fn announce(&self, output: &Self::Output, news: &mut News) {
+    fn announce(&self, output: &Self::Output, notifications: &mut PendingNotifications) {
         match output {
-            (SignalOutcome::Started, Some(job)) => news.add_named(&self.job.kind, *job, 0.0),
-            _ => self.signal.announce(output, news),
+            (SignalOutcome::Started, Some(job)) => notifications.add_named(&self.job.kind, *job, 0.0),
+            _ => self.signal.announce(output, notifications),
         }
     }
 }

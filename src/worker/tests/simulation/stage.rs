@@ -21,7 +21,7 @@ use crate::job::submit::NewJob;
 use crate::job::task::Priority;
 use crate::queue::queries::keyed::{Decision, KeyedAnswer, KeyedJob, Stance};
 use crate::worker::kinds::KindRule;
-use crate::worker::queries::relay::RelayNews;
+use crate::worker::queries::relay::RelayNotifications;
 use crate::worker::tests::seeds::Figures;
 use crate::worker::tests::server::{self, Flaw, json};
 use crate::worker::tests::world::clock::Clock;
@@ -327,7 +327,7 @@ fn enqueued(world: &mut World, cast: &Rc<RefCell<Cast>>, job: Job, id: i64, tell
         way if way >= 6 || !job.delay().is_zero() => world.announce(job.kind(), job.delay()),
         way => {
             if way == 0 {
-                world.relay(&RelayNews { opens: true });
+                world.relay(&RelayNotifications { opens: true });
             }
             world.announce_with_commit(job.kind(), id);
         }

@@ -8,7 +8,7 @@ use crate::sql::notify::{Listen, Notify, ShowInterest};
 use crate::sql::statement::{AnyStatement, Reply};
 use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::queries::peers::{HoldRank, ListPeers, Peer};
-use crate::worker::queries::relay::{OutboxState, RelayNews};
+use crate::worker::queries::relay::{OutboxState, RelayNotifications};
 use crate::worker::tests::server::new_job;
 use crate::worker::{ConnectionId, Input};
 
@@ -31,7 +31,7 @@ pub(super) struct Session {
 pub(super) struct Outbox {
     open_until: Duration,
     commits: usize,
-    news: Vec<(i64, String)>,
+    notifications: Vec<(i64, String)>,
 }
 
 impl World {
@@ -44,7 +44,7 @@ impl World {
             self.in_session(node, epoch, |session| session.interest.extend(taken));
             Some(Reply::new::<ShowInterest>(refused))
         } else if let Some(round) = statement.get() {
-            Some(Reply::new::<RelayNews>(self.relay(round)))
+            Some(Reply::new::<RelayNotifications>(self.relay(round)))
         } else if claim_of(statement).and_then(|claim| claim.named.as_ref()).is_some_and(|named| named.is_beat) {
             Some(self.beat(statement))
         } else if let Some(HoldRank { has_rank, .. }) = statement.get() {
@@ -106,26 +106,26 @@ impl World {
 
     /// Works like `announce_ids`.
     pub(in crate::worker::tests) fn announce_with_commit(&mut self, kind: &str, job: i64) -> bool {
-        let news = notification::with_job(&notification::encode(&[kind], Duration::ZERO), job);
+        let notification = notification::with_job(&notification::encode(&[kind], Duration::ZERO), job);
         let notifies = self.time >= self.outbox.open_until;
         if notifies {
-            self.broadcast(&format!("{news};commits=1"))
+            self.broadcast(&format!("{notification};commits=1"))
         } else {
-            self.outbox.news.push((job, news))
+            self.outbox.notifications.push((job, notification))
         }
         notifies
     }
 
     /// Works like `take_news`. Also returns whether the outbox is open for another second.
-    fn take_news(&mut self, opens: bool) -> (Vec<(i64, String)>, bool) {
+    fn take_notifications(&mut self, opens: bool) -> (Vec<(i64, String)>, bool) {
         let it = &mut self.outbox;
-        it.commits += it.news.len();
+        it.commits += it.notifications.len();
         let is_busy = self.time < it.open_until && it.commits >= 20;
         let renews = (opens || is_busy) && it.open_until < self.time + Duration::from_millis(750);
         if renews {
             (it.open_until, it.commits) = (self.time + Duration::from_secs(1), 0);
         }
-        (std::mem::take(&mut it.news), renews)
+        (std::mem::take(&mut it.notifications), renews)
     }
 
     fn outbox_state(&self) -> OutboxState {
@@ -133,10 +133,10 @@ impl World {
     }
 
     /// Works like `relay_news`.
-    pub(in crate::worker::tests) fn relay(&mut self, round: &RelayNews) -> OutboxState {
-        let (taken, renews) = self.take_news(round.opens);
-        for (_, news) in &taken {
-            self.broadcast(news);
+    pub(in crate::worker::tests) fn relay(&mut self, round: &RelayNotifications) -> OutboxState {
+        let (taken, renews) = self.take_notifications(round.opens);
+        for (_, notification) in &taken {
+            self.broadcast(notification);
         }
         if renews || !taken.is_empty() {
             let no_jobs = notification::encode(&[], notification::NEVER);
@@ -147,17 +147,17 @@ impl World {
 
     /// Works like `claim_named` at a beat.
     fn beat(&mut self, statement: &AnyStatement) -> Reply {
-        let (taken, _) = self.take_news(false);
+        let (taken, _) = self.take_notifications(false);
         self.server.relayed = taken.iter().map(|(job, _)| *job).collect();
         let mut exchanged = self.server.execute(statement).take::<SettleAndClaim>().unwrap();
         self.server.relayed.clear();
         let reply = exchanged.claim.as_mut().unwrap();
         reply.outbox = Some(self.outbox_state());
-        for (job, news) in taken {
+        for (job, notification) in taken {
             if !reply.jobs.iter().any(|it| it.id.job == job)
                 && !reply.left.iter().any(|it| it.id == job && it.is_untold)
             {
-                self.broadcast(&news);
+                self.broadcast(&notification);
             }
         }
         Reply::new::<SettleAndClaim>(exchanged)

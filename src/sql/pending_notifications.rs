@@ -10,7 +10,7 @@ use crate::time::seconds;
 
 /// Committed changes that workers have not been notified of.
 #[derive(Debug, Default)]
-pub(crate) struct News {
+pub(crate) struct PendingNotifications {
     /// Kinds with new jobs that are ready.
     ready: BTreeSet<String>,
     /// The IDs of all those jobs, or none. Workers take each ID for a job of each kind, so there are none for several kinds.
@@ -25,7 +25,7 @@ pub(crate) struct News {
     pub(crate) has_left_wakes: bool,
 }
 
-impl News {
+impl PendingNotifications {
     pub(crate) fn is_empty(&self) -> bool {
         self.ready.is_empty()
             && self.due.is_empty()
@@ -84,17 +84,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn news_names_all_its_ready_jobs_or_none() {
-        let around = |other: fn(&mut News)| {
-            let mut news = News::default();
-            news.add_named("a", 1, 0.0);
-            other(&mut news);
-            news.add_named("a", 3, 0.0);
-            news.take_notification("channel").payload
+    fn a_notification_names_all_its_ready_jobs_or_none() {
+        let around = |other: fn(&mut PendingNotifications)| {
+            let mut notifications = PendingNotifications::default();
+            notifications.add_named("a", 1, 0.0);
+            other(&mut notifications);
+            notifications.add_named("a", 3, 0.0);
+            notifications.take_notification("channel").payload
         };
-        assert_eq!(around(|news| news.add_named("a", 2, 0.0)), "v1;a;0;job=1,2,3");
-        assert_eq!(around(|news| news.add_named("b", 2, 5.0)), "v1;a;0;job=1,3");
-        assert_eq!(around(|news| news.add_named("b", 2, 0.0)), "v1;a,b;0");
-        assert_eq!(around(|news| news.add_job("a", 0.0)), "v1;a;0");
+        assert_eq!(around(|notifications| notifications.add_named("a", 2, 0.0)), "v1;a;0;job=1,2,3");
+        assert_eq!(around(|notifications| notifications.add_named("b", 2, 5.0)), "v1;a;0;job=1,3");
+        assert_eq!(around(|notifications| notifications.add_named("b", 2, 0.0)), "v1;a,b;0");
+        assert_eq!(around(|notifications| notifications.add_job("a", 0.0)), "v1;a;0");
     }
 }
