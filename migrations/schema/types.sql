@@ -44,7 +44,7 @@ CREATE TYPE {schema}.stored_task AS (
   wakes  boolean
 );
 
--- A ready job that a claim by ID has been told of.
+-- An announced job: a ready job that a claim by ID has been told of.
 CREATE TYPE {schema}.named_job AS (
   id           bigint,
   kind         text COLLATE "C",

@@ -284,7 +284,7 @@ impl QueueEngine {
         }
         let notifies = wakes && self.settings.notify;
         if notifies && effect == Effect::Inserted {
-            self.notifications.add_named(&job.kind, id, due_in);
+            self.notifications.add_with_id(&job.kind, id, due_in);
         } else if notifies {
             self.notifications.add_job(&job.kind, due_in);
         }

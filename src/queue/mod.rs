@@ -456,7 +456,7 @@ impl QueueEngine {
             QueuePurpose::Want => {}
             QueuePurpose::Wake => {
                 let woken = reply.take::<Wake>()?;
-                woken.jobs.iter().for_each(|(job, kind)| self.notifications.add_named(kind, *job, 0.0));
+                woken.jobs.iter().for_each(|(job, kind)| self.notifications.add_with_id(kind, *job, 0.0));
                 woken.kinds.iter().for_each(|kind| self.notifications.add_job(kind, 0.0));
                 self.notifications.cancelled.extend(woken.cancelled);
             }

@@ -262,14 +262,14 @@ fn new_jobs_and_their_notification_are_sent_together() {
 }
 
 #[test]
-fn behind_a_pooler_a_few_jobs_are_named_and_leave_nothing_in_the_session() {
-    for (jobs, named) in [(16, Some(16)), (17, None)] {
+fn behind_a_pooler_a_few_jobs_are_announced_by_id_and_leave_nothing_in_the_session() {
+    for (jobs, announced) in [(16, Some(16)), (17, None)] {
         let mut queue = TestQueue::ready_with(QueueSettings { pooled: true, ..QueueSettings::default() });
         queue.enqueue_many(1, jobs);
         assert!(!queue.sent().get::<Enqueue>().unwrap().keeps_ids);
         queue.store();
         let notification = crate::sql::notification::parse(&queue.sent().get::<Notify>().unwrap().payload);
-        assert_eq!(notification.jobs.map(|(_, ids)| ids.len()), named);
+        assert_eq!(notification.jobs.map(|(_, ids)| ids.len()), announced);
     }
 }
 

@@ -62,7 +62,7 @@ const COMMITS: &str = "commits=";
 /// Says that the outbox is in use. Only workers of schema 37 read the number behind it.
 const RELAY: &str = "relay=";
 
-/// More ready jobs than this are not named, because they are for all workers at once. The SQL function `announce_ids` has the same limit.
+/// More ready jobs than this are not announced by their IDs, because they are for all workers at once. The SQL function `announce_ids` has the same limit.
 pub(crate) const FEW_JOBS: usize = 16;
 
 /// Instead of kinds that are too many or cannot be written.
@@ -91,7 +91,7 @@ pub(crate) enum CancelledJobs {
     These(Vec<i64>),
 }
 
-/// The workers that claim a named job at once. The others check it with their next call.
+/// The workers that claim an announced job at once. The others check it with their next call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Claimant {
     /// The one whose rank the ID gives.
@@ -339,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn running_jobs_that_shall_end_are_named_beside_the_kinds() {
+    fn running_jobs_that_shall_end_are_listed_beside_the_kinds() {
         assert_eq!(encode_all(&["a"], Duration::ZERO, &[]), "v1;a;0");
         let text = encode_all(&["a"], Duration::ZERO, &[17, 18]);
         assert_eq!(text, "v1;a;0;cancel=17,18");
@@ -358,7 +358,7 @@ mod tests {
     }
 
     #[test]
-    fn jobs_are_named_unless_they_are_too_many() {
+    fn jobs_are_announced_by_id_unless_they_are_too_many() {
         assert_eq!(with_job("v1;a;0", 17), "v1;a;0;job=17");
         for claimant in [Claimant::ByRank, Claimant::None, Claimant::All] {
             assert_eq!(parse(&with_jobs("v1;a;0", claimant, &[17, 18])).jobs, Some((claimant, vec![17, 18])));

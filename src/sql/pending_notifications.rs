@@ -14,7 +14,7 @@ pub(crate) struct PendingNotifications {
     /// Kinds with new jobs that are ready.
     ready: BTreeSet<String>,
     /// The IDs of all those jobs, or none. Workers take each ID for a job of each kind, so there are none for several kinds.
-    named: Vec<i64>,
+    ids: Vec<i64>,
     /// Kinds with new jobs that are scheduled, and the seconds until the first of them is due.
     due: BTreeMap<String, f64>,
     /// Running jobs that a caller has asked to end.
@@ -35,11 +35,11 @@ impl PendingNotifications {
     }
 
     /// Adds a job that workers can claim by its ID, if only a few of one kind are ready.
-    pub(crate) fn add_named(&mut self, kind: &str, job: i64, due_in: f64) {
-        let joins = (1..FEW_JOBS).contains(&self.named.len()) && self.ready.contains(kind);
+    pub(crate) fn add_with_id(&mut self, kind: &str, job: i64, due_in: f64) {
+        let joins = (1..FEW_JOBS).contains(&self.ids.len()) && self.ready.contains(kind);
         if due_in <= 0.0 && (joins || self.ready.is_empty()) {
             self.ready.insert(kind.to_owned());
-            self.named.push(job);
+            self.ids.push(job);
         } else {
             self.add_job(kind, due_in);
         }
@@ -47,7 +47,7 @@ impl PendingNotifications {
 
     pub(crate) fn add_job(&mut self, kind: &str, due_in: f64) {
         if due_in <= 0.0 {
-            self.named.clear();
+            self.ids.clear();
             if !self.ready.contains(kind) {
                 self.ready.insert(kind.to_owned());
             }
@@ -72,8 +72,8 @@ impl PendingNotifications {
         let kinds: Vec<&str> = kinds.iter().map(String::as_str).collect();
         let cancelled: Vec<i64> = take(&mut self.cancelled).into_iter().collect();
         let mut notify = Notify::new(channel, &kinds, due_in, &cancelled);
-        if !self.named.is_empty() {
-            notify.payload = notification::with_jobs(&notify.payload, Claimant::ByRank, &take(&mut self.named));
+        if !self.ids.is_empty() {
+            notify.payload = notification::with_jobs(&notify.payload, Claimant::ByRank, &take(&mut self.ids));
         }
         notify
     }
@@ -87,14 +87,14 @@ mod tests {
     fn a_notification_names_all_its_ready_jobs_or_none() {
         let around = |other: fn(&mut PendingNotifications)| {
             let mut notifications = PendingNotifications::default();
-            notifications.add_named("a", 1, 0.0);
+            notifications.add_with_id("a", 1, 0.0);
             other(&mut notifications);
-            notifications.add_named("a", 3, 0.0);
+            notifications.add_with_id("a", 3, 0.0);
             notifications.take_notification("channel").payload
         };
-        assert_eq!(around(|notifications| notifications.add_named("a", 2, 0.0)), "v1;a;0;job=1,2,3");
-        assert_eq!(around(|notifications| notifications.add_named("b", 2, 5.0)), "v1;a;0;job=1,3");
-        assert_eq!(around(|notifications| notifications.add_named("b", 2, 0.0)), "v1;a,b;0");
+        assert_eq!(around(|notifications| notifications.add_with_id("a", 2, 0.0)), "v1;a;0;job=1,2,3");
+        assert_eq!(around(|notifications| notifications.add_with_id("b", 2, 5.0)), "v1;a;0;job=1,3");
+        assert_eq!(around(|notifications| notifications.add_with_id("b", 2, 0.0)), "v1;a,b;0");
         assert_eq!(around(|notifications| notifications.add_job("a", 0.0)), "v1;a;0");
     }
 }

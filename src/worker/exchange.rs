@@ -247,7 +247,7 @@ impl Exchanger {
                 self.settler.give_up_handover(cx, only.id, fault);
             }
         }
-        let can_shrink = sent.claim.as_ref().is_none_or(|claim| claim.want > 1 || claim.named.is_some());
+        let can_shrink = sent.claim.as_ref().is_none_or(|claim| claim.want > 1 || claim.by_id.is_some());
         if is_rejected && can_shrink { Resend::In(Duration::ZERO) } else { Resend::WithBackoff }
     }
 }

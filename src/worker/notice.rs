@@ -54,7 +54,7 @@ pub(crate) enum Notice {
     /// The same for the kind with this index.
     Ready(usize),
     /// All workers have heard that this job of that kind is ready.
-    Named(usize, i64, Claimant),
+    Announced(usize, i64, Claimant),
     /// This worker has made that job ready, so no other claims it at once.
     MadeReady(usize, i64),
     /// A job for this worker will be due at this time.

@@ -333,15 +333,15 @@ impl Settler {
 
 /// After a lost reply, only the kind of a successor is known.
 fn announce_successors(cx: &WorkerContext, sent: &[Settlement], replies: &[(RunId, Settled)], ids: &Successors) {
-    let mut named = Vec::new();
+    let mut announced = Vec::new();
     for (run, successor) in sent.iter().filter_map(|row| Some((row.id, row.successor.as_ref()?))) {
         if let Some(id) = ids.get(&run.job) {
-            named.push((*id, successor.kind.to_owned()));
+            announced.push((*id, successor.kind.to_owned()));
         } else if replies.contains(&(run, Settled::Landed)) {
             cx.announce(successor.kind, 0.0);
         }
     }
-    cx.made_ready(&named);
+    cx.made_ready(&announced);
 }
 
 /// The job was cancelled before its result was stored. That counts, whatever the result was.

@@ -135,14 +135,14 @@ fn a_worker_has_a_rank_until_it_says_otherwise_or_its_session_ends() {
 }
 
 /// The jobs that each notification about ready ones names.
-fn named(db: &mut Db, listener: &mut Client) -> Vec<Vec<i64>> {
+fn announced(db: &mut Db, listener: &mut Client) -> Vec<Vec<i64>> {
     let ready =
         heard(db, listener).into_iter().map(|text| parse(&text)).filter(|notification| notification.due_in.is_zero());
     ready.map(|notification| notification.jobs.map(|(_, ids)| ids).unwrap_or_default()).collect()
 }
 
 #[test]
-fn a_few_jobs_are_named_with_their_commit_behind_it_and_through_the_outbox() {
+fn a_few_jobs_are_announced_by_id_with_their_commit_behind_it_and_through_the_outbox() {
     test_support::not_on_citus!("the coordinator does not know the IDs");
     let mut db = Db::new();
     let mut listener = listener(&db);
@@ -151,27 +151,27 @@ fn a_few_jobs_are_named_with_their_commit_behind_it_and_through_the_outbox() {
     let store = |db: &mut Db, jobs: Enqueue| Vec::from_iter(db.ask(jobs).iter().map(|it| it.id));
 
     let ids = store(&mut db, told(vec![job("a"); 16]));
-    assert_eq!(named(&mut db, &mut listener), [ids]);
+    assert_eq!(announced(&mut db, &mut listener), [ids]);
     for jobs in [vec![job("a"); 17], vec![job("a"), job("b")]] {
         store(&mut db, told(jobs));
-        assert_eq!(named(&mut db, &mut listener), [[0_i64; 0]]);
+        assert_eq!(announced(&mut db, &mut listener), [[0_i64; 0]]);
     }
 
     let ids = store(&mut db, Enqueue { keeps_ids: true, ..enqueue(vec![job("a"); 3]) });
     db.ask(Notify { naming: Naming::KeptIds, keys: Vec::new(), ..Notify::new(&channel, &["a"], Duration::ZERO, &[]) });
-    assert_eq!(named(&mut db, &mut listener), [ids]);
+    assert_eq!(announced(&mut db, &mut listener), [ids]);
 
     let ids = eventually("a transaction uses the outbox", || {
         relay(&mut db, true);
         let ids = store(&mut db, told(vec![job("a"); 3]));
-        named(&mut db, &mut listener).is_empty().then_some(ids)
+        announced(&mut db, &mut listener).is_empty().then_some(ids)
     });
     relay(&mut db, false);
-    assert_eq!(named(&mut db, &mut listener).concat(), ids);
+    assert_eq!(announced(&mut db, &mut listener).concat(), ids);
 }
 
 #[test]
-fn a_follow_up_is_named() {
+fn a_follow_up_is_announced_by_id() {
     test_support::not_on_citus!("a node notifies nobody");
     let mut db = Db::new();
     let run = db.claimed_one(ME);
@@ -181,5 +181,5 @@ fn a_follow_up_is_named() {
     );
     let mut listener = listener(&db);
     db.settle_one(ME, bare(run, JournalEvent::Dead));
-    assert_eq!(named(&mut db, &mut listener), [[db.value::<i64>("SELECT id FROM {schema}.live")]]);
+    assert_eq!(announced(&mut db, &mut listener), [[db.value::<i64>("SELECT id FROM {schema}.live")]]);
 }

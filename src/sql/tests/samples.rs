@@ -453,7 +453,7 @@ pub(crate) fn survey_of(kinds: &[&'static str], worker: &str) -> NextWork {
 }
 
 pub(crate) fn by_id(ids: &[i64], is_beat: bool) -> Claim {
-    Claim { named: Some(Named { ids: ids.to_vec(), is_beat, ..Named::default() }), ..claim(ME) }
+    Claim { by_id: Some(ById { ids: ids.to_vec(), is_beat, ..ById::default() }), ..claim(ME) }
 }
 
 /// All that there is of the kinds "a" and "b".
@@ -472,7 +472,7 @@ pub(crate) fn claim(worker: &str) -> Claim {
         bounds: None,
         round: None,
         finds_lanes: false,
-        named: None,
+        by_id: None,
         purpose: Purpose::FreeSlots,
         past_locked: false,
         passes_busy: false,

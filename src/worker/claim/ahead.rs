@@ -142,8 +142,8 @@ impl Claimer {
         let grant = self.ahead.grants.get(floor.index())?.as_ref()?;
         let mut permitted = Vec::new();
         for kind in 0..cx.rules.kinds.len() {
-            let is_named = matches!(self.readiness.state(kind, cx.now), State::Named { .. });
-            if !is_named && !self.has_backlog(cx, kind) {
+            let has_known_ids = matches!(self.readiness.state(kind, cx.now), State::KnownIds { .. });
+            if !has_known_ids && !self.has_backlog(cx, kind) {
                 continue;
             } else if grant.kinds.contains(&kind) && self.may_wait(cx, kind) {
                 permitted.push(kind);

@@ -6,7 +6,7 @@ use super::scans::Starts;
 use super::{Claimer, Last, Scope, Searched};
 use crate::worker::capacity::{Capacity, Class};
 use crate::worker::prelude::*;
-use crate::worker::queries::claim::{Bounds, Claim, Named, Purpose};
+use crate::worker::queries::claim::{Bounds, ById, Claim, Purpose};
 use crate::worker::queries::settle::Settlement;
 
 impl Claimer {
@@ -50,13 +50,13 @@ impl Claimer {
         };
         let free = if self.takes_jobs(cx) { self.free_slots(cx, ending.len(), settled) } else { 0 };
         let mut next = plan_for(self, free.min(cx.shutdown.claims_left()));
-        if let (Plan::Named(slots) | Plan::Search(slots, _), Some(sharing)) = (&next, &mut self.sharing) {
+        if let (Plan::ById(slots) | Plan::Search(slots, _), Some(sharing)) = (&next, &mut self.sharing) {
             let shared = sharing.take(cx, slots.slots());
             next = plan_for(self, shared);
         }
         let is_for_any_slot = match &next {
             Plan::Wait => true,
-            Plan::Named(slots) | Plan::Search(slots, _) => slots.class == Class::FreeSlots && !self.outbox_goes_first,
+            Plan::ById(slots) | Plan::Search(slots, _) => slots.class == Class::FreeSlots && !self.outbox_goes_first,
             Plan::Fill(_) => false,
         };
         if let Some(portion) = self.portion(cx).filter(|_| is_for_any_slot) {
@@ -74,7 +74,7 @@ impl Claimer {
         }
         match next {
             Plan::Wait => None,
-            Plan::Named(slots) => {
+            Plan::ById(slots) => {
                 Some(self.by_id(cx, &slots, matches!(occasion, Occasion::Beat | Occasion::BeforeBulk)))
             }
             Plan::Search(slots, want) => Some(self.fill_slots(cx, &slots, want)),
@@ -137,12 +137,12 @@ impl Claimer {
             cx.out.notice(Notice::BeatTaken);
         }
         self.stream.claims_by_id(cx);
-        let ids = slots.indexes().flat_map(|kind| self.readiness.take_named(kind)).collect();
+        let ids = slots.indexes().flat_map(|kind| self.readiness.take_known_ids(kind)).collect();
         let unblocked = slots.kinds.iter().filter(|it| self.limits.of(it.index).is_unblocked());
         let unblocked = unblocked.map(|it| it.rule.kind).collect();
         let claim = self.statement(cx, slots);
         let first_changes = self.lanes.first_changes(&claim.kinds);
-        let claim = Claim { named: Some(Named { ids, is_beat, unblocked, first_changes }), ..claim };
+        let claim = Claim { by_id: Some(ById { ids, is_beat, unblocked, first_changes }), ..claim };
         self.in_flight = Some(self.scope(&claim, slots));
         claim
     }
@@ -169,9 +169,9 @@ impl Claimer {
         let mut scope = self.scope(&claim, capacity);
         self.stream.searches();
         for open in &capacity.kinds {
-            let (named, named_due) = self.readiness.take_all(open.index);
+            let (known_ids, known_ids_due) = self.readiness.take_all(open.index);
             let reach = self.scans.begin(open.index, cx.now);
-            scope.kinds.push(Searched { kind: open.index, slots: open.slots, reach, named, named_due });
+            scope.kinds.push(Searched { kind: open.index, slots: open.slots, reach, known_ids, known_ids_due });
         }
         if capacity.shares_capacity(claim.size()) || capacity.indexes().any(|kind| self.limits.of(kind).uses_lanes) {
             self.lanes.apply(cx, &mut claim, &scope.kinds);
@@ -210,13 +210,13 @@ impl Claimer {
 
     /// A plain search of these kinds from the beginning.
     fn statement(&self, cx: &WorkerContext, capacity: &Capacity<'_>) -> Claim {
-        let named = || capacity.kinds.iter().flat_map(|kind| kind.rule.names().map(move |name| (name, kind)));
+        let names = || capacity.kinds.iter().flat_map(|kind| kind.rule.names().map(move |name| (name, kind)));
         let sharing = capacity.kinds.iter().filter(|kind| kind.rule.shares_capacity());
         Claim {
             worker: cx.rules.worker.clone(),
-            kinds: named().map(|(name, _)| name).collect(),
-            leases: named().map(|(_, kind)| kind.rule.lease.as_secs_f64()).collect(),
-            capacities: named().map(|(_, kind)| kind.rows(capacity.class)).collect(),
+            kinds: names().map(|(name, _)| name).collect(),
+            leases: names().map(|(_, kind)| kind.rule.lease.as_secs_f64()).collect(),
+            capacities: names().map(|(_, kind)| kind.rows(capacity.class)).collect(),
             sharers: sharing.flat_map(|kind| kind.rule.formerly).copied().collect(),
             want: i32::try_from(capacity.slots().min(self.size.get())).unwrap_or(i32::MAX),
             look_back: self.poll.look_back_of_claim(cx),

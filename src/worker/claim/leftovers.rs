@@ -21,7 +21,7 @@ pub(super) struct Leftovers {
 impl Leftovers {
     pub(super) fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match notice {
-            Notice::Claimable | Notice::Ready(_) | Notice::Named(..) | Notice::MadeReady(..) => {
+            Notice::Claimable | Notice::Ready(_) | Notice::Announced(..) | Notice::MadeReady(..) => {
                 self.are_possible = cx.shutdown.stops_by_itself()
             }
             Notice::Claimed { jobs: 1.., .. } => self.retry.stop(),

@@ -95,7 +95,7 @@ impl Lingering {
     /// A search has got these jobs of the kind.
     pub(super) fn searched(&mut self, it: &Searched, jobs: &[&ClaimedJob], may_be_more: bool) {
         let Some(linger) = self.kinds.get_mut(&it.kind) else { return };
-        linger.known.iter_mut().for_each(|known| known.extend(&it.named));
+        linger.known.iter_mut().for_each(|known| known.extend(&it.known_ids));
         // A backlog asks no question that would shorten the list.
         linger.known.take_if(|known| known.len() / 4 > linger.batch.jobs);
         // A backlog needs no question for each batch.
@@ -116,12 +116,12 @@ impl Claimer {
         };
         linger.has_asked = true;
         linger.asked.set(cx.after(SLOW_BEAT.min(linger.batch.linger)));
-        let (named, _) = self.readiness.take_all(kind);
+        let (ids, _) = self.readiness.take_all(kind);
         let question = BatchDue {
             names: cx.rules.kind(kind)?.names().collect(),
             size: cx.runs.full_batch(kind, linger.batch),
             linger: linger.batch.linger,
-            ids: linger.known.replace(Vec::new()).map(|known| [known, named].concat()),
+            ids: linger.known.replace(Vec::new()).map(|known| [known, ids].concat()),
         };
         Some((kind, question))
     }

@@ -115,8 +115,8 @@ struct Searched {
     /// How many of its jobs may start.
     slots: usize,
     reach: Reach,
-    named: Vec<i64>,
-    named_due: Timer,
+    known_ids: Vec<i64>,
+    known_ids_due: Timer,
 }
 
 /// How the last search for free slots has ended.

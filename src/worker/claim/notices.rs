@@ -46,10 +46,10 @@ impl Claimer {
         self.poll.on_notice(cx, notice);
         self.leftovers.on_notice(cx, notice);
         match *notice {
-            Notice::Named(kind, job, claimant) => self.hear_of(cx, kind, job, claimant),
+            Notice::Announced(kind, job, claimant) => self.hear_of(cx, kind, job, claimant),
             Notice::MadeReady(kind, job) => {
                 self.handover.keep_job(cx, kind, job, true);
-                self.name(cx, kind, job, cx.now);
+                self.add_known_id(cx, kind, job, cx.now);
                 if !cx.hears_notifications() || cx.shutdown.stops_by_itself() {
                     self.expect_any_job(cx);
                 }
@@ -184,7 +184,7 @@ impl Claimer {
         } else {
             rank.next_beat(cx, SLOW_BEAT, cx.now)
         };
-        self.name(cx, kind, job, due);
+        self.add_known_id(cx, kind, job, due);
     }
 
     fn handler_stopped(&mut self, cx: &WorkerContext, run: &Stopped) {
@@ -203,9 +203,9 @@ impl Claimer {
         self.sharing.iter_mut().for_each(super::Sharing::handler_stopped);
     }
 
-    pub(super) fn name(&mut self, cx: &WorkerContext, kind: usize, job: i64, due: Instant) {
+    pub(super) fn add_known_id(&mut self, cx: &WorkerContext, kind: usize, job: i64, due: Instant) {
         self.lanes.needs_survey = true;
-        if !self.readiness.name(kind, job, self.lingering.next_question(cx, kind).unwrap_or(due)) {
+        if !self.readiness.add_known_id(kind, job, self.lingering.next_question(cx, kind).unwrap_or(due)) {
             self.expect_jobs_of(cx, kind);
         }
     }

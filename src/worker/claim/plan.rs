@@ -8,7 +8,7 @@ use crate::worker::capacity::Capacity;
 pub(super) enum Plan<'a> {
     Wait,
     /// Claim the named jobs of these kinds by their IDs.
-    Named(Capacity<'a>),
+    ById(Capacity<'a>),
     /// Search these kinds for their most urgent jobs. With the slots that any kind could use, which tell a backlog from a cap.
     Search(Capacity<'a>, usize),
     /// Search one kind for the jobs that its open batch has room for.
@@ -37,7 +37,7 @@ pub(super) fn plan<'a>(
     now: Instant,
 ) -> Plan<'a> {
     let has_backlog = |kind: usize| readiness.state(kind, now) == State::Backlog;
-    let has_named = |kind: usize| matches!(readiness.state(kind, now), State::Named { .. });
+    let has_known_ids = |kind: usize| matches!(readiness.state(kind, now), State::KnownIds { .. });
 
     if let Some(batch) = open_batches.into_iter().find(|batch| batch.indexes().any(has_backlog)) {
         return Plan::Fill(batch);
@@ -45,14 +45,14 @@ pub(super) fn plan<'a>(
     if slots.indexes().any(has_backlog) && occasion != Occasion::BeforeBulk {
         // Named jobs compete with the backlog by priority and age. While slots suffice, those of other workers are left to them.
         return Plan::Search(
-            slots.only(|kind| readiness.is_due(kind, now) || is_scarce && has_named(kind)),
+            slots.only(|kind| readiness.is_due(kind, now) || is_scarce && has_known_ids(kind)),
             slots.slots(),
         );
     }
     let is_worth_it = match occasion {
         Occasion::None => slots.indexes().any(|kind| readiness.is_due(kind, now)),
-        Occasion::Results => slots.indexes().any(has_named),
+        Occasion::Results => slots.indexes().any(has_known_ids),
         Occasion::Beat | Occasion::BeforeBulk => slots.slots() > 0,
     };
-    if is_worth_it { Plan::Named(slots) } else { Plan::Wait }
+    if is_worth_it { Plan::ById(slots) } else { Plan::Wait }
 }

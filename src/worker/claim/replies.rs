@@ -43,7 +43,7 @@ impl Claimer {
         let scope = self.in_flight.take_if(|_| connection == ConnectionId::Work);
         let fills = scope.as_ref().is_some_and(|scope| scope.class.batch().is_some());
         let exhausted = match scope {
-            Some(_) if sent.named.is_some() => self.claimed_by_id(cx, sent_at, &reply),
+            Some(_) if sent.by_id.is_some() => self.claimed_by_id(cx, sent_at, &reply),
             Some(scope) => self.searched(cx, &scope, sent, &reply),
             None if sent.purpose == Purpose::Ahead => {
                 self.count_portion(cx, Floor::None, sent.size(), got);
@@ -93,7 +93,7 @@ impl Claimer {
     fn left_by_id(&mut self, cx: &WorkerContext, sent_at: Instant, job: &LeftJob) {
         let Some(kind) = cx.rules.kind_index(&job.kind) else { return };
         match job.reason {
-            LeftAs::Locked => return self.name(cx, kind, job.id, cx.after(RETRY_LOCKED)),
+            LeftAs::Locked => return self.add_known_id(cx, kind, job.id, cx.after(RETRY_LOCKED)),
             LeftAs::QueuedInLane => return self.handover.forget_job(job.id),
             LeftAs::NeedsLanes | LeftAs::LaneLocked => self.use_lanes(kind),
             LeftAs::NeedsSearch => {}
@@ -104,9 +104,9 @@ impl Claimer {
         let own_slice = cx.ranks.of_kind(kind).in_own_slice(cx, SLOW_BEAT, sent_at);
         if own_slice > cx.now && !self.handover.has_job(job.id) {
             // It is another worker's job, and that may be searching just now.
-            self.name(cx, kind, job.id, own_slice);
+            self.add_known_id(cx, kind, job.id, own_slice);
         } else if job.reason == LeftAs::LaneLocked {
-            self.name(cx, kind, job.id, cx.after(RETRY_LANE));
+            self.add_known_id(cx, kind, job.id, cx.after(RETRY_LANE));
         } else {
             self.lanes.needs_survey = true;
             self.scans.lower(kind, job.created_at);
@@ -127,12 +127,12 @@ impl Claimer {
         self.ahead.end();
         self.size.failed(sent.size());
         self.expect_any_job(cx);
-        if sent.named.as_ref().is_some_and(|named| named.is_beat) {
+        if sent.by_id.as_ref().is_some_and(|by_id| by_id.is_beat) {
             cx.out.notice(Notice::BeatFailed);
             // If only the reply is lost, so is the news of the jobs that it has left.
             sent.kinds.iter().for_each(|name| self.handover.announce(name));
         }
-        let rejection = rejection.filter(|_| sent.want == 1 && sent.named.is_none());
+        let rejection = rejection.filter(|_| sent.want == 1 && sent.by_id.is_none());
         self.last = rejection.map_or(Last::Partial, |fault| Last::Rejected(NextReady::of(sent), fault.message.clone()));
     }
 

@@ -186,7 +186,7 @@ impl Claimer {
         }
         let may_be_more = rest.is_cut || end.again_in == Some(Duration::ZERO);
         self.lingering.searched(it, &jobs, may_be_more);
-        self.keep_named(cx, it, &jobs, may_be_more);
+        self.keep_known_ids(cx, it, &jobs, may_be_more);
         // A claim for a batch takes no suspect, so another one has to follow.
         let goes_on = may_be_more || scope.class.batch().is_some();
         self.readiness.search_at(kind, self.next_search(cx, kind, goes_on, rest, end));
@@ -238,10 +238,11 @@ impl Claimer {
     }
 
     /// The named jobs that a search has not got may lie before its bounds.
-    fn keep_named(&mut self, cx: &WorkerContext, it: &Searched, got: &[&ClaimedJob], may_be_more: bool) {
-        let mut missing = it.named.iter().filter(|named| got.iter().all(|job| job.id.job != **named));
+    fn keep_known_ids(&mut self, cx: &WorkerContext, it: &Searched, got: &[&ClaimedJob], may_be_more: bool) {
+        let mut missing = it.known_ids.iter().filter(|known| got.iter().all(|job| job.id.job != **known));
         if it.reach.starts().is_some() {
-            missing.for_each(|job| self.name(cx, it.kind, *job, it.named_due.after(cx.now).unwrap_or(cx.now)));
+            missing
+                .for_each(|job| self.add_known_id(cx, it.kind, *job, it.known_ids_due.after(cx.now).unwrap_or(cx.now)));
         } else if may_be_more && missing.next().is_some() {
             // A full scan that has stopped early has not seen all priorities.
             self.lanes.needs_survey = true;

@@ -100,7 +100,7 @@ impl Notifier {
             }
             Some((claimant, jobs)) => {
                 for kind in kinds {
-                    jobs.iter().for_each(|job| cx.out.notice(Notice::Named(kind, *job, *claimant)));
+                    jobs.iter().for_each(|job| cx.out.notice(Notice::Announced(kind, *job, *claimant)));
                 }
             }
             None => kinds.into_iter().for_each(|kind| cx.out.notice(Notice::Ready(kind))),

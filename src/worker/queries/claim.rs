@@ -14,7 +14,7 @@ pub(super) const CLAIM: Text = Text::new("claim", || claim(Method::Plain));
 pub(super) const CLAIM_LOCKING: Text = Text::new("claim_locking", || claim(Method::Locking));
 pub(super) const CLAIM_IN_LANES: Text =
     Text::new("claim_in_lanes", || Method::InLanes.fill(include_str!("claim_in_lanes.sql")));
-const CLAIM_NAMED: Text = Text::new("claim_named", || Method::Named.fill(include_str!("claim_named.sql")));
+const CLAIM_BY_ID: Text = Text::new("claim_by_id", || Method::ById.fill(include_str!("claim_by_id.sql")));
 
 fn claim(method: Method) -> String {
     method.fill(include_str!("claim.sql"))
@@ -24,7 +24,7 @@ fn claim(method: Method) -> String {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Method {
     /// By their IDs.
-    Named,
+    ById,
     /// It reads candidates, and then locks the first ones.
     Plain,
     /// It locks rows as it reads them.
@@ -44,7 +44,7 @@ impl Method {
     /// How many parameters such a claim has.
     pub(super) fn params(self) -> usize {
         match self {
-            Self::Named => 11,
+            Self::ById => 11,
             Self::Plain | Self::Locking => 16,
             Self::InLanes => 17,
         }
@@ -115,7 +115,7 @@ pub(crate) struct Claim {
     /// Find out if claims have to go through lanes. If so, take nothing.
     pub(crate) finds_lanes: bool,
     /// Take only these jobs, without a search.
-    pub(crate) named: Option<Named>,
+    pub(crate) by_id: Option<ById>,
     pub(crate) purpose: Purpose,
 }
 
@@ -133,7 +133,7 @@ pub(crate) enum Purpose {
 
 /// The jobs of a claim by ID.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Named {
+pub(crate) struct ById {
     pub(crate) ids: Vec<i64>,
     /// Also those in the outbox.
     pub(crate) is_beat: bool,
@@ -193,7 +193,7 @@ impl Claim {
     pub(super) fn method(&self) -> Method {
         match self.round {
             Some(_) => Method::InLanes,
-            None if self.named.is_some() => Method::Named,
+            None if self.by_id.is_some() => Method::ById,
             None if self.locks_at_once() => Method::Locking,
             None => Method::Plain,
         }
@@ -201,7 +201,7 @@ impl Claim {
 
     pub(super) fn text(&self) -> Text {
         match self.method() {
-            Method::Named => CLAIM_NAMED,
+            Method::ById => CLAIM_BY_ID,
             Method::Plain => CLAIM,
             Method::Locking => CLAIM_LOCKING,
             Method::InLanes => CLAIM_IN_LANES,
@@ -212,8 +212,7 @@ impl Claim {
     pub(crate) fn encoded_capacities(&self) -> Vec<i32> {
         let (mut capacities, mut owner) = (self.capacities.clone(), 0);
         for ((nth, name), capacity) in (1..).zip(&self.kinds).zip(&mut capacities) {
-            if *capacity > 0 && matches!(self.method(), Method::Named | Method::InLanes) && self.sharers.contains(name)
-            {
+            if *capacity > 0 && matches!(self.method(), Method::ById | Method::InLanes) && self.sharers.contains(name) {
                 *capacity = -owner;
             } else {
                 owner = nth;
@@ -234,15 +233,15 @@ impl Claim {
             param(&self.kinds),
             param(self.encoded_capacities()),
         ];
-        if let Some(named) = &self.named {
+        if let Some(by_id) = &self.by_id {
             params.extend([
                 param(self.want),
-                param(&named.ids),
+                param(&by_id.ids),
                 param(&self.skip),
                 param(look_back(self.look_back)),
-                param(named.is_beat),
-                param(&named.unblocked),
-                param(&named.first_changes),
+                param(by_id.is_beat),
+                param(&by_id.unblocked),
+                param(&by_id.first_changes),
             ]);
             return params;
         }

@@ -120,7 +120,7 @@ impl ClaimReply {
         let Some((first, jobs)) = rows.split_first() else { return reply };
         reply.stale = get(first, "stale").unwrap_or(false);
         match claim.method() {
-            Method::Named => reply.outbox = get(first, "outbox_state").ok().map(OutboxState::parse),
+            Method::ById => reply.outbox = get(first, "outbox_state").ok().map(OutboxState::parse),
             Method::InLanes => reply.lanes = lanes(first).ok(),
             Method::Plain | Method::Locking => {
                 reply.looked = count(first, "looked").unwrap_or(0);
@@ -131,7 +131,7 @@ impl ClaimReply {
             }
         }
         for row in jobs {
-            match claim.named.as_ref().and_then(|_| get(row, "left_as").unwrap_or(None)) {
+            match claim.by_id.as_ref().and_then(|_| get(row, "left_as").unwrap_or(None)) {
                 Some(reason) => reply.left.extend(left_job(row, reason)),
                 None => reply.add(claim, row),
             }

@@ -12,7 +12,7 @@ use crate::worker::queries::settle::{
     with_accepted,
 };
 
-const EXCHANGE_NAMED: Text = Text::new("exchange_named", || exchange(COMPLETED, Method::Named));
+const EXCHANGE_BY_ID: Text = Text::new("exchange_by_id", || exchange(COMPLETED, Method::ById));
 const EXCHANGE_COMPLETED: Text = Text::new("exchange_completed", || exchange(COMPLETED, Method::Plain));
 const EXCHANGE_LOCKING: Text = Text::new("exchange_locking", || exchange(COMPLETED, Method::Locking));
 const EXCHANGE_LOCKING_DISCARDED: Text =
@@ -23,7 +23,7 @@ const EXCHANGE_IN_LANES_DISCARDED: Text =
 
 fn exchange(settle: &str, method: Method) -> String {
     let template = match method {
-        Method::Named => include_str!("exchange_named.sql"),
+        Method::ById => include_str!("exchange_by_id.sql"),
         Method::Plain | Method::Locking => include_str!("exchange.sql"),
         Method::InLanes => include_str!("exchange_in_lanes.sql"),
     };
@@ -65,9 +65,9 @@ pub(crate) struct Exchanged {
 fn in_one(settle: &Settle, claim: &Claim) -> Option<Text> {
     match (claim.method(), settle.discard) {
         _ if !settle.brief => None,
-        (Method::Named, false) => Some(EXCHANGE_NAMED),
+        (Method::ById, false) => Some(EXCHANGE_BY_ID),
         (Method::Plain, false) => Some(EXCHANGE_COMPLETED),
-        (Method::Named | Method::Plain, true) => None,
+        (Method::ById | Method::Plain, true) => None,
         (Method::Locking, false) => Some(EXCHANGE_LOCKING),
         (Method::Locking, true) => Some(EXCHANGE_LOCKING_DISCARDED),
         (Method::InLanes, false) => Some(EXCHANGE_IN_LANES),
@@ -113,8 +113,8 @@ impl Operation for SettleAndClaim {
     fn name(&self) -> &'static str {
         let is_bounded = self.claim.as_ref().is_some_and(|claim| claim.bounds.is_some());
         match (&self.settle, &self.claim) {
-            (Some(_), Some(Claim { named: Some(_), .. })) => "exchange_named",
-            (None, Some(Claim { named: Some(_), .. })) => "claim_named",
+            (Some(_), Some(Claim { by_id: Some(_), .. })) => "exchange_by_id",
+            (None, Some(Claim { by_id: Some(_), .. })) => "claim_by_id",
             (Some(_), Some(_)) if is_bounded => "exchange_from",
             (Some(_), Some(_)) => "exchange",
             (Some(_), None) => "settle",

@@ -22,10 +22,10 @@ const MIN_INTERVAL: Duration = Duration::from_secs(1);
 #[derive(Default)]
 pub(crate) struct Cancelling {
     /// Running jobs to check.
-    named: BTreeSet<i64>,
-    /// Jobs that didn't run here when they were named.
+    announced: BTreeSet<i64>,
+    /// Jobs that didn't run here when their cancellation was announced.
     early: BTreeSet<i64>,
-    /// When the last of them was named.
+    /// When the last of them was announced.
     early_at: Option<Instant>,
     poll: Timer,
 }
@@ -35,8 +35,8 @@ impl Duty for Cancelling {
     const LOCK_WAIT: LockWait = LockWait::Long;
 
     fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
-        let named = std::mem::take(&mut self.named).into_iter().flat_map(|job| cx.runs.of_job(job));
-        let runs: Vec<RunId> = named.filter(|(_, run)| run.row == RowState::Claimed).map(|(id, _)| id).collect();
+        let announced = std::mem::take(&mut self.announced).into_iter().flat_map(|job| cx.runs.of_job(job));
+        let runs: Vec<RunId> = announced.filter(|(_, run)| run.row == RowState::Claimed).map(|(id, _)| id).collect();
         (!runs.is_empty()).then(|| Call::new(Cancellations { worker: cx.rules.worker.clone(), runs }, Self::checked))
     }
 
@@ -48,17 +48,17 @@ impl Duty for Cancelling {
         match notice {
             Notice::Rescan | Notice::CancelRequested(CancelledJobs::Any) => self.name_all(cx),
             Notice::CancelRequested(CancelledJobs::These(jobs)) => jobs.iter().for_each(|job| self.name(cx, *job)),
-            Notice::RunStarted(id, _) => self.named.extend(self.early.take(&id.job)),
+            Notice::RunStarted(id, _) => self.announced.extend(self.early.take(&id.job)),
             _ => {}
         }
     }
 
     fn tick(&mut self, cx: &WorkerContext) {
-        // Only a claim that was sent before a job was named can bring it.
+        // Only a claim that was sent before a cancellation was announced can bring its job.
         let mut sent = [ConnectionId::Work, ConnectionId::Second]
             .into_iter()
             .filter_map(|connection| cx.connections.busy_since(connection));
-        if self.early_at.take_if(|named_at| sent.all(|at| at > *named_at)).is_some() {
+        if self.early_at.take_if(|announced_at| sent.all(|at| at > *announced_at)).is_some() {
             self.early.clear();
         }
         if self.poll.take(cx.now) {
@@ -73,7 +73,7 @@ impl Duty for Cancelling {
 impl Cancelling {
     fn name(&mut self, cx: &WorkerContext, job: i64) {
         if cx.runs.has_job(job) {
-            self.named.insert(job);
+            self.announced.insert(job);
         } else if self.early.len() < MAX_EARLY {
             self.early.insert(job);
             self.early_at = Some(cx.now);
@@ -81,11 +81,11 @@ impl Cancelling {
     }
 
     fn name_all(&mut self, cx: &WorkerContext) {
-        self.named.extend(cx.runs.running().map(|(id, _)| id.job));
+        self.announced.extend(cx.runs.running().map(|(id, _)| id.job));
     }
 
     fn checked(&mut self, cx: &WorkerContext, sent: &Cancellations, reply: Replied<'_, Cancellations>) -> Handled {
-        for id in reply.inspect_err(|_| self.named.extend(sent.runs.iter().map(|id| id.job)))? {
+        for id in reply.inspect_err(|_| self.announced.extend(sent.runs.iter().map(|id| id.job)))? {
             if cx.runs.get(id).is_some_and(Run::is_running) {
                 cx.out.direct(Directive::Cancel(id));
             }

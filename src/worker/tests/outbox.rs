@@ -23,7 +23,7 @@ fn commit_jobs(world: &mut World, jobs: usize, pause: u64) -> usize {
 
 /// The relays and the claims by ID of each worker during this action.
 fn rounds(world: &mut World, action: impl FnOnce(&mut World)) -> Vec<usize> {
-    let sent = |node: &Node| node.sent("relay") + node.sent("claim_named") + node.sent("exchange_named");
+    let sent = |node: &Node| node.sent("relay") + node.sent("claim_by_id") + node.sent("exchange_by_id");
     let before: Vec<usize> = world.nodes.iter().map(sent).collect();
     action(world);
     world.nodes.iter().zip(before).map(|(node, before)| sent(node) - before).collect()
@@ -107,7 +107,7 @@ fn an_outbox_that_fails_stops_no_job() {
     let mut world = crew(2);
     commit_jobs(&mut world, 100, 5);
     world.refuses =
-        |it| it.name() == "relay" || claim_of(it).and_then(|it| it.named.as_ref()).is_some_and(|it| it.is_beat);
+        |it| it.name() == "relay" || claim_of(it).and_then(|it| it.by_id.as_ref()).is_some_and(|it| it.is_beat);
     commit_jobs(&mut world, 400, 5);
     world.run_until(ms(31_000));
     assert!(world.all_finished());

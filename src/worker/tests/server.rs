@@ -1,12 +1,12 @@
 //! A model of the database without SQL. It does what the heads of the SQL files say.
 
+mod by_id;
 pub(crate) mod claiming;
 mod control;
 mod keyed;
 pub(crate) mod lanes;
 mod lingering;
 mod live;
-mod named;
 pub(crate) mod schedules;
 mod settling;
 pub(crate) mod snapshot;

@@ -67,7 +67,7 @@ fn full_searches(world: &World, since: Duration) -> usize {
 }
 
 #[test]
-fn named_jobs_of_any_age_need_no_search() {
+fn announced_jobs_of_any_age_need_no_search() {
     let mut world = busy(Config { poll_max: S(1_000), ..config(16) });
     for nth in 0..60 {
         world.at(S(8) + ms(333 * nth), move |world| {
@@ -291,7 +291,7 @@ mod slow {
             world.run_until(S(55));
             assert!(world.all_finished(), "seed {seed}: {} jobs are left", world.server.live.len());
             let statements =
-                |world: &World| world.nodes.iter().map(|it| it.searches.len() + it.sent("claim_named")).sum::<usize>();
+                |world: &World| world.nodes.iter().map(|it| it.searches.len() + it.sent("claim_by_id")).sum::<usize>();
             world.run_until(S(70));
             let before = statements(&world);
             world.run_until(S(90));

@@ -2,10 +2,10 @@
 #![allow(clippy::disallowed_methods, clippy::cast_possible_truncation, reason = "the bans are for the library")]
 
 mod backlog;
+mod by_id;
+mod by_id_in_lanes;
 mod deployments;
 mod floods;
-mod named;
-mod named_in_lanes;
 mod names;
 mod order;
 mod rates;
@@ -45,7 +45,7 @@ fn round_after(cursor: Option<String>, kinds: &[&'static str]) -> Round {
 
 /// A claim by ID of a worker that knows of no waiting job in the kind "a".
 fn unblocked(ids: &[i64]) -> Claim {
-    Claim { named: Some(Named { ids: ids.to_vec(), unblocked: vec!["a"], ..Named::default() }), ..claim(ME) }
+    Claim { by_id: Some(ById { ids: ids.to_vec(), unblocked: vec!["a"], ..ById::default() }), ..claim(ME) }
 }
 
 impl Db {

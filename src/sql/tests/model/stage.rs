@@ -338,15 +338,15 @@ impl Stage<'_> {
             passes_busy: it.passes_busy,
             sharers: Vec::new(),
             suspect: true,
-            named: None,
+            by_id: None,
             purpose: if it.passes_busy && it.want % 2 == 0 { Purpose::Ahead } else { Purpose::Probe },
             bounds,
             kinds,
         };
         let ids = self.model.live.keys().copied().filter(|id| id % 3 > 0).collect();
-        let named = Named { ids, unblocked: claim.kinds.clone(), ..Named::default() };
+        let by_id = ById { ids, unblocked: claim.kinds.clone(), ..ById::default() };
         if it.want >= 3 && !it.passes_busy && it.floor == 0 {
-            return Claim { named: Some(named), purpose: Purpose::FreeSlots, ..claim };
+            return Claim { by_id: Some(by_id), purpose: Purpose::FreeSlots, ..claim };
         }
         claim
     }

@@ -377,7 +377,7 @@ fn left(reply: &ClaimReply) -> Vec<(i64, LeftAs)> {
 }
 
 #[test]
-fn a_claim_by_id_takes_the_named_jobs_that_are_not_skipped_or_locked() {
+fn a_claim_by_id_takes_those_of_its_jobs_that_are_not_skipped_or_locked() {
     let mut db = Db::new();
     let [first, second, skipped, locked, foreign, _] = ["b", "a", "a", "a", "c", "a"].map(|kind| db.enqueue_one(kind));
     let mut other = session();

@@ -49,8 +49,8 @@ fn a_later_claim_for_a_free_slot_is_not_spared() {
     let id = db.enqueue_one("a");
     let run = db.fetch_ahead(None).jobs[0].id;
     db.settle_one(ME, bare(run, JournalEvent::Released));
-    let named = Named { ids: vec![id], ..Named::default() };
-    let run = db.claim(Claim { named: Some(named), ..claim(ME) }).jobs[0].id;
+    let by_id = ById { ids: vec![id], ..ById::default() };
+    let run = db.claim(Claim { by_id: Some(by_id), ..claim(ME) }).jobs[0].id;
     db.lose(run);
     assert_eq!(db.value::<i16>("SELECT status FROM {schema}.finished"), 4);
 }

@@ -32,7 +32,7 @@ pub(crate) fn is_full_scan(claim: &Claim) -> bool {
     match (&claim.round, &claim.bounds) {
         (Some(_), _) => claim.kinds.iter().any(|kind| job_bounds(claim, kind) == [None; 3]),
         (None, Some(bounds)) => bounds.created_at.chunks(3).any(|of_kind| of_kind == [None; 3]),
-        (None, None) => claim.named.is_none(),
+        (None, None) => claim.by_id.is_none(),
     }
 }
 
@@ -52,8 +52,8 @@ impl Server {
         if claim.look_back > 0.0 {
             self.glances.push((self.now, claim.look_back));
         }
-        if let Some(named) = &claim.named {
-            reply.left = self.choose_named(claim, named).1;
+        if let Some(by_id) = &claim.by_id {
+            reply.left = self.choose_by_id(claim, by_id).1;
         } else if claim.round.is_none() {
             reply.at = Some(self.clock());
             reply.looked_for = Some(if is_full_scan(claim) { self.full_look } else { self.bounded_look });
@@ -98,8 +98,8 @@ impl Server {
     }
 
     fn choose(&self, claim: &Claim) -> Chosen {
-        if let Some(named) = &claim.named {
-            return Chosen { oldest: None, looked: 0, jobs: self.choose_named(claim, named).0, lanes: None };
+        if let Some(by_id) = &claim.by_id {
+            return Chosen { oldest: None, looked: 0, jobs: self.choose_by_id(claim, by_id).0, lanes: None };
         }
         if let Some(round) = &claim.round {
             let (jobs, lanes) = self.choose_in_lanes(claim, round);
@@ -175,7 +175,7 @@ impl Server {
     fn take(&mut self, id: i64, worker: &str, claim: &Claim) -> ClaimedJob {
         let (now, at) = (self.now, self.clock());
         let version = self.next_version();
-        let is_counted = claim.round.is_some() || claim.named.is_some() && self.is_marked(self.live[&id].kind);
+        let is_counted = claim.round.is_some() || claim.by_id.is_some() && self.is_marked(self.live[&id].kind);
         let row = self.live.get_mut(&id).unwrap();
         let kind = claim.kinds.iter().position(|kind| *kind == row.kind).unwrap();
         row.run_count += 1;

@@ -59,12 +59,12 @@ fn enqueue(dice: &mut Dice, world: &mut World) -> Duration {
     let (lanes, gap, mut at) = (dice.pick(&[2, 5, 40]), dice.pick(&[20, 50, 300]), ms(1_000));
     for _ in 0..JOBS {
         at += ms(dice.roll(gap));
-        let (name, is_named) = (dice.pick(&KINDS), !dice.one_in(20));
+        let (name, is_announced) = (dice.pick(&KINDS), !dice.one_in(20));
         let priority = dice.pick(&[Priority::High, Priority::Normal, Priority::Normal, Priority::Low]);
         let job = NewJob { lane: any_lane(dice, lanes), priority, ..new_job(name) };
         world.at(at, move |world| {
             let id = world.server.enqueue_new(&job).id;
-            if is_named {
+            if is_announced {
                 world.announce_with_commit(name, id);
             } else {
                 world.announce(name, Duration::ZERO);

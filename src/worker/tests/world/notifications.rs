@@ -45,7 +45,7 @@ impl World {
             Some(Reply::new::<ShowInterest>(refused))
         } else if let Some(round) = statement.get() {
             Some(Reply::new::<RelayNotifications>(self.relay(round)))
-        } else if claim_of(statement).and_then(|claim| claim.named.as_ref()).is_some_and(|named| named.is_beat) {
+        } else if claim_of(statement).and_then(|claim| claim.by_id.as_ref()).is_some_and(|by_id| by_id.is_beat) {
             Some(self.beat(statement))
         } else if let Some(HoldRank { has_rank, .. }) = statement.get() {
             self.in_session(node, epoch, |session| session.has_rank = *has_rank);

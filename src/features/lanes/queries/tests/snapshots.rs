@@ -223,8 +223,8 @@ fn the_buffers_of_claims_by_id_stay_flat_in_a_lane() {
             let first_changes = vec![Some(dump.db.value("SELECT txid_current()"))];
             // Each row has a page nearly to itself, as among the jobs of many lanes.
             dump.leave_dead_rows(50, 0, "NULL");
-            let named = Named { ids: dump.db.enqueue(vec![in_lane(lane)]), first_changes, ..Named::default() };
-            let claim = Claim { named: Some(named), look_back: 0.0, ..claim(ME) };
+            let by_id = ById { ids: dump.db.enqueue(vec![in_lane(lane)]), first_changes, ..ById::default() };
+            let claim = Claim { by_id: Some(by_id), look_back: 0.0, ..claim(ME) };
             buffers.push(dump.buffers(&SettleAndClaim { settle: None, claim: Some(claim.clone()) }).0);
             let run = dump.db.claim(claim).jobs[0].id;
             dump.db.ask(brief(vec![bare(run, JournalEvent::Completed)], false));

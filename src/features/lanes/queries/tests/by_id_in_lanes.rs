@@ -17,7 +17,7 @@ fn under(limits: &Limits) -> Db {
 
 /// As beside an old snapshot.
 fn bounded(job: i64) -> Claim {
-    Claim { named: Some(Named { ids: vec![job], first_changes: vec![Some(0); 2], ..Named::default() }), ..claim(ME) }
+    Claim { by_id: Some(ById { ids: vec![job], first_changes: vec![Some(0); 2], ..ById::default() }), ..claim(ME) }
 }
 
 impl Db {

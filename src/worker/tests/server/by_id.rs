@@ -3,19 +3,19 @@
 use std::time::SystemTime;
 
 use super::{Flaw, Row, Server, State};
-use crate::worker::queries::claim::{Claim, Named};
+use crate::worker::queries::claim::{ById, Claim};
 use crate::worker::queries::claim_reply::{LeftAs, LeftJob};
 
 impl Server {
     /// The jobs that such a claim takes, and those that it leaves.
-    pub(super) fn choose_named(&self, claim: &Claim, named: &Named) -> (Vec<i64>, Vec<LeftJob>) {
-        let rows = named.ids.iter().chain(&self.relayed).filter_map(|id| self.live.get_key_value(id));
+    pub(super) fn choose_by_id(&self, claim: &Claim, by_id: &ById) -> (Vec<i64>, Vec<LeftJob>) {
+        let rows = by_id.ids.iter().chain(&self.relayed).filter_map(|id| self.live.get_key_value(id));
         let mut rows = Vec::from_iter(rows.filter(|(_, row)| row.state == State::Ready));
         rows.sort_by_key(|(id, row)| (row.priority, row.created, **id));
         rows.dedup_by_key(|(id, _)| **id);
         let (mut want, mut capacities, mut jobs, mut left) =
             (claim.want, claim.encoded_capacities(), Vec::new(), Vec::new());
-        let mut unblocked = named.unblocked.clone();
+        let mut unblocked = by_id.unblocked.clone();
         for (&id, row) in rows {
             let needs = self.kind_needs.get(row.kind).copied().unwrap_or(0);
             let is_open = needs <= 1 && !self.paused_kinds.contains(row.kind);
