@@ -80,7 +80,7 @@ CREATE TYPE {schema}.held_kind AS (
 CREATE TYPE {schema}.claim_request AS (
   kinds   text[],
   room    int[],     -- the capacity: how many more of each kind the worker may take
-  floor   int,       -- 0 any priority, 1 normal or lower, 2 only low
+  floor   int,       -- the priority floor: 0 any priority, 1 normal or lower, 2 only low
   want    int,       -- free slots
   spare   int,       -- how much further to search, because the last claims came back short
   skip    bigint[],  -- jobs to leave alone
@@ -88,7 +88,7 @@ CREATE TYPE {schema}.claim_request AS (
 );
 
 -- The jobs that a claim takes before more urgent ones: those of the priority `floor` or a lower one
--- that are older than `passed_at`. A floor of 0 or NULL favours none.
+-- that are older than `passed_at`. A priority floor of 0 or NULL favours none.
 CREATE TYPE {schema}.claim_favour AS (
   floor     int,
   passed_at timestamptz

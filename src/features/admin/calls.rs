@@ -44,18 +44,18 @@ pub(crate) async fn jobs(queue: &impl Runner, filter: JobFilter) -> Result<JobPa
     let (mut most, mut searches) = (usize::MAX, 0);
     // One job more than fits shows whether there is a next page.
     while let Some(find) = scan.find(rows(want.saturating_add(1).min(most)), content) {
-        let FoundJobs { jobs, unreadable, floor, lowest } = queue.run(find).await?;
+        let FoundJobs { jobs, unreadable, lower_bound, lowest } = queue.run(find).await?;
         let came = jobs.len() + unreadable.len();
         let surplus = lowest.filter(|_| came > want);
         page.jobs.extend(jobs.into_iter().filter(|job| Some(job.id.get()) != surplus));
         page.unreadable.extend(unreadable.into_iter().filter(|id| Some(*id) != surplus).map(JobId));
-        page.next = surplus.map(|id| id.saturating_add(1)).or(floor).map(Cursor::below);
+        page.next = surplus.map(|id| id.saturating_add(1)).or(lower_bound).map(Cursor::below);
         want = want.saturating_sub(came);
         searches += if came == 0 { EMPTY_SEARCH } else { 1 };
         // The server reads the content of all jobs that it is asked for, even if it returns fewer.
         most = if came == 0 { usize::MAX } else { came * 4 };
-        match floor {
-            Some(floor) if want > 0 && searches < MAX_SEARCHES => scan.below = floor,
+        match lower_bound {
+            Some(lower_bound) if want > 0 && searches < MAX_SEARCHES => scan.below = lower_bound,
             _ => break,
         }
     }

@@ -160,8 +160,8 @@ impl Eraser<'_> {
         // Where the lane's jobs are dense, a large search would read the same rows for each batch.
         let is_full = i32::try_from(found.jobs.len()).is_ok_and(|jobs| jobs >= self.batch);
         self.window = if is_full { self.batch.max(self.window / 2) } else { WINDOW.min(self.window.saturating_mul(2)) };
-        self.done.position.has_read(found.floor.unwrap_or_default(), found.ids);
-        match found.floor {
+        self.done.position.has_read(found.lower_bound.unwrap_or_default(), found.ids);
+        match found.lower_bound {
             Some(_) => {}
             None if deletes => self.end_round(),
             None => self.done.position.enter(Stage::Wait),

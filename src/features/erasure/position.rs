@@ -61,9 +61,9 @@ impl Position {
         from..self.below.unwrap_or(i64::MAX)
     }
 
-    /// Notes that all jobs from `floor` on were read, while the tables had these IDs.
-    pub(super) fn has_read(&mut self, floor: i64, ids: Option<(i64, i64)>) {
-        self.below = Some(floor);
+    /// Notes that all jobs from `lower_bound` on were read, while the tables had these IDs.
+    pub(super) fn has_read(&mut self, lower_bound: i64, ids: Option<(i64, i64)>) {
+        self.below = Some(lower_bound);
         if self.stage == Stage::Delete {
             self.ids = self.ids.or(ids);
         }

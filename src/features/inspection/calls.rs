@@ -48,8 +48,8 @@ pub(super) async fn search(queue: &impl Runner, search: Search) -> Result<Search
     Ok(SearchPage {
         exact,
         jobs: found.jobs,
-        searched_to: found.floor.map(JobId),
-        next: found.floor.map(Cursor::below),
+        searched_to: found.lower_bound.map(JobId),
+        next: found.lower_bound.map(Cursor::below),
     })
 }
 

@@ -1,7 +1,7 @@
 -- The end of a list. It reads the jobs of `page`, and says from which id on the next list goes on.
 --   asked: most int, content bool, preview bool, max_bytes bigint
 --   page: id, part (1: live)
---   floor: id, below which nothing was read
+--   lower_bound: id, below which nothing was read
 -- Rows: the jobs, highest id first, with the columns of the view jobs, pending_state, error, preview, and
 --   floor bigint   jobs below this id were not read, or did not fit into the answer (NULL: there are none). Without a job, one row
 --                  has only this.
@@ -26,7 +26,7 @@ found AS (
 SELECT j.*, coalesce(
   (SELECT max(s.id) + 1 FROM sized s WHERE NOT s.has_room),
   (SELECT min(p.id) FROM page p HAVING count(*) >= (SELECT a.most FROM asked a)), f.id) AS floor
-FROM floor f
+FROM lower_bound f
 LEFT JOIN sized s ON s.has_room
 LEFT JOIN job j ON j.id = s.id
 ORDER BY j.id DESC

@@ -13,7 +13,7 @@
 
 use std::time::{Duration, Instant};
 
-use super::priority_quotas::{Floor, PriorityQuotas};
+use super::priority_quotas::{PriorityFloor, PriorityQuotas};
 use super::readiness::State;
 use super::{Claimer, Scope, lanes};
 use crate::job::claimed::ClaimedJob;
@@ -83,8 +83,8 @@ impl FetchingAhead {
         self.growth_on_work + self.growth_on_second
     }
 
-    pub(super) fn floor(&self, portion: usize) -> Floor {
-        self.priorities.floor_of_portion(portion)
+    pub(super) fn priority_floor(&self, portion: usize) -> PriorityFloor {
+        self.priorities.priority_floor_of_portion(portion)
     }
 }
 
@@ -117,7 +117,7 @@ impl Claimer {
         let Some(portion) = self.portion(cx).filter(|_| !self.ahead.was_refused) else { return 0 };
         // A full window leaves no room for the job of a probe, so its jobs have to go first.
         let has_capacity = cx.runs.waiting_for_slots() < cx.runs.free_slots() + cx.rules.config.fetch_ahead;
-        usize::from(has_capacity && self.permitted_kinds(cx, self.ahead.floor(portion)).is_none())
+        usize::from(has_capacity && self.permitted_kinds(cx, self.ahead.priority_floor(portion)).is_none())
     }
 
     pub(in crate::worker) fn second_may_fetch_ahead(&self, cx: &WorkerContext) -> bool {
@@ -129,17 +129,22 @@ impl Claimer {
 
     /// The second connection would be idle during each probe. So it goes on, unless it might overtake another kind.
     pub(super) fn permitted_on_second(&self, cx: &WorkerContext) -> Option<Vec<usize>> {
-        self.permitted_for(cx, Floor::None, GRANT + TIME_FOR_PROBE)
+        self.permitted_for(cx, PriorityFloor::None, GRANT + TIME_FOR_PROBE)
     }
 
     /// The kinds that a claim with this floor may fetch ahead. `None` if a probe has to come first.
-    pub(super) fn permitted_kinds(&self, cx: &WorkerContext, floor: Floor) -> Option<Vec<usize>> {
-        self.permitted_for(cx, floor, GRANT)
+    pub(super) fn permitted_kinds(&self, cx: &WorkerContext, priority_floor: PriorityFloor) -> Option<Vec<usize>> {
+        self.permitted_for(cx, priority_floor, GRANT)
     }
 
     /// `lasts` is the lifetime of the permit while no other kind has jobs.
-    fn permitted_for(&self, cx: &WorkerContext, floor: Floor, mut lasts: Duration) -> Option<Vec<usize>> {
-        let grant = self.ahead.grants.get(floor.index())?.as_ref()?;
+    fn permitted_for(
+        &self,
+        cx: &WorkerContext,
+        priority_floor: PriorityFloor,
+        mut lasts: Duration,
+    ) -> Option<Vec<usize>> {
+        let grant = self.ahead.grants.get(priority_floor.index())?.as_ref()?;
         let mut permitted = Vec::new();
         for kind in 0..cx.rules.kinds.len() {
             let has_known_ids = matches!(self.readiness.state(kind, cx.now), State::KnownIds { .. });
@@ -167,25 +172,31 @@ impl Claimer {
             return;
         }
         if scope.purpose != Purpose::FreeSlots && !scope.is_drawn {
-            self.count_portion(cx, scope.floor, scope.want, reply.size());
+            self.count_portion(cx, scope.priority_floor, scope.want, reply.size());
         }
-        if scope.floor.is_none() {
+        if scope.priority_floor.is_none() {
             self.ahead.has_backlog = leaves_jobs;
         }
         if scope.purpose == Purpose::Probe {
             let grant = self.grant_of(cx, scope, reply);
             self.ahead.was_refused = grant.is_none();
-            if let Some(of_floor) = self.ahead.grants.get_mut(scope.floor.index()) {
-                *of_floor = grant;
+            if let Some(entry) = self.ahead.grants.get_mut(scope.priority_floor.index()) {
+                *entry = grant;
             }
         }
     }
 
-    pub(super) fn count_portion(&mut self, cx: &WorkerContext, floor: Floor, asked: usize, got: usize) {
+    pub(super) fn count_portion(
+        &mut self,
+        cx: &WorkerContext,
+        priority_floor: PriorityFloor,
+        asked: usize,
+        got: usize,
+    ) {
         let portion = whole_portion(cx, cx.runs.window_size(cx.now));
         // A priority that has no more jobs needs no more turns, however small its claim was.
         let paid = if got < asked { asked.max(portion) } else { asked };
-        self.ahead.priorities.portion_claimed(floor, paid, got, portion);
+        self.ahead.priorities.portion_claimed(priority_floor, paid, got, portion);
     }
 
     fn grant_of(&self, cx: &WorkerContext, scope: &Scope, reply: &ClaimReply) -> Option<Grant> {

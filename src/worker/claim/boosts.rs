@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::time::SystemTime;
 
-use super::priority_quotas::Floor;
+use super::priority_quotas::PriorityFloor;
 use crate::worker::capacity::{Capacity, Class};
 use crate::worker::context::WorkerContext;
 use crate::worker::queries::claim::{Claim, Favour};
@@ -53,19 +53,19 @@ impl Boosts {
 
     /// For a claim through lanes. It takes other jobs, too, so the draw stays until a job starts.
     pub(super) fn in_lanes(&self, class: Class) -> Option<Favour> {
-        Some(Favour { floor: self.draw(class)?.code(), passed_at: self.last_start? })
+        Some(Favour { priority_floor: self.draw(class)?.code(), passed_at: self.last_start? })
     }
 
     /// For a plain claim. A floor costs a second claim, so there is only one if a kind may have lacked slots.
-    pub(super) fn floor(&mut self, capacity: &Capacity<'_>) -> Option<Floor> {
+    pub(super) fn priority_floor(&mut self, capacity: &Capacity<'_>) -> Option<PriorityFloor> {
         let freed = capacity.kinds.iter().filter(|kind| self.were_full.remove(&kind.index));
         let held_back = freed.filter(|kind| kind.rule.cap.is_some() || capacity.class == Class::Reserved).count();
         self.draw(capacity.class).filter(|_| held_back > 0).inspect(|_| self.advance())
     }
 
     /// A partial claim shows that slots stay free, unless a floor has kept jobs out of it.
-    pub(super) fn slots_claimed(&mut self, floor: Floor, is_full: bool) {
-        self.slots_stay_free = !is_full && (self.slots_stay_free || floor.is_none());
+    pub(super) fn slots_claimed(&mut self, priority_floor: PriorityFloor, is_full: bool) {
+        self.slots_stay_free = !is_full && (self.slots_stay_free || priority_floor.is_none());
         if !is_full {
             self.batches_begun = 0;
         }
@@ -85,7 +85,7 @@ impl Boosts {
         if cx.runs.open_batches().any(|(it, open)| it == kind && open.capacity <= reply.size()) {
             self.short_batches.remove(&kind);
         } else if reply.size() < sent.size()
-            && sent.floor == 0
+            && sent.priority_floor == 0
             && reply.lanes.as_ref().is_some_and(|it| !it.limited.is_empty())
         {
             self.short_batches.insert(kind);
@@ -105,9 +105,11 @@ impl Boosts {
         }
     }
 
-    fn draw(&self, class: Class) -> Option<Floor> {
+    fn draw(&self, class: Class) -> Option<PriorityFloor> {
         let has_capacity = self.slots_stay_free || class.batch().is_some_and(|kind| self.fills_batches(kind));
-        self.ratio.filter(|_| has_capacity || class == Class::Reserved).map(|ratio| Floor::of_start(self.draws, ratio))
+        self.ratio
+            .filter(|_| has_capacity || class == Class::Reserved)
+            .map(|ratio| PriorityFloor::of_start(self.draws, ratio))
     }
 
     fn advance(&mut self) {
@@ -123,12 +125,12 @@ mod tests {
     fn each_of_the_lanes_that_end_their_jobs_alternately_gets_the_promised_shares() {
         for lanes in 1..=32 {
             let mut boosts = Boosts::new(Some(4), 0);
-            boosts.slots_claimed(Floor::None, false);
+            boosts.slots_claimed(PriorityFloor::None, false);
             let all = std::iter::from_fn(|| boosts.draw(Class::FreeSlots).inspect(|_| boosts.advance()));
-            let draws: Vec<Floor> = all.step_by(lanes).take(1_600).collect();
-            for (floor, wanted) in [(Floor::Normal, 300), (Floor::Low, 100)] {
-                let found = draws.iter().filter(|it| **it == floor).count();
-                assert!(found.abs_diff(wanted) <= wanted / 3, "{lanes} lanes: {found} for {floor:?}");
+            let draws: Vec<PriorityFloor> = all.step_by(lanes).take(1_600).collect();
+            for (priority_floor, wanted) in [(PriorityFloor::Normal, 300), (PriorityFloor::Low, 100)] {
+                let found = draws.iter().filter(|it| **it == priority_floor).count();
+                assert!(found.abs_diff(wanted) <= wanted / 3, "{lanes} lanes: {found} for {priority_floor:?}");
             }
         }
     }
@@ -137,8 +139,8 @@ mod tests {
     fn nothing_is_drawn_under_strict_priority_or_while_slots_are_scarce() {
         for (ratio, is_full) in [(None, false), (Some(1), false), (Some(4), true)] {
             let mut boosts = Boosts::new(ratio, 0);
-            boosts.slots_claimed(Floor::None, is_full);
-            boosts.slots_claimed(Floor::Low, false);
+            boosts.slots_claimed(PriorityFloor::None, is_full);
+            boosts.slots_claimed(PriorityFloor::Low, false);
             assert_eq!(boosts.draw(Class::FreeSlots), None);
         }
     }

@@ -1,7 +1,7 @@
 //! Makes the statement for the next claim.
 
 use super::plan::{Occasion, Plan, plan};
-use super::priority_quotas::Floor;
+use super::priority_quotas::PriorityFloor;
 use super::scans::Starts;
 use super::{Claimer, Last, Scope, Searched};
 use crate::worker::capacity::{Capacity, Class};
@@ -60,16 +60,16 @@ impl Claimer {
             Plan::Fill(_) => false,
         };
         if let Some(portion) = self.portion(cx).filter(|_| is_for_any_slot) {
-            let floor = self.ahead.floor(portion);
-            if let Some(kinds) = self.permitted_kinds(cx, floor) {
-                let claim = self.fetch_ahead(cx, &kinds, floor, portion, settled);
+            let priority_floor = self.ahead.priority_floor(portion);
+            if let Some(kinds) = self.permitted_kinds(cx, priority_floor) {
+                let claim = self.fetch_ahead(cx, &kinds, priority_floor, portion, settled);
                 // Results whose rows are locked may fill the window. The slots must not wait for those.
                 if claim.is_some() || cx.runs.waiting_for_slots() > 0 {
                     return claim;
                 }
             }
             if let Plan::Search(slots, want) = &next {
-                return Some(self.probe(cx, slots, *want, floor));
+                return Some(self.probe(cx, slots, *want, priority_floor));
             }
         }
         match next {
@@ -94,18 +94,23 @@ impl Claimer {
         free.min(most.saturating_sub(cx.runs.held() + self.ahead.growth()))
     }
 
-    fn probe(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, want: usize, floor: Floor) -> Claim {
+    fn probe(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, want: usize, priority_floor: PriorityFloor) -> Claim {
         let want = i32::try_from(want.min(self.size.get())).unwrap_or(i32::MAX);
         let suspect = !cx.runs.have_suspect();
-        self.batch_floor = floor;
-        self.search(cx, Claim { want, suspect, purpose: Purpose::Probe, ..self.statement(cx, slots) }, slots, floor)
+        self.batch_priority_floor = priority_floor;
+        self.search(
+            cx,
+            Claim { want, suspect, purpose: Purpose::Probe, ..self.statement(cx, slots) },
+            slots,
+            priority_floor,
+        )
     }
 
     fn fetch_ahead(
         &mut self,
         cx: &WorkerContext,
         kinds: &[usize],
-        floor: Floor,
+        priority_floor: PriorityFloor,
         portion: usize,
         settled: usize,
     ) -> Option<Claim> {
@@ -116,7 +121,7 @@ impl Claimer {
         }
         let window = Capacity::of_window(cx, kinds, free.min(self.largest_portion(cx)));
         let claim = Claim { purpose: Purpose::Ahead, ..self.statement(cx, &window) };
-        (claim.want > 0).then(|| self.search(cx, claim, &window, floor))
+        (claim.want > 0).then(|| self.search(cx, claim, &window, priority_floor))
     }
 
     fn fetch_ahead_on_second(&mut self, cx: &WorkerContext, settled: usize) -> Option<Claim> {
@@ -151,21 +156,32 @@ impl Claimer {
         let want = i32::try_from(want.min(self.size.get())).unwrap_or(i32::MAX);
         let mut claim = Claim { want, suspect: !cx.runs.have_suspect(), ..self.statement(cx, slots) };
         if slots.class == Class::Reserved {
-            return self.search(cx, claim, slots, Floor::None);
+            return self.search(cx, claim, slots, PriorityFloor::None);
         }
         let quota = self.priorities.quota(claim.want.unsigned_abs(), matches!(self.last, Last::Full));
         claim.want = claim.want.min(i32::try_from(quota.slots).unwrap_or(i32::MAX));
-        self.batch_floor = quota.floor;
-        self.search(cx, claim, slots, quota.floor)
+        self.batch_priority_floor = quota.priority_floor;
+        self.search(cx, claim, slots, quota.priority_floor)
     }
 
     /// The turns of priorities count slots, so they don't count these jobs.
     fn fill_batch(&mut self, cx: &WorkerContext, capacity: &Capacity<'_>) -> Claim {
         let is_drawn = capacity.indexes().any(|kind| self.boosts.fills_batches(kind));
-        self.search(cx, self.statement(cx, capacity), capacity, if is_drawn { Floor::None } else { self.batch_floor })
+        self.search(
+            cx,
+            self.statement(cx, capacity),
+            capacity,
+            if is_drawn { PriorityFloor::None } else { self.batch_priority_floor },
+        )
     }
 
-    fn search(&mut self, cx: &WorkerContext, mut claim: Claim, capacity: &Capacity<'_>, floor: Floor) -> Claim {
+    fn search(
+        &mut self,
+        cx: &WorkerContext,
+        mut claim: Claim,
+        capacity: &Capacity<'_>,
+        priority_floor: PriorityFloor,
+    ) -> Claim {
         let mut scope = self.scope(&claim, capacity);
         self.stream.searches();
         for open in &capacity.kinds {
@@ -180,16 +196,16 @@ impl Claimer {
             self.contention.apply(&mut claim);
         }
         let drawn = match &mut claim.round {
-            _ if !floor.is_none() => None,
+            _ if !priority_floor.is_none() => None,
             Some(round) => {
                 round.favour = self.boosts.in_lanes(capacity.class);
-                round.favour.and(Some(Floor::None))
+                round.favour.and(Some(PriorityFloor::None))
             }
-            None => self.boosts.floor(capacity),
+            None => self.boosts.priority_floor(capacity),
         };
-        scope.floor = drawn.unwrap_or(floor);
+        scope.priority_floor = drawn.unwrap_or(priority_floor);
         scope.is_drawn = drawn.is_some();
-        claim.floor = scope.floor.code();
+        claim.priority_floor = scope.priority_floor.code();
         claim.past_locked |= self.contention.needs_locking_read(cx, &claim);
         self.in_flight = Some(scope);
         claim
@@ -233,7 +249,7 @@ impl Claimer {
             class: capacity.class,
             purpose: claim.purpose,
             kinds: Vec::new(),
-            floor: Floor::None,
+            priority_floor: PriorityFloor::None,
             is_drawn: false,
             yielded,
         }

@@ -52,8 +52,9 @@ impl Contention {
     pub(super) fn needs_locking_read(&mut self, cx: &WorkerContext, claim: &Claim) -> bool {
         let lacks_spare_rows =
             claim.capacities.iter().any(|capacity| *capacity < claim.want.saturating_add(claim.spare));
-        let may_miss = claim.round.is_none() && (claim.floor > 0 || claim.passes_busy && lacks_spare_rows);
-        let pause = usize::try_from(claim.floor).ok().and_then(|floor| self.pauses.get_mut(floor));
+        let may_miss = claim.round.is_none() && (claim.priority_floor > 0 || claim.passes_busy && lacks_spare_rows);
+        let pause =
+            usize::try_from(claim.priority_floor).ok().and_then(|priority_floor| self.pauses.get_mut(priority_floor));
         let Some(pause) = pause.filter(|pause| may_miss && !pause.is_running(cx.now)) else { return false };
         let locks = u32::try_from(claim.kinds.len().saturating_mul(claim.size())).unwrap_or(u32::MAX);
         pause.set(cx.after(PAUSE_PER_LOCK.saturating_mul(locks).min(RETRY_LOCKED)));
@@ -72,7 +73,7 @@ impl Contention {
             return Some(Duration::ZERO);
         }
         self.misses = 0;
-        self.has_backlog &= sent.floor > 0;
+        self.has_backlog &= sent.priority_floor > 0;
         if sent.passes_busy { Some(Duration::ZERO) } else { sent.past_locked.then_some(RETRY_LOCKED) }
     }
 }

@@ -45,7 +45,7 @@ use leftovers::Leftovers;
 use limits::KindLimits;
 use lingering::Lingering;
 use poll::Poll;
-use priority_quotas::{Floor, PriorityQuotas};
+use priority_quotas::{PriorityFloor, PriorityQuotas};
 use readiness::Readiness;
 use scans::{Reach, Scans};
 use sharing::Sharing;
@@ -77,7 +77,7 @@ pub(super) struct Claimer {
     in_flight: Option<Scope>,
     last: Last,
     /// The floor of the search that has begun the open batches. So a batch in the turn of a low priority is filled with it.
-    batch_floor: Floor,
+    batch_priority_floor: PriorityFloor,
     /// Kinds whose limits are not stored yet. They are not claimed.
     undeclared: BTreeSet<usize>,
     /// The kinds with cooldowns that the server does not know yet. They are not claimed.
@@ -102,7 +102,7 @@ struct Scope {
     purpose: Purpose,
     /// Empty for a claim by ID.
     kinds: Vec<Searched>,
-    floor: Floor,
+    priority_floor: PriorityFloor,
     /// `Boosts` has chosen its priorities, so `PriorityTurns` does not count its jobs.
     is_drawn: bool,
     /// It left out jobs that yield.
@@ -157,7 +157,7 @@ impl Claimer {
             rescan: Timer::default(),
             in_flight: None,
             last: Last::Partial,
-            batch_floor: Floor::None,
+            batch_priority_floor: PriorityFloor::None,
             undeclared: undeclared.map(|(kind, _)| kind).collect(),
             cooling: BTreeSet::new(),
             size: BatchSize::of_jobs(rules.config.concurrency.max(batches).max(portion)),

@@ -4,7 +4,7 @@ use crate::job::backoff::mix;
 
 /// The most urgent priority that a claim takes. In SQL this is `priority >= floor`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Floor {
+pub(crate) enum PriorityFloor {
     /// Any priority.
     None,
     /// Normal and Low.
@@ -13,7 +13,7 @@ pub(crate) enum Floor {
     Low,
 }
 
-impl Floor {
+impl PriorityFloor {
     /// The floor as the statement's parameter.
     pub(crate) fn code(self) -> i32 {
         match self {
@@ -49,7 +49,7 @@ impl Floor {
 /// The limits of the next claim.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Quota {
-    pub(crate) floor: Floor,
+    pub(crate) priority_floor: PriorityFloor,
     pub(crate) slots: u32,
 }
 
@@ -112,25 +112,28 @@ impl PriorityQuotas {
     pub(crate) fn quota(&mut self, free: u32, previous_claim_was_full: bool) -> Quota {
         let ahead = self.ahead(free);
         let quota = if free == 0 || !previous_claim_was_full {
-            Quota { floor: Floor::None, slots: free.saturating_sub(ahead.low + ahead.normal).max(free.min(1)) }
+            Quota {
+                priority_floor: PriorityFloor::None,
+                slots: free.saturating_sub(ahead.low + ahead.normal).max(free.min(1)),
+            }
         } else if ahead.low > 0 {
-            Quota { floor: Floor::Low, slots: ahead.low.min(free) }
+            Quota { priority_floor: PriorityFloor::Low, slots: ahead.low.min(free) }
         } else if ahead.normal > 0 {
-            Quota { floor: Floor::Normal, slots: ahead.normal.min(free) }
+            Quota { priority_floor: PriorityFloor::Normal, slots: ahead.normal.min(free) }
         } else {
-            Quota { floor: self.floor(self.weight(free).into()), slots: free }
+            Quota { priority_floor: self.priority_floor(self.weight(free).into()), slots: free }
         };
         self.asked = quota.slots;
         quota
     }
 
-    fn floor(&self, free: i64) -> Floor {
+    fn priority_floor(&self, free: i64) -> PriorityFloor {
         if self.low >= free {
-            Floor::Low
+            PriorityFloor::Low
         } else if self.normal >= free {
-            Floor::Normal
+            PriorityFloor::Normal
         } else {
-            Floor::None
+            PriorityFloor::None
         }
     }
 
@@ -150,16 +153,16 @@ impl PriorityQuotas {
     ///
     /// All its slots count as paid, also those that it could not fill. The priority had no more jobs, and another claim
     /// for it would find nothing.
-    pub(crate) fn claimed(&mut self, n: u32, floor_used: Floor) {
+    pub(crate) fn claimed(&mut self, n: u32, priority_floor_used: PriorityFloor) {
         let (asked, paid, mut nothing) = (self.asked, self.weight(self.asked), Ahead::default());
         let ahead = self.ahead.as_mut().unwrap_or(&mut nothing);
-        match floor_used {
-            Floor::None => {}
-            Floor::Normal => {
+        match priority_floor_used {
+            PriorityFloor::None => {}
+            PriorityFloor::Normal => {
                 self.normal -= i64::from(paid);
                 ahead.normal = ahead.normal.saturating_sub(asked);
             }
-            Floor::Low => {
+            PriorityFloor::Low => {
                 self.low -= i64::from(paid);
                 ahead.low = ahead.low.saturating_sub(asked);
             }
@@ -170,15 +173,15 @@ impl PriorityQuotas {
     }
 
     /// The floor of the next claim, for a worker that fetches ahead in portions of this size.
-    pub(super) fn floor_of_portion(&self, portion: usize) -> Floor {
-        self.floor(i64::try_from(portion).unwrap_or(i64::MAX))
+    pub(super) fn priority_floor_of_portion(&self, portion: usize) -> PriorityFloor {
+        self.priority_floor(i64::try_from(portion).unwrap_or(i64::MAX))
     }
 
     /// As [`claimed`](Self::claimed), for such a worker. Its claim may be much smaller than a portion.
-    pub(super) fn portion_claimed(&mut self, floor: Floor, paid: usize, got: usize, portion: usize) {
+    pub(super) fn portion_claimed(&mut self, priority_floor: PriorityFloor, paid: usize, got: usize, portion: usize) {
         let [paid, got, portion] = [paid, got, portion].map(|jobs| u32::try_from(jobs).unwrap_or(u32::MAX));
         (self.asked, self.widest) = (paid, portion);
-        self.claimed(got, floor);
+        self.claimed(got, priority_floor);
     }
 
     /// Only one priority has jobs, so none is owed a turn.
@@ -196,8 +199,8 @@ impl PriorityQuotas {
         let (start, end) = (self.slot, self.slot.saturating_add(n.into()));
         let (low, normal) = if self.is_shuffled {
             self.slot = end;
-            let floor = if n > 0 { Floor::of_start(start, ratio) } else { Floor::None };
-            (u64::from(floor == Floor::Low), u64::from(floor == Floor::Normal))
+            let priority_floor = if n > 0 { PriorityFloor::of_start(start, ratio) } else { PriorityFloor::None };
+            (u64::from(priority_floor == PriorityFloor::Low), u64::from(priority_floor == PriorityFloor::Normal))
         } else {
             self.slot = end % (ratio * ratio);
             let low = end / (ratio * ratio);
@@ -221,11 +224,11 @@ mod tests {
     fn saturated(quotas: &mut PriorityQuotas, free: u32, total: u32, present: &[i32]) -> Vec<i32> {
         let (mut claimed, mut full, mut left) = (Vec::new(), true, free);
         while claimed.len() < total as usize {
-            let Quota { floor, slots } = quotas.quota(left, full);
-            let best = present.iter().copied().find(|tier| *tier >= floor.code());
+            let Quota { priority_floor, slots } = quotas.quota(left, full);
+            let best = present.iter().copied().find(|tier| *tier >= priority_floor.code());
             full = best.is_some();
             let got = if full { slots } else { 0 };
-            quotas.claimed(got, floor);
+            quotas.claimed(got, priority_floor);
             left = if got == left { free } else { left - got };
             claimed.extend(best.into_iter().flat_map(|tier| std::iter::repeat_n(tier, slots as usize)));
         }
@@ -283,12 +286,12 @@ mod tests {
         let mut quotas = PriorityQuotas::new(Some(4), 0);
         let slots = |quotas: &mut PriorityQuotas, free, full| {
             let quota = quotas.quota(free, full);
-            quotas.claimed(quota.slots, quota.floor);
-            (quota.floor, quota.slots)
+            quotas.claimed(quota.slots, quota.priority_floor);
+            (quota.priority_floor, quota.slots)
         };
-        assert_eq!(slots(&mut quotas, 16, false), (Floor::None, 12));
-        assert_eq!(slots(&mut quotas, 4, true), (Floor::Low, 1));
-        assert_eq!(slots(&mut quotas, 3, true), (Floor::Normal, 3));
+        assert_eq!(slots(&mut quotas, 16, false), (PriorityFloor::None, 12));
+        assert_eq!(slots(&mut quotas, 4, true), (PriorityFloor::Low, 1));
+        assert_eq!(slots(&mut quotas, 3, true), (PriorityFloor::Normal, 3));
         for _ in 0..100 {
             assert_eq!(slots(&mut quotas, 16, true).1, 16);
         }
@@ -308,9 +311,9 @@ mod tests {
     #[test]
     fn a_slot_that_owes_to_low_does_not_owe_to_normal() {
         let mut quotas = PriorityQuotas::new(Some(4), 0);
-        quotas.claimed(16, Floor::None);
+        quotas.claimed(16, PriorityFloor::None);
         assert_eq!((quotas.low, quotas.normal), (1, 3));
-        quotas.claimed(17, Floor::None);
+        quotas.claimed(17, PriorityFloor::None);
         assert_eq!((quotas.low, quotas.normal), (2, 7 - 1));
     }
 
@@ -318,9 +321,9 @@ mod tests {
     fn what_is_owed_does_not_depend_on_how_claims_are_cut() {
         let mut once = PriorityQuotas::new(Some(4), 9);
         let mut singly = PriorityQuotas::new(Some(4), 9);
-        once.claimed(64, Floor::None);
+        once.claimed(64, PriorityFloor::None);
         singly.widest = 64;
-        (0..64).for_each(|_| singly.claimed(1, Floor::None));
+        (0..64).for_each(|_| singly.claimed(1, PriorityFloor::None));
         assert_eq!((once.low, once.normal, once.slot), (singly.low, singly.normal, singly.slot));
     }
 
@@ -329,12 +332,12 @@ mod tests {
         let mut quotas = PriorityQuotas::new(Some(4), 0);
         let mut floored = 0;
         for _ in 0..160 {
-            let floor = quotas.quota(1, true).floor;
-            if !floor.is_none() {
-                quotas.claimed(0, floor);
+            let priority_floor = quotas.quota(1, true).priority_floor;
+            if !priority_floor.is_none() {
+                quotas.claimed(0, priority_floor);
                 floored += 1;
             }
-            quotas.claimed(1, Floor::None);
+            quotas.claimed(1, PriorityFloor::None);
         }
         assert!((35..=40).contains(&floored), "{floored} of 160");
         let only_high = saturated(&mut quotas, 5, 100, &[0]);
@@ -344,33 +347,33 @@ mod tests {
     #[test]
     fn a_claim_that_failed_pays_nothing() {
         let mut quotas = PriorityQuotas::new(Some(2), 0);
-        quotas.claimed(4, Floor::None);
-        assert_eq!(quotas.quota(1, true).floor, Floor::Low);
-        assert_eq!(quotas.quota(1, true).floor, Floor::Low);
-        quotas.claimed(1, Floor::Low);
-        assert_eq!(quotas.quota(1, true).floor, Floor::Normal);
+        quotas.claimed(4, PriorityFloor::None);
+        assert_eq!(quotas.quota(1, true).priority_floor, PriorityFloor::Low);
+        assert_eq!(quotas.quota(1, true).priority_floor, PriorityFloor::Low);
+        quotas.claimed(1, PriorityFloor::Low);
+        assert_eq!(quotas.quota(1, true).priority_floor, PriorityFloor::Normal);
     }
 
     #[test]
-    fn no_floor_is_used_after_a_partial_claim_or_without_a_free_slot() {
+    fn no_priority_floor_is_used_after_a_partial_claim_or_without_a_free_slot() {
         let mut quotas = PriorityQuotas::new(Some(2), 0);
-        quotas.claimed(8, Floor::None);
-        assert_eq!(quotas.quota(1, false).floor, Floor::None);
-        assert_eq!(quotas.quota(0, true), Quota { floor: Floor::None, slots: 0 });
+        quotas.claimed(8, PriorityFloor::None);
+        assert_eq!(quotas.quota(1, false).priority_floor, PriorityFloor::None);
+        assert_eq!(quotas.quota(0, true), Quota { priority_floor: PriorityFloor::None, slots: 0 });
     }
 
     #[test]
     fn debts_that_cannot_be_paid_stay_small() {
         let mut quotas = PriorityQuotas::new(Some(2), 0);
         for _ in 0..100_000 {
-            assert_eq!(quotas.quota(8, false).floor, Floor::None);
-            quotas.claimed(3, Floor::None);
+            assert_eq!(quotas.quota(8, false).priority_floor, PriorityFloor::None);
+            quotas.claimed(3, PriorityFloor::None);
         }
         assert!(quotas.low <= 6 && quotas.normal <= 6, "{quotas:?}");
     }
 
     #[test]
-    fn strict_priority_never_uses_a_floor() {
+    fn strict_priority_never_uses_a_priority_floor() {
         for ratio in [None, Some(0), Some(1)] {
             let mut quotas = PriorityQuotas::new(ratio, 3);
             let claimed = saturated(&mut quotas, 1, 500, &[0, 1, 2]);
@@ -382,7 +385,7 @@ mod tests {
     fn the_largest_ratio_and_claim_do_not_overflow() {
         let mut quotas = PriorityQuotas::new(Some(u32::MAX), u64::MAX);
         for _ in 0..4 {
-            quotas.claimed(u32::MAX, Floor::None);
+            quotas.claimed(u32::MAX, PriorityFloor::None);
         }
         assert!(quotas.low + quotas.normal <= 5);
     }

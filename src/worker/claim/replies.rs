@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use super::contention::RETRY_LOCKED;
-use super::priority_quotas::Floor;
+use super::priority_quotas::PriorityFloor;
 use super::readiness::State;
 use super::{Claimer, Last};
 use crate::connection::fault::Fault;
@@ -46,18 +46,18 @@ impl Claimer {
             Some(_) if sent.by_id.is_some() => self.claimed_by_id(cx, sent_at, &reply),
             Some(scope) => self.searched(cx, &scope, sent, &reply),
             None if sent.purpose == Purpose::Ahead => {
-                self.count_portion(cx, Floor::None, sent.size(), got);
+                self.count_portion(cx, PriorityFloor::None, sent.size(), got);
                 Vec::new()
             }
             None => {
-                self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), Floor::None);
+                self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), PriorityFloor::None);
                 if !is_full {
                     self.last = Last::Partial;
                 }
                 Vec::new()
             }
         };
-        let may_be_more = sent.floor > 0 || matches!(self.last, Last::Full);
+        let may_be_more = sent.priority_floor > 0 || matches!(self.last, Last::Full);
         if !fills {
             self.sharing.iter_mut().for_each(|sharing| sharing.claimed(is_full, may_be_more));
         }

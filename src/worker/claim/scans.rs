@@ -144,14 +144,14 @@ impl Scans {
         &mut self,
         kind: usize,
         reply: &ClaimReply,
-        floor: i32,
+        priority_floor: i32,
         jobs: &[&ClaimedJob],
         last: Option<&ClaimedJob>,
     ) {
         let Some(scan) = self.kinds.get_mut(kind) else { return };
         let queues =
             [Priority::High, Priority::Normal, Priority::Low].into_iter().zip(&mut scan.starts).zip(&mut scan.checked);
-        for ((priority, start), checked) in queues.skip(usize::try_from(floor).unwrap_or(0)) {
+        for ((priority, start), checked) in queues.skip(usize::try_from(priority_floor).unwrap_or(0)) {
             let first = jobs.iter().find(|job| job.priority == priority);
             *start = match last.map(|last| (last.priority.cmp(&priority), *first.unwrap_or(&last))) {
                 Some((Ordering::Less, _)) => break,

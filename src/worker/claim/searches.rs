@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use super::lanes::{SURVEY_LASTS, indexes};
 use super::limits::has_left_jobs;
-use super::priority_quotas::Floor;
+use super::priority_quotas::PriorityFloor;
 use super::readiness::State;
 use super::{Claimer, Last, Scope, Searched};
 use crate::job::claimed::ClaimedJob;
@@ -70,7 +70,7 @@ impl Claimer {
             }
             None => (reply.looked_for.map(seconds), self.contention.searched(sent, reply)),
         };
-        let is_narrow = !scope.floor.is_none() || scope.yielded;
+        let is_narrow = !scope.priority_floor.is_none() || scope.yielded;
         let end = SearchEnd {
             is_full: reply.size() >= scope.want,
             again_in: if is_narrow { Some(Duration::ZERO) } else { locked },
@@ -79,7 +79,7 @@ impl Claimer {
                 || sent.passes_busy
                 || sent.past_locked
                 || scope.class.batch().is_some(),
-            took: took.filter(|_| scope.floor.is_none()),
+            took: took.filter(|_| scope.priority_floor.is_none()),
             is_stream,
         };
         self.count_for_quotas(cx, scope, sent, reply);
@@ -88,8 +88,8 @@ impl Claimer {
             self.search_plain_kinds(cx);
         }
         if !end.is_full {
-            self.batch_floor = Floor::None;
-            if scope.floor.is_none() && scope.yielded {
+            self.batch_priority_floor = PriorityFloor::None;
+            if scope.priority_floor.is_none() && scope.yielded {
                 self.yielding.0.clear();
             }
         }
@@ -178,7 +178,7 @@ impl Claimer {
             if reply.saw_more() && !end.is_full {
                 self.scans.lower(kind, reply.oldest);
             } else {
-                self.scans.advance(kind, reply, scope.floor.code(), &jobs, last);
+                self.scans.advance(kind, reply, scope.priority_floor.code(), &jobs, last);
             }
             if rest.is_cut || reply.saw_more() {
                 self.scans.owe(kind);
@@ -263,10 +263,10 @@ impl Claimer {
         if is_full && rules.any(|rule| rule.batch.is_some()) {
             self.boosts.batch_begun(cx.rules.config.concurrency);
         } else {
-            self.boosts.slots_claimed(scope.floor, is_full);
+            self.boosts.slots_claimed(scope.priority_floor, is_full);
         }
         if !scope.is_drawn && scope.purpose == Purpose::FreeSlots {
-            self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), scope.floor);
+            self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), scope.priority_floor);
         }
         // Jobs were left waiting, so less urgent ones need their turns.
         let others_wait = is_full || got > 0 && reply.lanes.as_ref().is_some_and(|seen| seen.more);

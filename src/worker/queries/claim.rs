@@ -92,7 +92,7 @@ pub(crate) struct Claim {
     /// Names that share the capacity of the name before them. A plain search can't count them together.
     pub(crate) sharers: Vec<&'static str>,
     /// The code of the most urgent priority to take; 0 takes all.
-    pub(crate) floor: i32,
+    pub(crate) priority_floor: i32,
     pub(crate) want: i32,
     /// How many more rows to read than `want`.
     pub(crate) spare: i32,
@@ -166,7 +166,7 @@ impl Round {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Favour {
     /// The code of their most urgent priority; 0 favours none.
-    pub(crate) floor: i32,
+    pub(crate) priority_floor: i32,
     /// They are older than this.
     pub(crate) passed_at: SystemTime,
 }
@@ -246,7 +246,7 @@ impl Claim {
             return params;
         }
         params.extend([
-            param(self.floor),
+            param(self.priority_floor),
             param(self.want),
             param(spare),
             param(look_back(self.look_back)),
@@ -257,7 +257,7 @@ impl Claim {
             params.extend([
                 param(round.cursor.as_deref()),
                 param(round.survey_lasts.as_secs_f64()),
-                param(round.favour.map(|it| it.floor)),
+                param(round.favour.map(|it| it.priority_floor)),
                 param(round.favour.map(|it| Stamp::from(it.passed_at))),
                 param(round.lingers_as_json()),
                 param(self.purpose == Purpose::Ahead),

@@ -8,7 +8,7 @@ const IN_LANES: Text = sql!("next_ready_in_lanes");
 #[derive(Clone, Debug)]
 pub(crate) struct NextReady {
     pub(crate) kinds: Vec<String>,
-    pub(crate) floor: i32,
+    pub(crate) priority_floor: i32,
     pub(crate) skip: Vec<i64>,
     pub(crate) suspect: bool,
     /// A claim through lanes would take it.
@@ -19,7 +19,13 @@ impl NextReady {
     pub(crate) fn of(claim: &Claim) -> Self {
         let open = claim.kinds.iter().zip(&claim.capacities).filter(|(_, capacity)| **capacity > 0);
         let (kinds, skip) = (open.map(|(kind, _)| (*kind).to_owned()).collect(), claim.skip.clone());
-        Self { kinds, floor: claim.floor, skip, suspect: claim.suspect, in_lanes: claim.round.is_some() }
+        Self {
+            kinds,
+            priority_floor: claim.priority_floor,
+            skip,
+            suspect: claim.suspect,
+            in_lanes: claim.round.is_some(),
+        }
     }
 }
 
@@ -35,7 +41,7 @@ impl Operation for NextReady {
     }
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(&self.kinds), param(self.floor), param(&self.skip), param(self.suspect)]
+        vec![param(&self.kinds), param(self.priority_floor), param(&self.skip), param(self.suspect)]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

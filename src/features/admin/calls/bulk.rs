@@ -152,7 +152,7 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
         self.scan.below = position.next;
         let Some(find) = self.scan.find(most, false) else { return Ok(Batch::default()) };
         let found = self.queue.run(find).await?;
-        let behind = found.floor.map(|next| BulkPosition { next, ..position });
+        let behind = found.lower_bound.map(|next| BulkPosition { next, ..position });
         Ok((found, behind))
     }
 

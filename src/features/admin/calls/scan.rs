@@ -69,8 +69,8 @@ impl Scan {
     pub(super) async fn next(&mut self, queue: &impl Runner, most: i32) -> Result<Option<FoundJobs>, Error> {
         let Some(find) = self.find(most, false) else { return Ok(None) };
         let found = queue.run(find).await?;
-        match found.floor {
-            Some(floor) => self.below = floor,
+        match found.lower_bound {
+            Some(lower_bound) => self.below = lower_bound,
             None => self.statuses.clear(),
         }
         Ok(Some(found))

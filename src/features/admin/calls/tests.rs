@@ -44,15 +44,15 @@ fn run<T>(
 fn table(count: i64, find: &Find) -> FoundJobs {
     let first = find.below.min(count + 1) - 1;
     let lowest = find.from.max(1);
-    let floor = (first - i64::from(find.look) + 1).max(lowest);
+    let lower_bound = (first - i64::from(find.look) + 1).max(lowest);
     let fits = |id: &i64| find.filter.kind.is_none() || id % 10 == 0;
-    let mut found = FoundJobs { floor: (floor > lowest).then_some(floor), ..FoundJobs::default() };
-    for id in (floor..=first).rev().filter(fits).take(usize::try_from(find.most).unwrap()) {
+    let mut found = FoundJobs { lower_bound: (lower_bound > lowest).then_some(lower_bound), ..FoundJobs::default() };
+    for id in (lower_bound..=first).rev().filter(fits).take(usize::try_from(find.most).unwrap()) {
         found.lowest = Some(id);
         if id % 7 == 0 { found.unreadable.push(id) } else { found.jobs.push(info(id)) }
     }
     if found.jobs.len() + found.unreadable.len() >= usize::try_from(find.most).unwrap() {
-        found.floor = found.lowest;
+        found.lower_bound = found.lowest;
     }
     found
 }
@@ -154,7 +154,10 @@ fn a_page_gives_up_after_a_while_and_says_where_it_stopped() {
         |inquiry| {
             looks += 1;
             let find = inquiry.get::<Find>().unwrap();
-            Ok(Reply::new::<Find>(FoundJobs { floor: Some(find.below - i64::from(find.look)), ..FoundJobs::default() }))
+            Ok(Reply::new::<Find>(FoundJobs {
+                lower_bound: Some(find.below - i64::from(find.look)),
+                ..FoundJobs::default()
+            }))
         },
     );
     let page = found.unwrap();
@@ -227,7 +230,10 @@ fn a_bulk_call_with_a_limit_ends_after_that_many_jobs_and_the_next_one_goes_on()
 #[test]
 fn a_bulk_call_with_a_limit_searches_only_for_a_moment() {
     let empty = |find: &Find| {
-        Ok(Reply::new::<Find>(FoundJobs { floor: Some(find.below - i64::from(find.look)), ..FoundJobs::default() }))
+        Ok(Reply::new::<Find>(FoundJobs {
+            lower_bound: Some(find.below - i64::from(find.look)),
+            ..FoundJobs::default()
+        }))
     };
     let (done, asked) = run(
         async |queue| cancel_all(queue, JobFilter::new().kind("none").limit(5)).await,

@@ -74,7 +74,7 @@ pub(crate) struct FoundJobs {
     /// The lowest id of all that fit, readable or not.
     pub(crate) lowest: Option<i64>,
     /// Jobs below this id were not read, or did not fit into the answer. `None` means that there are none.
-    pub(crate) floor: Option<i64>,
+    pub(crate) lower_bound: Option<i64>,
 }
 
 impl Operation for Find {
@@ -124,7 +124,7 @@ impl FoundJobs {
     pub(crate) fn read(rows: &[Row], fits: impl Fn(Option<&JobInfo>) -> bool) -> Result<Self, ReadError> {
         let mut found = Self::default();
         for row in rows {
-            found.floor = get(row, "floor")?;
+            found.lower_bound = get(row, "floor")?;
             let Some(id) = get::<Option<i64>>(row, "id")? else { continue };
             let job = job_info(row).and_then(|job| Ok(JobInfo { preview: get(row, "preview")?, ..job }));
             if !fits(job.as_ref().ok()) {

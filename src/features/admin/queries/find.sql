@@ -115,11 +115,12 @@ look AS MATERIALIZED (
       UNION ALL
       SELECT f.* FROM latest
       CROSS JOIN LATERAL (SELECT f.* FROM {schema}.finished f WHERE f.id = latest.id OFFSET 0) f) f) j),
-floor AS MATERIALIZED (
+lower_bound AS MATERIALIZED (
   SELECT max(p.lowest) AS id
   FROM (SELECT min(l.id) AS lowest FROM look l GROUP BY l.scan HAVING count(*) >= $9::int) p),
 page AS MATERIALIZED (
-  SELECT l.id, min(l.part) AS part FROM look l WHERE l.fits AND l.id >= coalesce((SELECT f.id FROM floor f), l.id)
+  SELECT l.id, min(l.part) AS part FROM look l
+  WHERE l.fits AND l.id >= coalesce((SELECT f.id FROM lower_bound f), l.id)
   GROUP BY l.id
   ORDER BY l.id DESC LIMIT $10::int),
 {listed}

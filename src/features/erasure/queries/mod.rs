@@ -39,7 +39,7 @@ pub(crate) struct FoundOfLane {
     /// Highest ID first.
     pub(crate) jobs: Vec<OfLane>,
     /// Jobs below this ID were not read. `None` means that there are none.
-    pub(crate) floor: Option<i64>,
+    pub(crate) lower_bound: Option<i64>,
     /// The lowest and the highest ID of all jobs.
     pub(crate) ids: Option<(i64, i64)>,
     /// The shared lanes of other jobs that end in the lane's name.
@@ -79,7 +79,7 @@ impl Operation for FindOfLane {
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         let mut found = FoundOfLane::default();
         for row in rows {
-            found.floor = get(row, "floor")?;
+            found.lower_bound = get(row, "floor")?;
             found.ids = get::<Option<i64>>(row, "lowest")?.zip(get(row, "highest")?);
             found.namesakes = get(row, "namesakes")?;
             let Some(id) = get(row, "id")? else { continue };

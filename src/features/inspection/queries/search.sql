@@ -14,7 +14,7 @@ look AS MATERIALIZED (
   (SELECT f.id, 2, f.dedup_key, f.unique_key, f.lane, f.trace, f.payload FROM {schema}.finished f
    WHERE f.id < $3::bigint ORDER BY f.id DESC LIMIT $4::int)
   ORDER BY id DESC LIMIT $4::int),
-floor AS MATERIALIZED (
+lower_bound AS MATERIALIZED (
   SELECT coalesce(
     (SELECT s.id FROM (
        SELECT l.id, sum(octet_length(coalesce(l.payload, (SELECT p.body FROM {schema}.payload p WHERE p.job_id = l.id))::text))
@@ -24,7 +24,7 @@ floor AS MATERIALIZED (
     (SELECT min(l.id) FROM look l HAVING count(*) >= $4::int)) AS id),
 page AS MATERIALIZED (
   SELECT l.id, min(l.part) AS part FROM look l
-  WHERE CASE WHEN l.id < (SELECT f.id FROM floor f) THEN false
+  WHERE CASE WHEN l.id < (SELECT f.id FROM lower_bound f) THEN false
     WHEN l.dedup_key ~ $1::text OR l.unique_key ~ $1::text OR l.lane ~ $1::text THEN true
     WHEN $7::bool AND l.trace COLLATE "C" ~ $1::text THEN true
     WHEN $2::bool THEN coalesce(l.payload, (SELECT p.body FROM {schema}.payload p WHERE p.job_id = l.id))::text COLLATE "C" ~ $1::text END

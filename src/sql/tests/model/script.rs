@@ -194,7 +194,7 @@ pub(super) struct Claim {
     pub(super) kinds: u8,
     pub(super) lease: u64,
     pub(super) capacities: [u8; 2],
-    pub(super) floor: u8,
+    pub(super) priority_floor: u8,
     pub(super) want: u8,
     pub(super) spare: u8,
     #[serde(default)]
@@ -363,7 +363,7 @@ impl Author {
             kinds: self.kinds(),
             lease: self.lease(),
             capacities: [self.dice.pick(&[0, 1, 2, 100]), self.dice.pick(&[1, 2, 100, 100])],
-            floor: self.dice.pick(&[0, 0, 0, 1, 2]),
+            priority_floor: self.dice.pick(&[0, 0, 0, 1, 2]),
             want: self.dice.pick(&[1, 2, 3, 8]),
             spare: self.dice.pick(&[0, 1, 4]),
             past: 0,

@@ -326,7 +326,7 @@ impl Stage<'_> {
             worker: worker(number),
             leases: kinds.iter().map(|_| seconds(it.lease)).collect(),
             capacities: kinds.iter().zip(it.capacities).map(|(_, capacity)| capacity.into()).collect(),
-            floor: it.floor.into(),
+            priority_floor: it.priority_floor.into(),
             want: it.want.into(),
             spare: it.spare.into(),
             past: it.past.into(),
@@ -345,7 +345,7 @@ impl Stage<'_> {
         };
         let ids = self.model.live.keys().copied().filter(|id| id % 3 > 0).collect();
         let by_id = ById { ids, unblocked: claim.kinds.clone(), ..ById::default() };
-        if it.want >= 3 && !it.passes_busy && it.floor == 0 {
+        if it.want >= 3 && !it.passes_busy && it.priority_floor == 0 {
             return Claim { by_id: Some(by_id), purpose: Purpose::FreeSlots, ..claim };
         }
         claim

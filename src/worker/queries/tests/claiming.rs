@@ -47,8 +47,8 @@ fn among_many_kinds_the_same_jobs_are_claimed_as_when_each_kind_is_looked_throug
     let skip: Vec<i64> = (1..150).step_by(4).collect();
     let variants: [fn(Claim) -> Claim; 4] = [
         |it| it,
-        |it| Claim { floor: 1, ..it },
-        |it| Claim { floor: 2, capacities: (1..=12).map(|nth| nth % 3 + 1).collect(), ..it },
+        |it| Claim { priority_floor: 1, ..it },
+        |it| Claim { priority_floor: 2, capacities: (1..=12).map(|nth| nth % 3 + 1).collect(), ..it },
         |it| Claim { capacities: vec![1; 12], ..it },
     ];
     for want in 1..9 {
@@ -80,8 +80,13 @@ fn a_worker_skips_kinds_that_need_more_than_it_knows() {
         "INSERT INTO {{schema}}.kind_state (kind, needs) VALUES ('a', {KNOWN_NEEDS}), ('b', {})",
         KNOWN_NEEDS + 1
     ));
-    let next =
-        |kind: &str| NextReady { kinds: vec![kind.into()], floor: 0, skip: Vec::new(), suspect: true, in_lanes: false };
+    let next = |kind: &str| NextReady {
+        kinds: vec![kind.into()],
+        priority_floor: 0,
+        skip: Vec::new(),
+        suspect: true,
+        in_lanes: false,
+    };
     assert!(db.ask(next("b")).is_empty());
     assert_eq!(ids(&db.claim(claim(ME))), [ours]);
     assert!(!db.claim(claim(ME)).saw_more(), "a worker would look for it again and again");
@@ -230,13 +235,13 @@ fn how_long_a_job_waited_is_told_by_the_servers_clock_however_odd_its_time() {
 }
 
 #[test]
-fn a_floor_keeps_more_urgent_jobs_out() {
+fn a_priority_floor_keeps_more_urgent_jobs_out() {
     let mut db = Db::new();
     let rows = [Priority::High, Priority::Normal, Priority::Low].map(|priority| NewJob { priority, ..job("a") });
     let all = db.enqueue(rows.to_vec());
-    assert_eq!(ids(&db.claim(Claim { floor: 2, ..claim(ME) })), [all[2]]);
-    assert_eq!(ids(&db.claim(Claim { floor: 1, ..claim(ME) })), [all[1]]);
-    assert_eq!(ids(&db.claim(Claim { floor: 0, ..claim(ME) })), [all[0]]);
+    assert_eq!(ids(&db.claim(Claim { priority_floor: 2, ..claim(ME) })), [all[2]]);
+    assert_eq!(ids(&db.claim(Claim { priority_floor: 1, ..claim(ME) })), [all[1]]);
+    assert_eq!(ids(&db.claim(Claim { priority_floor: 0, ..claim(ME) })), [all[0]]);
 }
 
 #[test]

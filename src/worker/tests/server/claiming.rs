@@ -131,14 +131,14 @@ impl Server {
         let is_seen = |&(id, row): &(&i64, &Row)| {
             row.state == State::Ready
                 && row.kind == kind
-                && i32::from(row.priority.code()) >= claim.floor
+                && i32::from(row.priority.code()) >= claim.priority_floor
                 && !claim.skip.contains(id)
                 && !self.needs_lanes(row)
                 && !is_behind(claim, kind, *id, row)
                 && !((claim.locks_at_once() || claim.passes_busy) && self.locked.contains(id))
                 && (claim.suspect || row.losses < 2)
         };
-        let queued = self.live.queued(kind, claim.floor).filter(is_seen).take(most);
+        let queued = self.live.queued(kind, claim.priority_floor).filter(is_seen).take(most);
         let rows = queued.chain(self.live.loose().filter(is_seen));
         let mut first: Vec<_> = rows.map(|(id, row)| (row.priority, row.created, *id)).collect();
         first.sort_unstable();
@@ -150,12 +150,13 @@ impl Server {
     pub(super) fn ready<'a>(
         &'a self,
         kind: &'a str,
-        floor: i32,
+        priority_floor: i32,
         skip: &'a [i64],
     ) -> impl Iterator<Item = (i64, &'a Row)> {
-        let fits =
-            move |row: &Row| row.state == State::Ready && row.kind == kind && i32::from(row.priority.code()) >= floor;
-        let rows = self.live.queued(kind, floor).chain(self.live.loose().filter(move |(_, row)| fits(row)));
+        let fits = move |row: &Row| {
+            row.state == State::Ready && row.kind == kind && i32::from(row.priority.code()) >= priority_floor
+        };
+        let rows = self.live.queued(kind, priority_floor).chain(self.live.loose().filter(move |(_, row)| fits(row)));
         let is_open = self.is_open(kind);
         rows.filter(move |(id, _)| is_open && !skip.contains(id)).map(|(id, row)| (*id, row))
     }
@@ -166,7 +167,7 @@ impl Server {
     }
 
     pub(super) fn next_ready(&self, search: &NextReady) -> Option<i64> {
-        let ready = search.kinds.iter().flat_map(|kind| self.ready(kind, search.floor, &search.skip));
+        let ready = search.kinds.iter().flat_map(|kind| self.ready(kind, search.priority_floor, &search.skip));
         let ready = ready.filter(|(_, row)| search.in_lanes || !self.needs_lanes(row));
         let free = ready.filter(|(id, row)| !self.locked.contains(id) && (search.suspect || row.losses < 2));
         free.map(|(id, row)| (row.priority, row.created, id)).min().map(|(_, _, id)| id)

@@ -159,7 +159,7 @@ impl Server {
             }
             let mut slots = want.min(usize::try_from(*capacity).unwrap()).min(self.kind_capacity(kind, &mut free_at));
             let mut tiers = [Priority::High, Priority::Normal, Priority::Low];
-            tiers.rotate_left(round.favour.map_or(0, |it| it.floor.try_into().unwrap()));
+            tiers.rotate_left(round.favour.map_or(0, |it| it.priority_floor.try_into().unwrap()));
             let mut by_priority =
                 if slots > 0 || self.has_limits(kind) { self.ready_in_lanes(claim, kind) } else { Default::default() };
             for priority in tiers {
@@ -190,7 +190,7 @@ impl Server {
         }
         let is_favoured = |priority: Priority, age| {
             round.favour.is_some_and(|it| {
-                (1..=priority.code().into()).contains(&it.floor) && std::time::UNIX_EPOCH + age < it.passed_at
+                (1..=priority.code().into()).contains(&it.priority_floor) && std::time::UNIX_EPOCH + age < it.passed_at
             })
         };
         found.sort_by_key(|(priority, age, _)| (!is_favoured(*priority, *age), *priority, *age));
@@ -198,7 +198,7 @@ impl Server {
             .kinds
             .iter()
             .filter(|kind| self.has_limits(kind))
-            .flat_map(|kind| self.behind_cursor(claim, kind, claim.floor).map(|(_, row)| row));
+            .flat_map(|kind| self.behind_cursor(claim, kind, claim.priority_floor).map(|(_, row)| row));
         let is_seen = |row: &Row| self.capacity(row.kind, row.lane.as_deref().unwrap_or_default(), &mut Vec::new()) > 0;
         let served =
             found.iter().any(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id])) || limited_jobs.any(is_seen);
@@ -268,10 +268,10 @@ impl Server {
         &'a self,
         claim: &'a Claim,
         kind: &'a str,
-        floor: i32,
+        priority_floor: i32,
     ) -> impl Iterator<Item = (i64, &'a Row)> {
         let bounds = job_bounds(claim, kind);
-        self.ready(kind, floor, &claim.skip).filter(move |(_, row)| {
+        self.ready(kind, priority_floor, &claim.skip).filter(move |(_, row)| {
             !is_laneless(row)
                 || bounds[usize::from(row.priority.code().unsigned_abs())] <= Some(std::time::UNIX_EPOCH + row.created)
         })
@@ -281,7 +281,7 @@ impl Server {
         let mut tiers: [BTreeMap<&str, Ready>; 3] = Default::default();
         let is_free = |id: &i64, row: &Row| !self.locked.contains(id) && (claim.suspect || row.losses < 2);
         let is_ordered = self.is_ordered(kind);
-        for (id, row) in self.behind_cursor(claim, kind, claim.floor).filter(|(id, row)| is_free(id, row)) {
+        for (id, row) in self.behind_cursor(claim, kind, claim.priority_floor).filter(|(id, row)| is_free(id, row)) {
             if is_ordered && !is_laneless(row) && !self.is_first_in_lane(id, row, &[]) {
                 continue;
             }

@@ -64,9 +64,9 @@ impl Live {
     }
 
     /// The queued rows of a kind from this priority on, in the order of claims. All of them are ready.
-    pub(super) fn queued<'a>(&'a self, kind: &'a str, floor: i32) -> impl Iterator<Item = (&'a i64, &'a Row)> {
+    pub(super) fn queued<'a>(&'a self, kind: &'a str, priority_floor: i32) -> impl Iterator<Item = (&'a i64, &'a Row)> {
         let queued: &BTreeSet<Key<'a>> = &self.queued;
-        let keys = queued.range((kind, floor, Duration::ZERO, i64::MIN)..);
+        let keys = queued.range((kind, priority_floor, Duration::ZERO, i64::MIN)..);
         keys.take_while(move |(of, ..)| *of == kind).map(|(.., id)| (id, &self.rows[id]))
     }
 

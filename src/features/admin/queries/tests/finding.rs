@@ -110,14 +110,14 @@ fn a_look_returns_no_more_than_a_slow_line_carries_and_says_where_to_go_on() {
     let mut ids = large_jobs(&mut db, 6);
     ids.reverse();
     let first = found(&mut db, find(JobFilter::new(), &JobStatus::ALL));
-    assert_eq!((numbers(&first), first.floor), (ids[..2].to_vec(), Some(ids[2] + 1)), "0.4 MB each");
+    assert_eq!((numbers(&first), first.lower_bound), (ids[..2].to_vec(), Some(ids[2] + 1)), "0.4 MB each");
     let next = found(&mut db, Find { below: ids[2] + 1, most: 2, ..find(JobFilter::new(), &JobStatus::ALL) });
-    assert_eq!((numbers(&next), next.floor), (ids[2..4].to_vec(), Some(ids[3])));
+    assert_eq!((numbers(&next), next.lower_bound), (ids[2..4].to_vec(), Some(ids[3])));
     let bare = found(&mut db, find(JobFilter::new().without_content(), &JobStatus::ALL));
-    assert_eq!((bare.jobs.len(), bare.floor), (6, None));
+    assert_eq!((bare.jobs.len(), bare.lower_bound), (6, None));
     db.run("UPDATE {schema}.payload SET body = to_json(body #>> '{}' || (body #>> '{}') || (body #>> '{}'))");
     let one = found(&mut db, find(JobFilter::new(), &JobStatus::ALL));
-    assert_eq!((numbers(&one), one.floor), (vec![ids[0]], Some(ids[1] + 1)), "the first comes in any case");
+    assert_eq!((numbers(&one), one.lower_bound), (vec![ids[0]], Some(ids[1] + 1)), "the first comes in any case");
 }
 
 #[test]
@@ -149,11 +149,15 @@ fn a_look_goes_no_deeper_than_it_says_and_tells_how_deep_it_went() {
     let ids = db.enqueue((0..40).map(|nth| job(if nth == 0 { "rare" } else { "a" })).collect());
     let rare = JobFilter::new().kind("rare");
     let shallow = found(&mut db, Find { look: 10, ..find(rare.clone(), &JobStatus::ALL) });
-    assert_eq!((numbers(&shallow), shallow.floor), (vec![], Some(ids[30])));
+    assert_eq!((numbers(&shallow), shallow.lower_bound), (vec![], Some(ids[30])));
     let next = found(&mut db, Find { look: 30, below: ids[30], ..find(rare.clone(), &JobStatus::ALL) });
-    assert_eq!((numbers(&next), next.floor), (vec![ids[0]], Some(ids[0])), "it cannot know that nothing is below");
+    assert_eq!(
+        (numbers(&next), next.lower_bound),
+        (vec![ids[0]], Some(ids[0])),
+        "it cannot know that nothing is below"
+    );
     let deep = found(&mut db, Find { look: 41, ..find(rare, &JobStatus::ALL) });
-    assert_eq!((numbers(&deep), deep.floor), (vec![ids[0]], None));
+    assert_eq!((numbers(&deep), deep.lower_bound), (vec![ids[0]], None));
 }
 
 #[test]
@@ -170,7 +174,7 @@ fn finished_jobs_are_found_by_a_part_of_their_error() {
     }
 }
 
-/// The two tables are looked at equally often, not equally far: what lies below the higher floor waits.
+/// The two tables are looked at equally often, not equally far: what lies below the higher of their lower bounds waits.
 #[test]
 fn a_window_that_ends_in_one_table_hides_nothing_of_the_other() {
     let mut db = Db::new();
@@ -182,9 +186,9 @@ fn a_window_that_ends_in_one_table_hides_nothing_of_the_other() {
     loop {
         let it = found(&mut db, Find { look: 3, most: 2, below, ..find(JobFilter::new(), &JobStatus::ALL) });
         seen.extend(numbers(&it));
-        below = match (it.jobs.len(), it.lowest, it.floor) {
+        below = match (it.jobs.len(), it.lowest, it.lower_bound) {
             (2, Some(lowest), _) => lowest,
-            (_, _, Some(floor)) => floor,
+            (_, _, Some(lower_bound)) => lower_bound,
             _ => break,
         };
     }
