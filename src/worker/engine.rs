@@ -11,7 +11,7 @@ use super::health::{Ping, SchemaCheck};
 use super::lease::{reconcile::Reconciler, renew::Renewer};
 use super::notice::{Admission, Directive, Notice};
 use super::notify::{Notifier, subscription::Subscription};
-use super::notify::{outbox::OutboxBeats, peers::Peers};
+use super::notify::{outbox::OutboxTimer, peers::Peers};
 use super::remaining::Remaining;
 use super::runs::{cancellations::Cancelling, stall::StallDetector, window_checks::WindowChecks};
 use super::status::HealthStatus;
@@ -74,7 +74,7 @@ impl Engine {
             Scheduled::new(WindowChecks::default()),
             Scheduled::new(Notifier::default()),
             Scheduled::new(Peers::default()),
-            Scheduled::new(OutboxBeats::default()),
+            Scheduled::new(OutboxTimer::default()),
             Scheduled::new(StallDetector::default()),
         ];
         others.extend(features(&cx));

@@ -42,10 +42,10 @@ pub(crate) enum Notice {
     Committed,
     Outbox(OutboxState),
     /// This worker's time slice has begun, so it empties the outbox.
-    Beat,
+    SliceBegan,
     /// A claim does that.
-    BeatTaken,
-    BeatFailed,
+    SliceUsed,
+    SliceFailed,
     /// Other workers should hear of this.
     Announce(Announcement),
 

@@ -13,10 +13,10 @@ use crate::sql::interest::fnv_1a;
 use crate::time::later;
 
 /// The slice for work that is always there: the outbox, and jobs behind a rate.
-pub(crate) const BEAT: Duration = Duration::from_millis(20);
+pub(crate) const TIME_SLICE: Duration = Duration::from_millis(20);
 
 /// The slice for work that another worker has probably done.
-pub(crate) const SLOW_BEAT: Duration = Duration::from_millis(100);
+pub(crate) const LONG_TIME_SLICE: Duration = Duration::from_millis(100);
 
 /// The position of this worker among some workers.
 #[derive(Clone, Copy, Debug, Default)]
@@ -78,7 +78,7 @@ impl Rank {
     }
 
     /// When the first slice of this worker after `at` begins.
-    pub(crate) fn next_beat(self, cx: &WorkerContext, slice: Duration, at: Instant) -> Instant {
+    pub(crate) fn next_slice(self, cx: &WorkerContext, slice: Duration, at: Instant) -> Instant {
         let period = slice * self.workers();
         let shifted = later(at, period - slice * self.before);
         later(at, cx.connections.clock().until_multiple_of(period, shifted))
@@ -87,18 +87,18 @@ impl Rank {
     /// The next time for something that each worker does once in this period, so that they don't all do it at once.
     pub(crate) fn once_in(self, cx: &WorkerContext, period: Duration) -> Instant {
         let slice = period / self.workers();
-        self.next_beat(cx, slice, cx.after(slice)).min(cx.after(period))
+        self.next_slice(cx, slice, cx.after(slice)).min(cx.after(period))
     }
 
-    /// As [`in_own_slice`](Self::in_own_slice), for work of several calls. It leaves the second half of its slice to the next worker's beat.
+    /// As [`in_own_slice`](Self::in_own_slice), for work of several calls. It leaves the second half of its slice free, so that it ends before the next worker begins.
     pub(crate) fn early_in_own_slice(self, cx: &WorkerContext, slice: Duration, at: Instant) -> Instant {
-        let next = self.next_beat(cx, slice, at);
+        let next = self.next_slice(cx, slice, at);
         if self.is_alone() || next > later(at, slice * self.others + slice / 2) { at } else { next }
     }
 
-    /// `at` itself if it lies in a slice of this worker, or else the next beat. So one worker is on time, and the others follow one by one.
+    /// `at` itself if it lies in a slice of this worker, or else the start of its next slice. So one worker is on time, and the others follow one by one.
     pub(crate) fn in_own_slice(self, cx: &WorkerContext, slice: Duration, at: Instant) -> Instant {
-        let next = self.next_beat(cx, slice, at);
+        let next = self.next_slice(cx, slice, at);
         if next > later(at, slice * self.others) { at } else { next }
     }
 }

@@ -109,7 +109,7 @@ impl Crew {
         if self.schedule.take().is_some() {
             self.retire(stage)?;
             (0..self.workers.len()).try_for_each(|_| self.replace(stage, 0, Worker::stop))?;
-            stage.beat()?;
+            stage.wait_round()?;
         }
         Ok(())
     }

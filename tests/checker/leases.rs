@@ -12,7 +12,7 @@ use super::stage::Stage;
 /// Only a worker that is gone loses its leases, and it loses all that no transaction locks.
 pub(super) fn end_leases(stage: &Stage<'_>) -> Outcomes {
     // The last statements of a killed worker may still be on their way.
-    stage.beat()?;
+    stage.wait_round()?;
     let workers = Vec::from_iter(stage.history().workers.iter().map(|worker| worker.gone));
     let gone = Vec::from_iter((0..workers.len()).filter(|it| workers[*it]).map(|it| it.to_string()));
     let miss_heartbeats =

@@ -373,7 +373,7 @@ fn lock(stage: &Stage<'_>, rows: &str, time: u64) -> Outcomes {
     Ok(())
 }
 
-/// Beats do not wait for a session with this name.
+/// `Stage::wait_round` does not wait for a session with this name.
 pub(super) fn hold_snapshot(stage: &mut Stage<'_>) -> Outcomes {
     let client = stage.holder.insert(stage.site.connect()?);
     Ok(block_on(client.batch_execute("SET application_name = holder; BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT"))?)
@@ -381,8 +381,8 @@ pub(super) fn hold_snapshot(stage: &mut Stage<'_>) -> Outcomes {
 
 /// The rows are never committed. Like deleted ones, they are invisible and stay in the index.
 pub(super) fn litter(stage: &mut Stage<'_>, rows: u32) -> Outcomes {
-    // An old job may wait for 20 full searches, so many rows need longer beats.
-    stage.beat *= 1 + rows / 250_000;
+    // An old job may wait for 20 full searches, so many rows need longer rounds of waiting.
+    stage.round *= 1 + rows / 250_000;
     hold_snapshot(stage)?;
     let insert = format!(
         "SET session_replication_role = replica;

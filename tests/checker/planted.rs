@@ -55,7 +55,7 @@ fn each_fault_is_noticed() {
 fn notice(&(scene, check, function, right, wrong): &Fault) -> Outcomes {
     let server = Server::start()?;
     server.plant(function, right, wrong)?;
-    // Only an open outbox has beats.
+    // Only an open outbox is emptied at the start of each time slice.
     for opens_outbox in [true, false].into_iter().filter(|opens| *opens || scene != Scene::Plain) {
         let found = (0..TRIES).find_map(|_| first_breach(&server, scene, opens_outbox).transpose()).transpose()?;
         if found.as_ref().is_none_or(|breach| breach.check != check) {

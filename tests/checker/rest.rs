@@ -8,11 +8,11 @@ use super::oracle::{self, Check, Debt};
 use super::stage::Stage;
 use super::workload::Status;
 
-/// After so many beats with progress, the play goes on beside the busy workers.
-const BUSY_BEATS: u32 = 20;
-/// A beat with progress makes up for so many without. So workers that start a job only now and then are stuck, too.
-const FORGIVEN_BEATS: u32 = 3;
-const IDLE_BEATS: u32 = 8;
+/// After so many rounds with progress, the play goes on beside the busy workers.
+const BUSY_ROUNDS: u32 = 20;
+/// A round with progress makes up for so many without. So workers that start a job only now and then are stuck, too.
+const FORGIVEN_ROUNDS: u32 = 3;
+const IDLE_ROUNDS: u32 = 8;
 /// `waits_for` is costly, so it is checked for about so many jobs.
 const SAMPLE: usize = 12;
 
@@ -23,15 +23,15 @@ pub(super) enum Workers {
     Stuck,
 }
 
-/// A debt becomes a breach when it has stood for more beats without progress than its patience allows.
+/// A debt becomes a breach when it has stood for more rounds without progress than its patience allows.
 pub(super) fn rest(stage: &Stage<'_>) -> Outcomes<Workers> {
-    let (mut ages, mut busy_beats, since) = (BTreeMap::new(), 0, now());
-    while busy_beats < BUSY_BEATS {
+    let (mut ages, mut busy_rounds, since) = (BTreeMap::new(), 0, now());
+    while busy_rounds < BUSY_ROUNDS {
         let progress = stage.history().progress;
-        stage.beat()?;
+        stage.wait_round()?;
         if stage.history().progress != progress {
-            ages.values_mut().for_each(|age: &mut u32| *age = age.saturating_sub(FORGIVEN_BEATS));
-            busy_beats += 1;
+            ages.values_mut().for_each(|age: &mut u32| *age = age.saturating_sub(FORGIVEN_ROUNDS));
+            busy_rounds += 1;
             continue;
         }
         let debts = debts(stage, since)?;
@@ -53,7 +53,7 @@ pub(super) fn idle(stage: &Stage<'_>) -> Outcomes {
     if rest(stage)? == Workers::Idle {
         let unfinished = || stage.look(false).map(|it| it.unfinished().map(|job| job.id).collect::<BTreeSet<_>>());
         let (waiting, since, before) = (unfinished()?, now(), stage.views.calls()?);
-        (0..IDLE_BEATS).try_for_each(|_| stage.beat())?;
+        (0..IDLE_ROUNDS).try_for_each(|_| stage.wait_round())?;
         let mut calls = stage.views.calls()?;
         calls.iter_mut().for_each(|(text, count)| *count -= before.get(text).unwrap_or(&0.0));
         calls.retain(|_, count| *count > 0.0);

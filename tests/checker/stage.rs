@@ -14,7 +14,7 @@ use super::views::{Snapshot, Views};
 use super::workload::{Kind, Setup, ms};
 use super::{Outcomes, lock};
 
-const BEAT: Duration = ms(100);
+const ROUND: Duration = ms(100);
 
 /// Only what hangs takes this long.
 const HANGS: Duration = Duration::from_secs(300);
@@ -26,8 +26,8 @@ pub(super) struct Stage<'a> {
     pub(super) slots: SharedSlots,
     /// The session that holds a snapshot.
     pub(super) holder: Option<tokio_postgres::Client>,
-    /// The least time of a beat.
-    pub(super) beat: Duration,
+    /// The least time of a round of waiting.
+    pub(super) round: Duration,
     // The database is dropped last.
     pub(super) site: Site<'a>,
 }
@@ -51,7 +51,7 @@ impl<'a> Stage<'a> {
             queue,
             slots: SharedSlots::new(setup.shared_slots),
             holder: None,
-            beat: BEAT,
+            round: ROUND,
             site,
         })
     }
@@ -66,12 +66,12 @@ impl<'a> Stage<'a> {
         Ok(snapshot)
     }
 
-    /// Gives the workers one chance to act. Patience is counted in beats, so it grows when the machine is busy.
+    /// Gives the workers one chance to act. Patience is counted in rounds, so it grows when the machine is busy.
     ///
-    /// A beat takes some time. Then it lasts until all workers are connected, and until the server has ended each
-    /// transaction that was open. So nobody has waited for a reply or a lock throughout a beat.
-    pub(super) fn beat(&self) -> Outcomes {
-        thread::sleep(self.beat);
+    /// A round takes some time. Then it lasts until all workers are connected, and until the server has ended each
+    /// transaction that was open. So nobody has waited for a reply or a lock throughout a round.
+    pub(super) fn wait_round(&self) -> Outcomes {
+        thread::sleep(self.round);
         self.await_workers()?;
         self.await_transactions(false)
     }
@@ -108,7 +108,7 @@ pub(super) fn until(what: &str, mut is_so: impl FnMut() -> Outcomes<bool>) -> Ou
         if waited > HANGS {
             return Err(format!("waited in vain until {what}").into());
         }
-        let pause = waited.clamp(ms(5), BEAT);
+        let pause = waited.clamp(ms(5), ROUND);
         thread::sleep(pause);
         waited += pause;
     }

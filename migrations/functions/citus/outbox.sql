@@ -125,7 +125,8 @@ BEGIN
     INTO commits, jobs, news, is_new
     FROM taken;
 
-    -- The first workers here look at each beat, until the visitors from before them have ended.
+    -- The first workers here look in each time slice, until the visitors from before them
+    -- have ended.
     IF (CASE WHEN is_new THEN NOT pg_try_advisory_xact_lock(outbox_key('unheard'))
              ELSE NOT is_recent AND NOT is_attended() END)
     THEN

@@ -79,7 +79,7 @@ fn an_import_counts_as_one_commit_and_sends_few_notifications() {
 }
 
 #[test]
-fn a_beat_claims_its_jobs_and_notifies_only_of_those_that_it_has_no_slot_for() {
+fn a_claim_that_empties_the_outbox_notifies_only_of_the_jobs_that_it_has_no_slot_for() {
     test_support::not_on_citus!("there is no outbox");
     let mut db = Db::new();
     db.run("INSERT INTO {schema}.limits (kind, in_all) VALUES ('b', 1)");
@@ -104,7 +104,7 @@ fn twenty_commits_keep_the_outbox_open_without_a_notification() {
     relay(&mut db, true);
     heard(&mut db, &mut listener);
     for (before, after) in [(18, 19), (19, 0)] {
-        until("a beat finds the outbox open", || {
+        until("a claim finds the outbox open", || {
             db.run("INSERT INTO {schema}.outbox SELECT txid_current(), 1, {schema}.enqueue('a', notify => false), 'v1;a;0'");
             db.run(&format!(
                 "UPDATE {{schema}}.relay SET open_until = now() + '0.7 s', is_over = false, commits = {before}"

@@ -452,8 +452,8 @@ pub(crate) fn survey_of(kinds: &[&'static str], worker: &str) -> NextWork {
     NextWork { kinds: kinds.to_vec(), worker: worker.into(), look_back: ALWAYS, horizon: 1_000.0 }
 }
 
-pub(crate) fn by_id(ids: &[i64], is_beat: bool) -> Claim {
-    Claim { by_id: Some(ById { ids: ids.to_vec(), is_beat, ..ById::default() }), ..claim(ME) }
+pub(crate) fn by_id(ids: &[i64], empties_outbox: bool) -> Claim {
+    Claim { by_id: Some(ById { ids: ids.to_vec(), empties_outbox, ..ById::default() }), ..claim(ME) }
 }
 
 /// All that there is of the kinds "a" and "b".

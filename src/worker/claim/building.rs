@@ -40,7 +40,7 @@ impl Claimer {
     ) -> Option<Claim> {
         let occasion = match settling {
             _ if self.outbox_goes_first => Occasion::BeforeBulk,
-            _ if self.beat.is_running(cx.now) => Occasion::Beat,
+            _ if self.own_slice.is_running(cx.now) => Occasion::SliceBegan,
             [] => Occasion::None,
             _ => Occasion::Results,
         };
@@ -75,7 +75,7 @@ impl Claimer {
         match next {
             Plan::Wait => None,
             Plan::ById(slots) => {
-                Some(self.by_id(cx, &slots, matches!(occasion, Occasion::Beat | Occasion::BeforeBulk)))
+                Some(self.by_id(cx, &slots, matches!(occasion, Occasion::SliceBegan | Occasion::BeforeBulk)))
             }
             Plan::Search(slots, want) => Some(self.fill_slots(cx, &slots, want)),
             Plan::Fill(capacity) => Some(self.fill_batch(cx, &capacity)),
@@ -135,11 +135,11 @@ impl Claimer {
         Some(Claim { purpose: Purpose::Ahead, ..self.second_search(cx, &window)? })
     }
 
-    fn by_id(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, is_beat: bool) -> Claim {
-        if is_beat {
-            self.beat.stop();
+    fn by_id(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, empties_outbox: bool) -> Claim {
+        if empties_outbox {
+            self.own_slice.stop();
             self.outbox_goes_first = false;
-            cx.out.notice(Notice::BeatTaken);
+            cx.out.notice(Notice::SliceUsed);
         }
         self.stream.claims_by_id(cx);
         let ids = slots.indexes().flat_map(|kind| self.readiness.take_known_ids(kind)).collect();
@@ -147,7 +147,7 @@ impl Claimer {
         let unblocked = unblocked.map(|it| it.rule.kind).collect();
         let claim = self.statement(cx, slots);
         let first_changes = self.lanes.first_changes(&claim.kinds);
-        let claim = Claim { by_id: Some(ById { ids, is_beat, unblocked, first_changes }), ..claim };
+        let claim = Claim { by_id: Some(ById { ids, empties_outbox, unblocked, first_changes }), ..claim };
         self.in_flight = Some(self.scope(&claim, slots));
         claim
     }

@@ -8,16 +8,16 @@ use crate::job::claimed::ClaimedJob;
 use crate::time::{later, seconds};
 use crate::worker::prelude::*;
 use crate::worker::queries::claim_reply::LanesReply;
-use crate::worker::time_slices::BEAT;
+use crate::worker::time_slices::TIME_SLICE;
 
 /// A rate makes up for claims that are up to this late (`debt_of` in `rates.sql`).
 const CATCH_UP: Duration = Duration::from_millis(100);
 
 /// The beat of the fleet under a high rate. One may be missed without a loss.
-const RATE_BEAT: Duration = Duration::from_millis(40);
+const RATE_TIME_SLICE: Duration = Duration::from_millis(40);
 
 /// The beat of a worker that delivers a rate by itself.
-const STAND_IN_BEAT: Duration = Duration::from_millis(70);
+const STAND_IN_TIME_SLICE: Duration = Duration::from_millis(70);
 
 /// How long it does so after others have missed their beats. They may be frozen, killed or at their caps.
 const STANDS_IN_FOR: Duration = Duration::from_millis(400);
@@ -120,7 +120,7 @@ impl KindLimits {
         let gap = nth.and_then(|nth| *seen.gaps.get(nth)?).map(seconds);
         // The jobs tell how long nobody has claimed. The rates of lanes are unknown here, so there one job is enough.
         let unused_for = gap.unwrap_or(Duration::MAX).saturating_mul(u32::try_from(jobs.len()).unwrap_or(u32::MAX));
-        let too_long = if limit.stands_in.is_running(cx.now) { RATE_BEAT * 3 / 2 } else { CATCH_UP };
+        let too_long = if limit.stands_in.is_running(cx.now) { RATE_TIME_SLICE * 3 / 2 } else { CATCH_UP };
         if unused_for >= too_long {
             limit.stands_in.set(cx.after(STANDS_IN_FOR));
         }
@@ -168,7 +168,7 @@ impl Limit {
         let fits = |permits: u32| (2..=slots / 2).contains(&(permits / workers));
         self.waiting == Waiting::TheEndOfAJob
             && workers > 1
-            && self.run_time >= 2 * BEAT
+            && self.run_time >= 2 * TIME_SLICE
             && self.permits.is_some_and(fits)
     }
 
@@ -176,19 +176,22 @@ impl Limit {
     pub(super) fn refill_at(self, cx: &WorkerContext, kind: usize) -> Instant {
         let Some(permits) = self.permits.filter(|_| self.is_wide(cx, kind)) else { return cx.now };
         // The outbox comes first, because it may ask for the same search.
-        let beat = later(cx.ranks.of_kind(kind).next_beat(cx, BEAT, cx.now), BEAT / 4);
+        let own_slice = later(cx.ranks.of_kind(kind).next_slice(cx, TIME_SLICE, cx.now), TIME_SLICE / 4);
         // Only workers with such jobs search, so one that has most of them has to stand in for the others.
         let running = u32::try_from(cx.runs.of_kind(kind)).unwrap_or(u32::MAX).max(1);
-        beat.min(cx.after(BEAT * permits / running * 3 / 2))
+        own_slice.min(cx.after(TIME_SLICE * permits / running * 3 / 2))
     }
 
     fn next_try(self, cx: &WorkerContext, kind: usize, wait: Duration, gap: Option<Duration>) -> Instant {
         let rank = cx.ranks.of_kind(kind);
         let free_at = cx.after(wait);
-        let is_high = gap.unwrap_or(wait) < BEAT;
-        let own_slice =
-            if is_high { rank.next_beat(cx, RATE_BEAT, free_at) } else { rank.in_own_slice(cx, BEAT, free_at) };
-        if self.stands_in.is_running(cx.now) { own_slice.min(later(free_at, STAND_IN_BEAT)) } else { own_slice }
+        let is_high = gap.unwrap_or(wait) < TIME_SLICE;
+        let own_slice = if is_high {
+            rank.next_slice(cx, RATE_TIME_SLICE, free_at)
+        } else {
+            rank.in_own_slice(cx, TIME_SLICE, free_at)
+        };
+        if self.stands_in.is_running(cx.now) { own_slice.min(later(free_at, STAND_IN_TIME_SLICE)) } else { own_slice }
     }
 }
 

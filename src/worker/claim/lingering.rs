@@ -15,7 +15,7 @@ use crate::worker::Rules;
 use crate::worker::capacity::Capacity;
 use crate::worker::prelude::*;
 use crate::worker::queries::batch_due::BatchDue;
-use crate::worker::time_slices::SLOW_BEAT;
+use crate::worker::time_slices::LONG_TIME_SLICE;
 
 /// The longest pause after a slow search. That may be the fault of a lock.
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
@@ -68,7 +68,11 @@ impl Lingering {
     /// When to ask after news of a kind that is left out.
     pub(super) fn next_question(&self, cx: &WorkerContext, kind: usize) -> Option<Instant> {
         let linger = self.kinds.get(&kind).filter(|linger| !linger.is_due)?;
-        Some(cx.ranks.of_kind(kind).early_in_own_slice(cx, SLOW_BEAT, linger.asked.after(cx.now).unwrap_or(cx.now)))
+        Some(cx.ranks.of_kind(kind).early_in_own_slice(
+            cx,
+            LONG_TIME_SLICE,
+            linger.asked.after(cx.now).unwrap_or(cx.now),
+        ))
     }
 
     /// Leaves out the kinds that are not due. The others get room for one batch, because the jobs behind it may have to linger.
@@ -115,7 +119,7 @@ impl Claimer {
             return None;
         };
         linger.has_asked = true;
-        linger.asked.set(cx.after(SLOW_BEAT.min(linger.batch.linger)));
+        linger.asked.set(cx.after(LONG_TIME_SLICE.min(linger.batch.linger)));
         let (ids, _) = self.readiness.take_all(kind);
         let question = BatchDue {
             names: cx.rules.kind(kind)?.names().collect(),
@@ -138,7 +142,7 @@ impl Claimer {
             // Without an answer the jobs start at once, so that they don't stall.
             linger.is_due = true;
             self.expect_jobs_of(cx, kind);
-            return Err(Resend::In(SLOW_BEAT));
+            return Err(Resend::In(LONG_TIME_SLICE));
         };
         linger.is_due = next.due_in == Some(Duration::ZERO);
         linger.has_rate = next.has_rate;
@@ -152,7 +156,9 @@ impl Claimer {
         self.scans.lower(kind, next.oldest);
         match next.due_in.map(|wait| cx.after(wait)) {
             _ if linger.is_due => self.readiness.search_at(kind, cx.now),
-            Some(at) => self.readiness.search_at(kind, cx.ranks.of_kind(kind).early_in_own_slice(cx, SLOW_BEAT, at)),
+            Some(at) => {
+                self.readiness.search_at(kind, cx.ranks.of_kind(kind).early_in_own_slice(cx, LONG_TIME_SLICE, at))
+            }
             None => self.handover.forget_kind(kind),
         }
         if !self.expects_jobs(cx) {

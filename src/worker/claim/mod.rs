@@ -63,7 +63,7 @@ pub(super) struct Claimer {
     poll: Poll,
     leftovers: Leftovers,
     /// Runs while a claim may take this worker's beat.
-    beat: Timer,
+    own_slice: Timer,
     is_outbox_open: bool,
     /// Jobs without IDs may fill all slots, while more urgent ones are still in the outbox. So it is emptied before the search.
     outbox_goes_first: bool,
@@ -149,7 +149,7 @@ impl Claimer {
             handover: Handover::default(),
             poll: Poll::new(cx),
             leftovers: Leftovers::default(),
-            beat: Timer::default(),
+            own_slice: Timer::default(),
             is_outbox_open: false,
             outbox_goes_first: false,
             results: Timer::default(),
@@ -191,7 +191,7 @@ impl Claimer {
     pub(super) fn lets_results_wait(&self, cx: &WorkerContext) -> bool {
         self.results.is_running(cx.now)
             && cx.can_start_jobs()
-            && !self.beat.is_running(cx.now)
+            && !self.own_slice.is_running(cx.now)
             && !self.expects_jobs(cx)
     }
 

@@ -15,7 +15,7 @@ use crate::worker::prelude::*;
 use crate::worker::queries::relay::OutboxState;
 use crate::worker::queries::settle::Settlement;
 use crate::worker::runs::result::CountsAs;
-use crate::worker::time_slices::{BEAT, SLOW_BEAT};
+use crate::worker::time_slices::{LONG_TIME_SLICE, TIME_SLICE};
 
 /// A result that frees a limit waits for this part of its run at most, so that the limit stays in use.
 const WAITING_PART: u32 = 10;
@@ -65,7 +65,7 @@ impl Claimer {
                 self.expect_any_job(cx);
             }
             Notice::Connected(ConnectionId::Work) => self.lanes.forget_cursor(),
-            Notice::Beat => self.beat.set(cx.after(CLAIM_WITHIN)),
+            Notice::SliceBegan => self.own_slice.set(cx.after(CLAIM_WITHIN)),
             Notice::Outbox(state) => self.is_outbox_open = state == OutboxState::Open,
             Notice::Declared(kind) => {
                 self.undeclared.remove(&kind);
@@ -182,7 +182,7 @@ impl Claimer {
         } else if claimant == Claimant::All || rank.is_alone() {
             cx.now
         } else {
-            rank.next_beat(cx, SLOW_BEAT, cx.now)
+            rank.next_slice(cx, LONG_TIME_SLICE, cx.now)
         };
         self.add_known_id(cx, kind, job, due);
     }
@@ -191,9 +191,9 @@ impl Claimer {
         self.limits.run_took(run.kind, cx.since(run.started_at));
         let wait = match run.how {
             Stop::Succeeded(ran) if self.is_outbox_open && self.limits.of(run.kind).may_hold_back() => {
-                BEAT.min(ran / WAITING_PART)
+                TIME_SLICE.min(ran / WAITING_PART)
             }
-            Stop::Succeeded(_) if self.is_outbox_open => BEAT,
+            Stop::Succeeded(_) if self.is_outbox_open => TIME_SLICE,
             Stop::Succeeded(_) if !self.limits.of(run.kind).may_hold_back() => self.stream.rest_of_pause(cx),
             _ => Duration::ZERO,
         };
@@ -215,8 +215,11 @@ impl Claimer {
         self.lanes.needs_survey = true;
         self.scans.owe_full(kind);
         self.lingering.forget_jobs(kind);
-        let own_slice =
-            self.limits.of(kind).is_paced(cx, kind).then(|| cx.ranks.of_kind(kind).in_own_slice(cx, BEAT, cx.now));
+        let own_slice = self
+            .limits
+            .of(kind)
+            .is_paced(cx, kind)
+            .then(|| cx.ranks.of_kind(kind).in_own_slice(cx, TIME_SLICE, cx.now));
         let later = self.lingering.next_question(cx, kind).or(own_slice);
         if later.is_none() {
             self.backlog.set(cx.after(BACKLOG_AGE));

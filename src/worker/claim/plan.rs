@@ -22,7 +22,7 @@ pub(super) enum Occasion {
     /// Results are about to be sent, so a check of named jobs costs no call.
     Results,
     /// It is this worker's turn to empty the outbox.
-    Beat,
+    SliceBegan,
     /// It has to do so before it searches.
     BeforeBulk,
 }
@@ -52,7 +52,7 @@ pub(super) fn plan<'a>(
     let is_worth_it = match occasion {
         Occasion::None => slots.indexes().any(|kind| readiness.is_due(kind, now)),
         Occasion::Results => slots.indexes().any(has_known_ids),
-        Occasion::Beat | Occasion::BeforeBulk => slots.slots() > 0,
+        Occasion::SliceBegan | Occasion::BeforeBulk => slots.slots() > 0,
     };
     if is_worth_it { Plan::ById(slots) } else { Plan::Wait }
 }

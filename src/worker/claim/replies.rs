@@ -13,7 +13,7 @@ use crate::worker::queries::claim::{Claim, Purpose};
 use crate::worker::queries::claim_reply::{ClaimReply, LeftAs, LeftJob};
 use crate::worker::queries::next_ready::NextReady;
 use crate::worker::runs::result::RunResult;
-use crate::worker::time_slices::SLOW_BEAT;
+use crate::worker::time_slices::LONG_TIME_SLICE;
 
 /// The time until a job is tried again whose lane was locked. That is about one commit.
 const RETRY_LANE: Duration = Duration::from_millis(4);
@@ -101,7 +101,7 @@ impl Claimer {
         if job.is_untold {
             self.handover.keep_job(cx, kind, job.id, true);
         }
-        let own_slice = cx.ranks.of_kind(kind).in_own_slice(cx, SLOW_BEAT, sent_at);
+        let own_slice = cx.ranks.of_kind(kind).in_own_slice(cx, LONG_TIME_SLICE, sent_at);
         if own_slice > cx.now && !self.handover.has_job(job.id) {
             // It is another worker's job, and that may be searching just now.
             self.add_known_id(cx, kind, job.id, own_slice);
@@ -127,8 +127,8 @@ impl Claimer {
         self.ahead.end();
         self.size.failed(sent.size());
         self.expect_any_job(cx);
-        if sent.by_id.as_ref().is_some_and(|by_id| by_id.is_beat) {
-            cx.out.notice(Notice::BeatFailed);
+        if sent.by_id.as_ref().is_some_and(|by_id| by_id.empties_outbox) {
+            cx.out.notice(Notice::SliceFailed);
             // If only the reply is lost, so is the news of the jobs that it has left.
             sent.kinds.iter().for_each(|name| self.handover.announce(name));
         }

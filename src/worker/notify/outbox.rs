@@ -1,4 +1,4 @@
-//! Opens the outbox while the application's transactions are frequent, and has it emptied at each beat of this worker.
+//! Opens the outbox while the application's transactions are frequent, and has it emptied at the start of each time slice of this worker.
 //!
 //! `migrations/functions/enqueue/relay.sql` has the outbox. Usually a claim empties it, and takes the jobs. If the worker can't send
 //! one in time, this duty sends the notifications instead.
@@ -8,30 +8,30 @@ use std::time::{Duration, Instant};
 
 use crate::worker::prelude::*;
 use crate::worker::queries::relay::{OutboxState, RelayNotifications};
-use crate::worker::time_slices::BEAT;
+use crate::worker::time_slices::TIME_SLICE;
 
 /// The outbox opens if so many commits have come within this time. That is the rate at which it stays open, too, because
 /// commits that notify wait for each other, and on a slow disk reach little more.
 const OPENING_COMMITS: usize = 20;
 const OPENS_WITHIN: Duration = Duration::from_secs(1);
 
-/// How long a beat waits for a claim. Meanwhile the next workers take the jobs.
+/// How long this worker waits for a claim after its time slice has begun. Meanwhile the next workers take the jobs.
 pub(in crate::worker) const CLAIM_WITHIN: Duration = Duration::from_millis(50);
 
-/// The beat of the fleet while only long transactions are left.
-const CLOSING_BEAT: Duration = Duration::from_millis(250);
+/// The length of a time slice while only long transactions are left.
+const CLOSING_TIME_SLICE: Duration = Duration::from_millis(250);
 
 #[derive(Default)]
-pub(in crate::worker) struct OutboxBeats {
+pub(in crate::worker) struct OutboxTimer {
     /// When this worker has heard of the latest commits that have notified by themselves.
     commits: VecDeque<Instant>,
-    beat: Timer,
+    slice_start: Timer,
     relay: Timer,
-    /// The work connection is at another server than the outbox, so this duty has all beats.
+    /// The work connection is at another server than the outbox, so this duty empties it in each time slice.
     are_claims_elsewhere: bool,
 }
 
-impl Duty for OutboxBeats {
+impl Duty for OutboxTimer {
     const CONNECTION: ConnectionId = ConnectionId::Watch;
     /// `take_news` sets its own `lock_timeout`, which saves a transaction block in each round.
     const LOCK_WAIT: LockWait = LockWait::Long;
@@ -42,35 +42,37 @@ impl Duty for OutboxBeats {
     }
 
     fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        cx.soonest([self.beat, self.relay]).filter(|_| takes_part(cx))
+        cx.soonest([self.slice_start, self.relay]).filter(|_| takes_part(cx))
     }
 
     fn tick(&mut self, cx: &WorkerContext) {
-        if takes_part(cx) && self.beat.take(cx.now) {
+        if takes_part(cx) && self.slice_start.take(cx.now) {
             self.relay.set_sooner(cx.after(CLAIM_WITHIN));
-            cx.out.notice(Notice::Beat);
+            cx.out.notice(Notice::SliceBegan);
         }
     }
 
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
-        let next_beat = |span| cx.ranks.in_fleet.next_beat(cx, span, cx.now);
+        let next_slice = |slice| cx.ranks.in_fleet.next_slice(cx, slice, cx.now);
         match *notice {
             // A worker that is gone may have left the outbox open.
-            Notice::Rescan | Notice::BeatFailed => self.relay.set(cx.now),
-            Notice::BeatTaken => self.relay.stop(),
+            Notice::Rescan | Notice::SliceFailed => self.relay.set(cx.now),
+            Notice::SliceUsed => self.relay.stop(),
             Notice::Connected(ConnectionId::Work) => self.are_claims_elsewhere = false,
             Notice::Outbox(OutboxState::Elsewhere) => {
                 self.are_claims_elsewhere = true;
                 self.relay.set(cx.now);
             }
-            Notice::Outbox(OutboxState::Open) if self.are_claims_elsewhere => self.relay.set_sooner(next_beat(BEAT)),
-            Notice::Outbox(OutboxState::Open) => self.beat.set_sooner(next_beat(BEAT)),
-            Notice::Outbox(OutboxState::Closing) => self.relay.set_sooner(next_beat(CLOSING_BEAT)),
+            Notice::Outbox(OutboxState::Open) if self.are_claims_elsewhere => {
+                self.relay.set_sooner(next_slice(TIME_SLICE))
+            }
+            Notice::Outbox(OutboxState::Open) => self.slice_start.set_sooner(next_slice(TIME_SLICE)),
+            Notice::Outbox(OutboxState::Closing) => self.relay.set_sooner(next_slice(CLOSING_TIME_SLICE)),
             Notice::Committed => {
                 self.commits.push_front(cx.now);
                 self.commits.truncate(OPENING_COMMITS);
                 if self.is_busy(cx) {
-                    self.relay.set_sooner(next_beat(BEAT));
+                    self.relay.set_sooner(next_slice(TIME_SLICE));
                 }
             }
             _ => {}
@@ -78,7 +80,7 @@ impl Duty for OutboxBeats {
     }
 }
 
-impl OutboxBeats {
+impl OutboxTimer {
     fn relayed(
         &mut self,
         cx: &WorkerContext,

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use crate::worker::notice::Directive;
 use crate::worker::prelude::*;
 use crate::worker::queries::peers::{HoldRank, ListPeers};
-use crate::worker::time_slices::{BEAT, Ranks};
+use crate::worker::time_slices::{Ranks, TIME_SLICE};
 
 /// A worker that has had no slot to spare for this time leaves its time slices to the others.
 const FULL_FOR: Duration = Duration::from_secs(2);
@@ -51,7 +51,7 @@ impl Duty for Peers {
             Notice::Declared(_) => self.is_listed = true,
             Notice::Connected(ConnectionId::Watch) => self.has_lock = false,
             Notice::PeersChanged | Notice::Rescan => {
-                self.refresh.set_sooner(cx.ranks.in_fleet.next_beat(cx, BEAT, cx.now))
+                self.refresh.set_sooner(cx.ranks.in_fleet.next_slice(cx, TIME_SLICE, cx.now))
             }
             Notice::Claimed { jobs, may_be_more } => {
                 self.has_backlog = may_be_more;

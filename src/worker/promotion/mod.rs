@@ -16,7 +16,7 @@ use crate::worker::claim::contention::RETRY_LOCKED;
 use crate::worker::look_back::{LookBack, SLOW};
 use crate::worker::prelude::*;
 use crate::worker::promotion::queries::Promote;
-use crate::worker::time_slices::SLOW_BEAT;
+use crate::worker::time_slices::LONG_TIME_SLICE;
 
 /// The shortest time between two scans of a busy worker.
 const BUSY_INTERVAL: Duration = Duration::from_millis(500);
@@ -140,5 +140,5 @@ impl Promotion {
 /// When this worker scans for a job that is due at this time, whichever of its kinds the job has.
 fn in_own_slice(cx: &WorkerContext, due: Instant) -> Instant {
     let ranks = (0..cx.rules.kinds.len()).map(|kind| cx.ranks.of_kind(kind));
-    ranks.map(|rank| rank.in_own_slice(cx, SLOW_BEAT, due.max(cx.now))).min().unwrap_or(due)
+    ranks.map(|rank| rank.in_own_slice(cx, LONG_TIME_SLICE, due.max(cx.now))).min().unwrap_or(due)
 }

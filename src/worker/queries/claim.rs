@@ -136,7 +136,7 @@ pub(crate) enum Purpose {
 pub(crate) struct ById {
     pub(crate) ids: Vec<i64>,
     /// Also those in the outbox.
-    pub(crate) is_beat: bool,
+    pub(crate) empties_outbox: bool,
     /// The kinds with limits in which no other job is known to wait. Under a limit in all, only their jobs start without a search.
     pub(crate) unblocked: Vec<&'static str>,
     /// For each name of the claim, as [`LaneCursor::first_change`](super::lane_cursor::LaneCursor::first_change) has it.
@@ -239,7 +239,7 @@ impl Claim {
                 param(&by_id.ids),
                 param(&self.skip),
                 param(look_back(self.look_back)),
-                param(by_id.is_beat),
+                param(by_id.empties_outbox),
                 param(&by_id.unblocked),
                 param(&by_id.first_changes),
             ]);

@@ -35,7 +35,7 @@ pub(crate) struct ClaimReply {
     pub(crate) lane_kinds: Vec<String>,
     /// The ready jobs that a claim by ID has not taken.
     pub(crate) left: Vec<LeftJob>,
-    /// Only a beat has this.
+    /// Only a claim that empties the outbox has this.
     pub(crate) outbox: Option<OutboxState>,
     /// Only a claim through lanes has this.
     pub(crate) lanes: Option<LanesReply>,

@@ -7,7 +7,7 @@ use super::world::{Behaviour, World, config, kind, ms};
 use crate::handler::report::RunEnd;
 use crate::job::task::Priority;
 use crate::worker::settings::Config;
-use crate::worker::time_slices::SLOW_BEAT;
+use crate::worker::time_slices::LONG_TIME_SLICE;
 use crate::worker::{ConnectionId, Input};
 
 const S: fn(u64) -> Duration = Duration::from_secs;
@@ -38,7 +38,7 @@ fn a_worker_without_a_watch_connection_announces_its_jobs_before_it_stops() {
         world.unreachable.insert(0);
         world.cut(0, ConnectionId::Watch);
         world.at(ms(stop_at), |world| world.tell(0, Input::Shutdown));
-        world.run_until(ms(1_400) + SLOW_BEAT);
+        world.run_until(ms(1_400) + LONG_TIME_SLICE);
         assert!(world.all_finished() && world.stopped(0).is_some(), "due in {resume_in} ms, stop at {stop_at} ms");
     }
 }
@@ -59,7 +59,7 @@ fn a_job_that_a_worker_promotes_as_it_stops_is_left_to_the_others() {
     for offset in 0..100 {
         let mut world = before_a_pause(ms(300));
         world.at(ms(1_300) + Duration::from_micros(200 * offset), |world| world.tell(0, Input::Shutdown));
-        world.run_until(ms(1_400) + SLOW_BEAT);
+        world.run_until(ms(1_400) + LONG_TIME_SLICE);
         assert!(world.all_finished(), "offset {offset}");
     }
 }

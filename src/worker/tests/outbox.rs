@@ -45,7 +45,7 @@ fn workers_claim_the_jobs_of_frequent_transactions_in_time_slices_and_rest_when_
     assert!(commit_jobs(&mut world, 100, 5) < 30);
     let notified = world.notified;
     let busy = rounds(&mut world, |world| assert_eq!(commit_jobs(world, 1_000, 5), 0));
-    assert!(busy.iter().all(|beats| (31..=33).contains(beats)), "{busy:?}");
+    assert!(busy.iter().all(|slices| (31..=33).contains(slices)), "{busy:?}");
     assert_eq!(world.notified, notified);
     world.run_until(world.time + ms(25));
     assert_eq!(world.starts.len(), 1_100);
@@ -56,7 +56,7 @@ fn workers_claim_the_jobs_of_frequent_transactions_in_time_slices_and_rest_when_
 }
 
 #[test]
-fn the_next_worker_takes_the_beat_of_one_that_is_killed_frozen_or_stopped() {
+fn the_next_worker_takes_the_time_slice_of_one_that_is_killed_frozen_or_stopped() {
     let ends: [fn(&mut World, usize); 3] = [World::kill, World::freeze, |world, node| _ = world.stop(node, ms(1_000))];
     for end in ends {
         let mut world = crew(3);
@@ -82,7 +82,7 @@ fn a_new_worker_empties_the_outbox_that_the_last_one_has_left_open() {
 }
 
 #[test]
-fn a_kind_that_one_worker_of_many_serves_waits_for_one_beat() {
+fn a_kind_that_one_worker_of_many_serves_waits_for_one_time_slice() {
     let mut world = crew(31);
     world.add(config(16), vec![kind("b")]);
     commit_jobs(&mut world, 400, 5);
@@ -107,7 +107,7 @@ fn an_outbox_that_fails_stops_no_job() {
     let mut world = crew(2);
     commit_jobs(&mut world, 100, 5);
     world.refuses =
-        |it| it.name() == "relay" || claim_of(it).and_then(|it| it.by_id.as_ref()).is_some_and(|it| it.is_beat);
+        |it| it.name() == "relay" || claim_of(it).and_then(|it| it.by_id.as_ref()).is_some_and(|it| it.empties_outbox);
     commit_jobs(&mut world, 400, 5);
     world.run_until(ms(31_000));
     assert!(world.all_finished());

@@ -163,7 +163,7 @@ pub(crate) struct Server {
     pub(crate) kind_needs: BTreeMap<String, i32>,
     pub(crate) claims: Vec<(Duration, RunId, String, Priority)>,
     pub(crate) rounds: Vec<Round>,
-    /// The jobs that the next beat finds in the outbox.
+    /// The jobs that the next claim finds in the outbox.
     pub(crate) relayed: Vec<i64>,
     /// How many seconds a claim needs that starts at the first row.
     pub(crate) full_look: f64,

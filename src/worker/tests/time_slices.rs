@@ -164,7 +164,7 @@ fn under_limit(in_all: u32, singles: usize) -> (usize, usize) {
 }
 
 #[test]
-fn a_wide_limit_is_refilled_at_beats_and_a_narrow_one_at_once() {
+fn a_wide_limit_is_refilled_in_time_slices_and_a_narrow_one_at_once() {
     let (jobs, searches) = under_limit(40, 40);
     assert!(jobs >= 1_700 && searches < jobs / 4, "{jobs} jobs, {searches} searches");
     let jobs = [40, 1].map(|limit| under_limit(limit, 0).0);

@@ -645,7 +645,9 @@ impl World {
     ) {
         self.nodes[node].statements.push((self.time, statement.name()));
         match claim_of(&statement) {
-            Some(Claim { by_id: Some(by_id), .. }) => self.count(if by_id.is_beat { "beats" } else { "claims by ID" }),
+            Some(Claim { by_id: Some(by_id), .. }) => {
+                self.count(if by_id.empties_outbox { "claims that empty the outbox" } else { "claims by ID" })
+            }
             Some(claim) => {
                 self.nodes[node].searches.push((claim.kinds.len(), claim.round.is_some()));
                 self.nodes[node].full_scans += usize::from(is_full_scan(claim));

@@ -41,9 +41,9 @@ use super::task::{self, Origin};
 use super::views::{self, Cost, Said, Snapshot};
 use super::{handler, names, worker, workload};
 
-/// The beats for what is promised at once, within a second or at the next poll.
+/// The rounds of waiting for what is promised at once, within a second or at the next poll.
 const PATIENCE: u32 = 50;
-/// The beats for what needs a recovery, or a look that workers make now and then.
+/// The rounds of waiting for what needs a recovery, or a look that workers make now and then.
 const LONG_PATIENCE: u32 = 600;
 
 macro_rules! rules {

@@ -30,7 +30,7 @@ pub(crate) struct Presence {
     unjoined: Vec<usize>,
     /// The latest time for the next heartbeat. `None` before the first declaration.
     due: Option<Instant>,
-    is_beating: bool,
+    is_heartbeat_in_flight: bool,
     /// From then on, other workers may remove the row.
     expiry: Timer,
 }
@@ -52,10 +52,11 @@ impl Duty for Presence {
         let is_silent =
             cx.since(cx.connections.used_at(ConnectionId::Watch)) >= SILENCE && connection == ConnectionId::Watch;
         let horizon = if is_silent { cx.after(SILENCE) } else { cx.now };
-        let is_due = !self.is_beating && self.due.is_some_and(|due| due <= horizon);
-        let beats = is_due && (connection == ConnectionId::Watch || !cx.connections.is_up(ConnectionId::Watch));
+        let is_due = !self.is_heartbeat_in_flight && self.due.is_some_and(|due| due <= horizon);
+        let sends_heartbeat =
+            is_due && (connection == ConnectionId::Watch || !cx.connections.is_up(ConnectionId::Watch));
         let batch = if connection == ConnectionId::Work { self.batches.pop_front() } else { None };
-        batch.map(|batch| self.declare(cx, batch)).or_else(|| beats.then(|| self.beat(cx)))
+        batch.map(|batch| self.declare(cx, batch)).or_else(|| sends_heartbeat.then(|| self.send_heartbeat(cx)))
     }
 
     fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
@@ -78,7 +79,7 @@ impl Presence {
             declared: BTreeSet::new(),
             unjoined: Vec::new(),
             due: None,
-            is_beating: false,
+            is_heartbeat_in_flight: false,
             expiry: Timer::default(),
         }
     }
@@ -110,11 +111,11 @@ impl Presence {
         })
     }
 
-    fn beat(&mut self, cx: &WorkerContext) -> Call<Self> {
-        self.is_beating = true;
+    fn send_heartbeat(&mut self, cx: &WorkerContext) -> Call<Self> {
+        self.is_heartbeat_in_flight = true;
         let (expected, sent_at) = (u64::try_from(self.declared.len()).unwrap_or(u64::MAX), cx.now);
         Call::new(self.heartbeat(cx), move |it: &mut Self, cx, _, reply| {
-            it.is_beating = false;
+            it.is_heartbeat_in_flight = false;
             let reply = reply?;
             it.renewed(cx, sent_at, reply.again_in);
             if !it.unjoined.is_empty() {

@@ -90,7 +90,7 @@ const EXPECTED: [&str; 36] = [
     "claims forgotten",
     "ends forgotten",
     "batches",
-    "beats",
+    "claims that empty the outbox",
     "claims by ID",
     "completed",
     "dead",

@@ -19,7 +19,7 @@ use crate::worker::tests::world::{Behaviour, World, config, kind, ms};
 const KINDS: [&str; 2] = ["a", "b"];
 const JOBS: u64 = 80;
 
-/// How long a job may be startable beside a free slot, while none of its kind starts. Each worker may miss its beat.
+/// How long a job may be startable beside a free slot, while none of its kind starts. Each worker may miss its time slice.
 const LONGEST_WAIT: Duration = Duration::from_millis(900);
 
 /// Panics if a job stalls.

@@ -45,8 +45,8 @@ impl World {
             Some(Reply::new::<ShowInterest>(refused))
         } else if let Some(round) = statement.get() {
             Some(Reply::new::<RelayNotifications>(self.relay(round)))
-        } else if claim_of(statement).and_then(|claim| claim.by_id.as_ref()).is_some_and(|by_id| by_id.is_beat) {
-            Some(self.beat(statement))
+        } else if claim_of(statement).and_then(|claim| claim.by_id.as_ref()).is_some_and(|by_id| by_id.empties_outbox) {
+            Some(self.claim_from_outbox(statement))
         } else if let Some(HoldRank { has_rank, .. }) = statement.get() {
             self.in_session(node, epoch, |session| session.has_rank = *has_rank);
             self.deliver(&notification::encode_peers());
@@ -145,8 +145,8 @@ impl World {
         self.outbox_state()
     }
 
-    /// Works like `claim_named` at a beat.
-    fn beat(&mut self, statement: &AnyStatement) -> Reply {
+    /// Works like `claim_named` when it empties the outbox.
+    fn claim_from_outbox(&mut self, statement: &AnyStatement) -> Reply {
         let (taken, _) = self.take_notifications(false);
         self.server.relayed = taken.iter().map(|(job, _)| *job).collect();
         let mut exchanged = self.server.execute(statement).take::<SettleAndClaim>().unwrap();

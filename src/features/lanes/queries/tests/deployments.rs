@@ -64,14 +64,14 @@ impl Deployments {
                 }
             }
             ("^", _) => _ = self.workers.remove(0),
-            (">", _) => _ = self.beat(),
+            (">", _) => _ = self.heartbeat(),
             ("&", names) => self.start(names),
             ("!", _) => self.db.run("UPDATE {schema}.worker SET expires_at = now()"),
             (".", _) => self.stop_all_but(0),
             _ => {
                 self.start(step);
                 self.stop_all_but(1);
-                self.beat();
+                self.heartbeat();
             }
         }
     }
@@ -83,7 +83,7 @@ impl Deployments {
     }
 
     /// Returns true if names have yet to part.
-    fn beat(&mut self) -> bool {
+    fn heartbeat(&mut self) -> bool {
         for worker in &self.workers {
             self.db.ask(heartbeat(worker));
         }
@@ -158,7 +158,7 @@ fn a_killed_worker_of_the_newer_name_takes_no_rule_away_from_a_rollback() {
         let mut deployments = Deployments::after(history);
         deployments.assert_rules("a", 4);
         deployments.db.run("UPDATE {schema}.worker SET expires_at = now(), remove_at = now() WHERE kinds = '{b}'");
-        assert!(!deployments.beat(), "{history}");
+        assert!(!deployments.heartbeat(), "{history}");
         deployments.assert_rules("a", 4);
     }
 }
@@ -169,7 +169,7 @@ fn names_that_leave_a_kind_together_stay_joined() {
     deployments.stop_all_but(2);
     // A new name does not wait for the workers of the withdrawn ones.
     deployments.step("&dc");
-    deployments.beat();
+    deployments.heartbeat();
     assert_eq!([deployments.names("a"), deployments.names("b"), deployments.names("c")], ["ba", "ba", "dc"]);
     deployments.assert_rules("c", 4);
 }
@@ -179,11 +179,11 @@ fn rules_apply_to_both_versions_until_the_withdrawn_name_has_no_worker() {
     for history in ["ba +b &a &b", "ba +b cba &cb &ba ba &a &b", "ba +b &cb ba &a &b"] {
         let mut deployments = Deployments::after(history);
         deployments.stop_all_but(2);
-        deployments.beat();
+        deployments.heartbeat();
         deployments.assert_rules("b", 4);
         deployments.assert_rules("a", 4);
         deployments.stop_all_but(1);
-        deployments.beat();
+        deployments.heartbeat();
         deployments.assert_rules("b", 4);
         deployments.assert_rules("a", 0);
     }
@@ -195,7 +195,7 @@ fn a_worker_of_the_newer_name_that_stops_slowly_takes_no_rule_away_from_a_rollba
     deployments.workers.swap(1, 2);
     for workers in [2, 1] {
         deployments.stop_all_but(workers);
-        deployments.beat();
+        deployments.heartbeat();
         deployments.assert_rules("a", 4);
     }
 }

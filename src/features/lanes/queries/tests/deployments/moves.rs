@@ -36,7 +36,7 @@ impl Deployments {
         for step in history.split(' ') {
             if step == "=" {
                 self.steps.push(step);
-                assert!((0..50).any(|_| !self.beat()), "{}", self.steps.join(" "));
+                assert!((0..50).any(|_| !self.heartbeat()), "{}", self.steps.join(" "));
             } else {
                 self.step(step);
             }
@@ -201,7 +201,7 @@ fn a_move_that_meets_a_lock_fails_no_heartbeat_and_no_declaration() {
     other
         .batch_execute(&format!("BEGIN; INSERT INTO {schema}.limits (kind, lane, per_lane) VALUES ('a', '0', 1)"))
         .unwrap();
-    assert!(it.beat());
+    assert!(it.heartbeat());
     it.step("&b");
     assert_eq!(it.names("b"), "ba");
     other.batch_execute("COMMIT").unwrap();
