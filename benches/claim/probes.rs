@@ -17,7 +17,7 @@ const WORKER: &str = "here:1:bench";
 const LEASE: f64 = 900.0;
 /// A pass looks back to the previous one and ten seconds more, in seconds.
 const BOUNDED: Option<f64> = Some(40.0);
-/// The time until the next survey by default, in seconds.
+/// The time until the next poll by default, in seconds.
 const HORIZON: f64 = 30.0;
 /// Only one claim a second looks for expired claims. The others have this value. `stale` shows the price of that one.
 const NOT_BACK: Option<f64> = Some(0.0);

@@ -125,7 +125,7 @@ CREATE TYPE {schema}.claim_queue AS (
 CREATE TYPE {schema}.lane_backlog AS (
   place       int,               -- the index of its queue
   limited     boolean,           -- some of the worker's kinds have limits
-  surveyed_at double precision,
+  surveyed_at double precision,  -- when a claim last read all queues
   first_turn  double precision,
   served_at   double precision   -- the turns of the last claim are due just before this time
 );

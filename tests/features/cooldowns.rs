@@ -183,7 +183,7 @@ fn a_cooldown_holds_back_its_own_jobs_under_any_limits_and_no_others() {
 #[test]
 fn a_backlog_of_many_lanes_passes_over_one_that_cools_down() {
     let site = Site::new();
-    // Without former names, claims take their shortcut.
+    // Without former names, claims take the fast path.
     let cool =
         "INSERT INTO {schema}.lane (kind, lane, cools_until, next_start) VALUES ('other', '3', 'infinity', 'infinity')";
     let jobs = site.queue.enqueue_many((0..40).map(|nth| Submit::new(Other::Passes).lane(nth % 8))).unwrap();

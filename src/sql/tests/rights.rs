@@ -180,7 +180,7 @@ fn a_worker_needs_no_more_than_the_page_says() {
     db.ask(CheckVersion);
     db.ask(ShowInterest { keys: vec![1] });
     db.ask(Listen);
-    db.ask(survey_of(&["a", "b"], ME));
+    db.ask(poll_of(&["a", "b"], ME));
     db.ask(Promote { kinds: vec!["a", "b"], look_back: ALWAYS, most: 10 });
     let runs: Vec<RunId> = db.claim(claim(ME)).jobs.iter().map(|job| job.id).collect();
     assert_eq!(runs.len(), ids.len());

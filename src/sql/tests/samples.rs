@@ -120,7 +120,7 @@ pub(crate) fn samples() -> Vec<AnyStatement> {
         Stale { worker: worker.clone(), look_back: 1.0, most: 1 }.into(),
         Recover { rows: vec![recovery] }.into(),
         Promote { kinds: vec!["a"], look_back: 1.0, most: 1 }.into(),
-        survey_of(&["a"], ME).into(),
+        poll_of(&["a"], ME).into(),
         Renew { worker: worker.clone(), rows: vec![(id, 60.0)] }.into(),
         OwnClaims { worker, runs: vec![id] }.into(),
         enqueue(vec![NewJob { dedup_key: Some("k".into()), ..job("a") }, job("b")]).into(),
@@ -448,7 +448,7 @@ pub(crate) fn enqueue(rows: Vec<NewJob>) -> Enqueue {
     Enqueue { calls: vec![NewJobs::new(rows)], channel: None, keeps_ids: false }
 }
 
-pub(crate) fn survey_of(kinds: &[&'static str], worker: &str) -> NextWork {
+pub(crate) fn poll_of(kinds: &[&'static str], worker: &str) -> NextWork {
     NextWork { kinds: kinds.to_vec(), worker: worker.into(), look_back: ALWAYS, horizon: 1_000.0 }
 }
 

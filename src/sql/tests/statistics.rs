@@ -32,7 +32,7 @@ const TABLES: [&str; 16] = [
 ];
 
 /// These read a whole index by design. The first limits of a kind and its cooldown mark its running jobs. A drain asks each lane at its end.
-const SURVEYS: [&str; 21] = [
+const WIDE_READS: [&str; 21] = [
     "end_leases",
     "erase_schedules",
     "forget_lane",
@@ -111,7 +111,7 @@ fn check(gather_statistics: impl Fn(&mut Db), grows: bool) {
     }
     let mut costly = BTreeMap::new();
     for (name, cost) in sessions.iter_mut().skip(usize::from(!grows)).flat_map(|session| session.costs(&db)) {
-        let (buffers, rows) = if SURVEYS.contains(&name) { (40_000, 40_000) } else { (1_500, 1_000) };
+        let (buffers, rows) = if WIDE_READS.contains(&name) { (40_000, 40_000) } else { (1_500, 1_000) };
         if cost.buffers > buffers || cost.rows.0 > rows {
             costly.insert((name, cost.rows.1.clone()), format!("{name}: {cost:?}\n"));
         }

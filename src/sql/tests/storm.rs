@@ -104,8 +104,8 @@ impl<'a> Worker<'a> {
     }
 
     fn is_over(&mut self) -> bool {
-        let survey = survey_of(&["a"], &self.name);
-        let seen = self.ask(survey);
+        let poll = poll_of(&["a"], &self.name);
+        let seen = self.ask(poll);
         seen.is_empty() && self.ask(OwnClaims { worker: self.name.clone(), runs: Vec::new() }).is_empty()
     }
 

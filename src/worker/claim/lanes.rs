@@ -15,10 +15,10 @@ use crate::worker::queries::lane_cursor::{JobBounds, LaneCursor};
 const RETRY: Duration = Duration::from_millis(2);
 
 /// How long claims go on with one backlog without a survey of all queues, unless the worker hears of other work.
-pub(super) const SURVEY_LASTS: Duration = Duration::from_millis(100);
+pub(super) const FAST_PATH_LASTS: Duration = Duration::from_millis(100);
 
 /// The same for a worker that hears no notifications.
-const SURVEY_LASTS_UNNOTIFIED: Duration = Duration::from_millis(20);
+const FAST_PATH_LASTS_UNNOTIFIED: Duration = Duration::from_millis(20);
 
 /// The least and the most by which a search is widened.
 const MIN_SPARE: i32 = 4;
@@ -27,7 +27,7 @@ const MAX_SPARE: i32 = 4_096;
 #[derive(Default)]
 pub(super) struct Lanes {
     /// Since the last search was sent, something has happened that only a survey would see.
-    pub(super) needs_survey: bool,
+    pub(super) must_read_all_queues: bool,
     /// The time until the next search, if other transactions have held what the last one has left.
     pub(super) backoff: Option<Duration>,
     cursor: LaneCursor,
@@ -38,12 +38,12 @@ pub(super) struct Lanes {
 impl Lanes {
     /// Lets this claim go through lanes.
     pub(super) fn apply(&mut self, cx: &WorkerContext, claim: &mut Claim, kinds: &[Searched]) {
-        let survey_lasts = if std::mem::take(&mut self.needs_survey) || cx.shutdown.stops_by_itself() {
+        let fast_path_lasts = if std::mem::take(&mut self.must_read_all_queues) || cx.shutdown.stops_by_itself() {
             Duration::ZERO
         } else if cx.hears_notifications() {
-            SURVEY_LASTS
+            FAST_PATH_LASTS
         } else {
-            SURVEY_LASTS_UNNOTIFIED
+            FAST_PATH_LASTS_UNNOTIFIED
         };
         let mut bounds: Vec<(&str, Option<JobBounds>)> = Vec::new();
         for it in kinds {
@@ -60,7 +60,7 @@ impl Lanes {
             cx.rules.kind_index(name).map_or(cx.ranks.in_fleet, |kind| cx.ranks.of_kind(kind)).owns_name(name)
         };
         claim.round =
-            Some(Round { cursor: Some(self.cursor.write(&bounds, rereads)), survey_lasts, favour: None, lingers });
+            Some(Round { cursor: Some(self.cursor.write(&bounds, rereads)), fast_path_lasts, favour: None, lingers });
     }
 
     pub(super) fn searched(&mut self, sent: &Claim, reply: &ClaimReply, seen: &LanesReply) {

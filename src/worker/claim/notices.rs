@@ -80,7 +80,7 @@ impl Claimer {
             }
             // An exchange only checks the lanes of the jobs that it completes.
             Notice::Stored(ref result) => {
-                self.lanes.needs_survey |=
+                self.lanes.must_read_all_queues |=
                     result.counts_as != CountsAs::Settled || result.settlement.outcome != JournalEvent::Completed;
             }
             Notice::HandlerStopped(ref run) => self.handler_stopped(cx, run),
@@ -147,7 +147,7 @@ impl Claimer {
             };
             self.use_lanes(kind);
             self.limits.expect_queued_jobs(kind);
-            self.lanes.needs_survey = true;
+            self.lanes.must_read_all_queues = true;
             self.handover.keep_kind(cx, kind);
             // A search in the same exchange has seen the change, unless it has gone on with a backlog. Then another one follows anyway.
             if connection == ConnectionId::Second || !self.is_searching(kind) {
@@ -204,7 +204,7 @@ impl Claimer {
     }
 
     pub(super) fn add_known_id(&mut self, cx: &WorkerContext, kind: usize, job: i64, due: Instant) {
-        self.lanes.needs_survey = true;
+        self.lanes.must_read_all_queues = true;
         if !self.readiness.add_known_id(kind, job, self.lingering.next_question(cx, kind).unwrap_or(due)) {
             self.expect_jobs_of(cx, kind);
         }
@@ -212,7 +212,7 @@ impl Claimer {
 
     /// This kind may have any number of jobs, of any age.
     pub(super) fn expect_jobs_of(&mut self, cx: &WorkerContext, kind: usize) {
-        self.lanes.needs_survey = true;
+        self.lanes.must_read_all_queues = true;
         self.scans.owe_full(kind);
         self.lingering.forget_jobs(kind);
         let own_slice = self

@@ -108,7 +108,7 @@ impl Claimer {
         } else if job.reason == LeftAs::LaneLocked {
             self.add_known_id(cx, kind, job.id, cx.after(RETRY_LANE));
         } else {
-            self.lanes.needs_survey = true;
+            self.lanes.must_read_all_queues = true;
             self.scans.lower(kind, job.created_at);
             self.readiness.search_at(kind, cx.now);
         }

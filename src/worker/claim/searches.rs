@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use super::lanes::{SURVEY_LASTS, indexes};
+use super::lanes::{FAST_PATH_LASTS, indexes};
 use super::limits::has_left_jobs;
 use super::priority_quotas::PriorityFloor;
 use super::readiness::State;
@@ -214,7 +214,7 @@ impl Claimer {
             return Rest { is_cut, ..rest };
         }
         let backoff = self.lanes.backoff.filter(|_| has_left_jobs(cx, kind, seen));
-        let pause = (pauses && !limit.is_limited).then_some(SURVEY_LASTS);
+        let pause = (pauses && !limit.is_limited).then_some(FAST_PATH_LASTS);
         let wait = backoff.into_iter().chain(pause).min();
         Rest { is_cut, retry_at: sooner(free_at, wait.map(|wait| cx.after(wait).max(limit.refill_at(cx, kind)))) }
     }
@@ -245,7 +245,7 @@ impl Claimer {
                 .for_each(|job| self.add_known_id(cx, it.kind, *job, it.known_ids_due.after(cx.now).unwrap_or(cx.now)));
         } else if may_be_more && missing.next().is_some() {
             // A full scan that has stopped early has not seen all priorities.
-            self.lanes.needs_survey = true;
+            self.lanes.must_read_all_queues = true;
             self.scans.owe_full(it.kind);
         }
     }

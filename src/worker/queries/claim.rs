@@ -148,8 +148,8 @@ pub(crate) struct ById {
 pub(crate) struct Round {
     /// As `lane_cursor.rs` writes it. The claim begins to read there, and may then miss jobs.
     pub(crate) cursor: Option<String>,
-    /// So long after a survey of all queues, a claim with a cursor may go on with the only backlog.
-    pub(crate) survey_lasts: Duration,
+    /// For so long after a read of all queues, a claim with a cursor may go on with the only backlog.
+    pub(crate) fast_path_lasts: Duration,
     pub(crate) favour: Option<Favour>,
     /// The names whose batches linger. A rate saves its starts for them.
     pub(crate) lingers: Vec<(&'static str, Batch)>,
@@ -256,7 +256,7 @@ impl Claim {
         if let Some(round) = &self.round {
             params.extend([
                 param(round.cursor.as_deref()),
-                param(round.survey_lasts.as_secs_f64()),
+                param(round.fast_path_lasts.as_secs_f64()),
                 param(round.favour.map(|it| it.priority_floor)),
                 param(round.favour.map(|it| Stamp::from(it.passed_at))),
                 param(round.lingers_as_json()),

@@ -366,7 +366,7 @@ fn each_claim_of_a_drain_is_a_full_search() {
 }
 
 #[test]
-fn a_survey_lasts_until_a_notification_comes_and_less_long_without_notifications() {
+fn the_fast_path_lasts_until_a_notification_comes_and_less_long_without_notifications() {
     let lasts_after = |event: fn(&mut World)| {
         let mut world = World::new(1);
         world.behave(|_, _| Behaviour::takes(ms(100)));
@@ -376,7 +376,7 @@ fn a_survey_lasts_until_a_notification_comes_and_less_long_without_notifications
         world.server.rounds.clear();
         event(&mut world);
         world.run_until(ms(850));
-        world.server.rounds.iter().map(|round| round.survey_lasts.as_millis()).collect::<Vec<_>>()
+        world.server.rounds.iter().map(|round| round.fast_path_lasts.as_millis()).collect::<Vec<_>>()
     };
     assert_eq!(lasts_after(|_| ()), [100, 100, 100]);
     assert_eq!(lasts_after(|world| world.enqueue_in("y", 1)), [0, 100, 100]);

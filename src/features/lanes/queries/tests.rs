@@ -32,7 +32,7 @@ fn of_both() -> Claim {
 }
 
 fn from(cursor: Option<String>, want: i32) -> Claim {
-    Claim { want, round: Some(Round { cursor, survey_lasts: SECOND / 50, ..Round::default() }), ..in_lanes(ME) }
+    Claim { want, round: Some(Round { cursor, fast_path_lasts: SECOND / 50, ..Round::default() }), ..in_lanes(ME) }
 }
 
 /// A full search of these kinds, which keeps what the last one has learned about the round.

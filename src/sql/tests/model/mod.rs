@@ -94,7 +94,7 @@ const EXPECTED: [&str; 43] = [
     "promoted some",
     "promoted all",
     "checkpoint",
-    "stale in a survey",
+    "stale in a poll",
 ];
 
 #[test]

@@ -58,7 +58,7 @@ pub(super) fn answer(reply: &Reply) -> Vec<Line> {
         let promoted = jobs.len();
         vec![line(format!("promoted {promoted}, more due: {more_due}, next: {}", next_due.is_some()), *next_due)]
     } else if let Some(seen) = reply.get::<NextWork>() {
-        vec![surveyed(*seen)]
+        vec![polled(*seen)]
     } else if let Some((rows, _)) = reply.get::<Renew>() {
         rows.iter().map(|(id, asked)| plain(format!("renewed {id}, asked: {asked}"))).collect()
     } else if let Some(rows) = reply.get::<OwnClaims>() {
@@ -107,7 +107,7 @@ fn claimed(reply: &ClaimReply) -> Vec<Line> {
     reply.jobs.iter().enumerate().map(one).chain([plain(rest)]).collect()
 }
 
-fn surveyed(seen: WorkAhead) -> Line {
+fn polled(seen: WorkAhead) -> Line {
     let WorkAhead { due, stale, next_due, next_expiry, .. } = seen;
     let (has_due, has_expiry) = (next_due.is_some(), next_expiry.is_some());
     let text = format!("due: {due}, stale: {stale}, next due: {has_due}, next expiry: {has_expiry}");
@@ -233,7 +233,7 @@ pub(super) fn sorts(statement: &AnyStatement, reply: &Reply) -> Vec<&'static str
     } else if let Some(stored) = reply.get::<Checkpoint>().filter(|_| statement.is::<Checkpoint>()) {
         vec![if *stored { "checkpoint" } else { "checkpoint refused" }]
     } else if let Some(WorkAhead { stale: true, .. }) = reply.get::<NextWork>() {
-        vec!["stale in a survey"]
+        vec!["stale in a poll"]
     } else {
         Vec::new()
     }

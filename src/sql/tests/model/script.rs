@@ -268,7 +268,7 @@ impl Author {
             31..=33 => {
                 Step::Promote { kinds: self.kinds(), look_back: self.look_back(), most: self.dice.pick(&[1, 2, 100]) }
             }
-            34..=35 => self.survey(worker),
+            34..=35 => self.poll(worker),
             36 => Step::Stale { worker, look_back: self.look_back(), most: self.dice.pick(&[1, 100, 100]) },
             37..=38 => Step::Recover(self.some(4, Self::recovery)),
             39..=40 => self.cancel(),
@@ -411,7 +411,7 @@ impl Author {
         self.dice.pick(&[1, 2, 3, 3, 3])
     }
 
-    fn survey(&mut self, worker: u8) -> Step {
+    fn poll(&mut self, worker: u8) -> Step {
         let kinds = self.kinds();
         let horizon = if self.dice.one_in(3) { UNIT * self.dice.roll(3) } else { ALWAYS };
         Step::NextWork { worker, kinds, look_back: self.look_back(), horizon }

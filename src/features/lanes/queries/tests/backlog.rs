@@ -1,4 +1,4 @@
-//! Claims that go on with a backlog without a survey.
+//! The fast path: claims that go on with a backlog without a read of all queues.
 
 use super::*;
 
@@ -31,7 +31,7 @@ impl Db {
 const RUNNING: &str = "SELECT lane FROM live WHERE state = 2";
 
 #[test]
-fn a_claim_without_a_survey_obeys_each_change_that_holds_jobs_back() {
+fn the_fast_path_obeys_each_change_that_holds_jobs_back() {
     test_support::not_on_citus!("it calls a function on the coordinator that is meant for the node");
     let (mut db, cursor) = with_backlog();
     assert_eq!(db.goes_on(&cursor, "", RUNNING), 2);
@@ -54,7 +54,7 @@ fn a_claim_without_a_survey_obeys_each_change_that_holds_jobs_back() {
 }
 
 #[test]
-fn a_claim_without_a_survey_gives_way_if_one_of_its_ended_jobs_has_blocked_a_lane() {
+fn the_fast_path_gives_way_if_one_of_its_ended_jobs_has_blocked_a_lane() {
     test_support::not_on_citus!("it calls a function on the coordinator that is meant for the node");
     let (mut db, cursor) = with_backlog();
     let newest = "SELECT lane FROM live WHERE state = 2 ORDER BY claimed_at DESC, id LIMIT 1";
@@ -111,14 +111,14 @@ fn a_reply_tells_of_one_backlog_only_while_no_other_job_waits() {
 }
 
 #[test]
-fn the_worker_decides_how_long_a_survey_lasts() {
-    for (survey_lasts, sees_urgent) in [(Duration::ZERO, true), (3_600 * SECOND, false)] {
+fn the_worker_decides_how_long_the_fast_path_lasts() {
+    for (fast_path_lasts, sees_urgent) in [(Duration::ZERO, true), (3_600 * SECOND, false)] {
         let (mut db, _) = with_backlog();
         db.run("UPDATE {schema}.turn SET due = now() - interval '1 s'");
         let cursor = db.claim(Claim { want: 1, ..in_lanes(ME) }).lanes.unwrap().cursor;
         let urgent = db.enqueue(vec![NewJob { priority: Priority::High, ..job("a") }]);
         let reply =
-            db.claim(Claim { round: Some(Round { cursor, survey_lasts, ..Round::default() }), ..from(None, 1) });
+            db.claim(Claim { round: Some(Round { cursor, fast_path_lasts, ..Round::default() }), ..from(None, 1) });
         assert_eq!((reply.jobs.len(), ids(&reply) == urgent), (1, sees_urgent));
     }
 }
@@ -158,7 +158,7 @@ impl Db {
         (0..32).flat_map(|_| ids(&self.claim(Claim { want: 1, ..in_lanes(ME) }))).collect()
     }
 
-    /// Makes claims that see no change, as in the time between two surveys.
+    /// Makes claims that see no change, as in the time between two reads of all queues.
     fn without_changes<T>(&mut self, claims: impl FnOnce(&mut Self) -> T) -> T {
         let rows: String = self.value("SELECT json_agg(c)::text FROM {schema}.lane_change c");
         self.run("DELETE FROM {schema}.lane_change");

@@ -14,7 +14,7 @@ fn with_lanes(lanes: &[&str], limits: Limits) -> Db {
 }
 
 impl Db {
-    /// How many of six jobs the shortcut gives after this change. It changes nothing.
+    /// How many of six jobs the fast path gives after this change. It changes nothing.
     fn short_round(&mut self, change: &str) -> i32 {
         self.run(&format!("BEGIN; SET LOCAL search_path = pg_catalog, {{schema}}; {change}"));
         let jobs = self.value(
@@ -66,7 +66,7 @@ fn several_jobs_at_a_turn_stay_within_the_limit_of_the_lane() {
 }
 
 #[test]
-fn the_shortcut_leaves_each_other_rule_to_the_general_claim() {
+fn the_fast_path_leaves_each_other_rule_to_the_general_claim() {
     test_support::not_on_citus!("it calls a function on the coordinator that is meant for the node");
     let mut db = with_lanes(&["x", "y"], Limits::none().per_lane(9));
     assert_eq!(db.short_round(""), 6);
