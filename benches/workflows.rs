@@ -51,7 +51,7 @@ use support::output::Head;
 use support::server::Server;
 
 const SCHEMA: &str = "workflows";
-const PATIENCE: Duration = Duration::from_secs(300);
+const TIMEOUT: Duration = Duration::from_secs(300);
 
 fn main() -> ExitCode {
     support::exit("workflows", run())
@@ -204,7 +204,7 @@ fn measure(
         let took = enqueue(&queue).and_then(|()| {
             let mut count = 0;
             loop {
-                let results = done.recv_timeout(PATIENCE)?;
+                let results = done.recv_timeout(TIMEOUT)?;
                 count += 1;
                 if is_last(count, results) {
                     return Ok(began.elapsed());

@@ -19,7 +19,7 @@ use crate::front::{Queue, wait};
 /// For what must not end during a test.
 pub(crate) const HOUR: Duration = Duration::from_secs(3_600);
 /// For what must happen, even on a busy machine.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(120);
 
 static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| Runtime::new().unwrap());
 

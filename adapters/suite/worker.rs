@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use venturi::{CancellationToken, Context, Error, ErrorKind, Outcome, TaskError};
 
-use super::stage::{PATIENCE, Stage};
+use super::stage::{Stage, TIMEOUT};
 use super::tasks::Order;
 use crate::client::Connection;
 use crate::front;
@@ -79,7 +79,7 @@ impl Worker {
 
     /// Waits for the end of the next run.
     pub(crate) fn next(&self) -> Returned {
-        self.returns.recv_timeout(PATIENCE).unwrap()
+        self.returns.recv_timeout(TIMEOUT).unwrap()
     }
 }
 

@@ -13,7 +13,7 @@ use venturi::{
 use super::Result;
 
 /// Longer than anything here takes.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A job that sleeps for a while, after it has failed as often as it should.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -97,7 +97,7 @@ impl Lab {
         let starts = self.starts.lock().unwrap_or_else(PoisonError::into_inner);
         let (starts, late) = self
             .noted
-            .wait_timeout_while(starts, PATIENCE, |starts| starts.len() < count)
+            .wait_timeout_while(starts, TIMEOUT, |starts| starts.len() < count)
             .unwrap_or_else(PoisonError::into_inner);
         if late.timed_out() {
             return Err(format!("{} of {count} runs have started", starts.len()).into());
@@ -195,13 +195,13 @@ impl Producer {
 }
 
 /// Calls `ask` until it returns a value.
-pub(crate) fn poll<T>(patience: Duration, mut ask: impl FnMut() -> Result<Option<T>>) -> Result<T> {
-    let deadline = Instant::now() + patience;
+pub(crate) fn poll<T>(timeout: Duration, mut ask: impl FnMut() -> Result<Option<T>>) -> Result<T> {
+    let deadline = Instant::now() + timeout;
     while Instant::now() < deadline {
         if let Some(answer) = ask()? {
             return Ok(answer);
         }
         thread::sleep(Duration::from_millis(20));
     }
-    Err(format!("not within {patience:?}").into())
+    Err(format!("not within {timeout:?}").into())
 }

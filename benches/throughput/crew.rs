@@ -16,7 +16,7 @@ use crate::support::Result;
 use crate::support::server::Server;
 
 /// If no job starts for this long, something is wrong.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A copy of this program that runs jobs. It is killed if this is dropped early.
 struct Member {
@@ -72,10 +72,10 @@ fn accounts(words: &Receiver<Word>, count: usize) -> Result<Vec<Account>> {
 
 /// The next line. `None` means that all processes have ended.
 fn next(words: &Receiver<Word>) -> Result<Option<Word>> {
-    match words.recv_timeout(PATIENCE) {
+    match words.recv_timeout(TIMEOUT) {
         Ok(word) => Ok(Some(word)),
         Err(RecvTimeoutError::Disconnected) => Ok(None),
-        Err(RecvTimeoutError::Timeout) => Err(format!("no job was done for {PATIENCE:?}").into()),
+        Err(RecvTimeoutError::Timeout) => Err(format!("no job was done for {TIMEOUT:?}").into()),
     }
 }
 

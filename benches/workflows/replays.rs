@@ -16,7 +16,7 @@ use crate::support::Result;
 use crate::support::meter::Meter;
 use crate::support::numbers::rounded;
 use crate::support::server::Server;
-use crate::{Done, PATIENCE, SCHEMA, Settings, beside, tell};
+use crate::{Done, SCHEMA, Settings, TIMEOUT, beside, tell};
 
 #[derive(Serialize, Deserialize)]
 struct Dialogue {
@@ -32,7 +32,7 @@ impl Task for Dialogue {
 impl Handler<Done> for Dialogue {
     fn handle(&self, context: &mut Context<()>, done: &Done) -> std::result::Result<Outcome, TaskError> {
         for turn in 0..self.turns {
-            let said = context.signal::<usize>(&format!("said {turn}"), PATIENCE);
+            let said = context.signal::<usize>(&format!("said {turn}"), TIMEOUT);
             let said = said.or_else(|waits| tell(done, turn).and(Err(waits)))?;
             context.step(&format!("answer {turn}"), || Ok(said))?;
         }
@@ -64,7 +64,7 @@ fn rows_per_run(server: &Server, turns: usize) -> Result<f64> {
         let queue = Queue::connect(&database)?;
         let job = queue.enqueue(Dialogue { turns })?.id;
         loop {
-            match told.recv_timeout(PATIENCE)? {
+            match told.recv_timeout(TIMEOUT)? {
                 turn if turn == turns => return Ok(()),
                 turn => queue.signal(job, &format!("said {turn}"), &turn)?,
             };

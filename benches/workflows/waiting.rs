@@ -16,7 +16,7 @@ use crate::support::Result;
 use crate::support::meter::Meter;
 use crate::support::numbers::{cell, rounded};
 use crate::support::server::Server;
-use crate::{PATIENCE, SCHEMA, Settings, Work, beside};
+use crate::{SCHEMA, Settings, TIMEOUT, Work, beside};
 
 const POLL_MAX: Duration = Duration::from_millis(500);
 
@@ -73,7 +73,7 @@ fn life(server: &Server, jobs: usize, polls: usize) -> Result<Cost> {
     let (sender, done) = channel();
     let worker = Worker::builder(Mutex::new(sender)).database(database).poll_max(POLL_MAX);
     beside(worker.register::<Work>().build()?, || {
-        done.recv_timeout(PATIENCE)?;
+        done.recv_timeout(TIMEOUT)?;
         thread::sleep(POLL_MAX * u32::try_from(polls)?);
         Ok(())
     })?;

@@ -25,7 +25,7 @@ use crate::out::say;
 use crate::schemas::Schemas;
 
 /// How long a page waits for a server that is away. Then it says so, and tries again.
-const PATIENCE: Duration = Duration::from_secs(3);
+const TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Decides what a request may do.
 struct Gate {
@@ -160,7 +160,7 @@ pub(crate) fn serve(databases: &Schemas<Database>, it: &Ui) -> Result<(), Failur
         let _ = say(&welcome(listener.local_addr()?, &gate.rights));
         let asks = from_fn_with_state(Arc::clone(&gate), ask);
         let access = move |request: &Parts| gate.access(&request.headers);
-        let queue = |(schema, database)| (schema, Queue::builder(database).timeout(PATIENCE).lazy());
+        let queue = |(schema, database)| (schema, Queue::builder(database).timeout(TIMEOUT).lazy());
         let pages = venturi_web::router_of(databases.iter().map(queue), access).layer(asks);
         let interrupted = async { _ = tokio::signal::ctrl_c().await };
         // Browsers keep connections open, so don't wait for them.

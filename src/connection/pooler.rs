@@ -24,7 +24,7 @@ pub(crate) const PAUSE: Duration = Duration::from_millis(20);
 /// How many looks the pooler has to serve the visitor, or to reset its session. That is at least two seconds.
 pub(crate) const LOOKS: usize = 100;
 /// The time for all visits.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
+pub(crate) const DETECTION_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// One reset could be a coincidence.
 const RESETS: usize = 2;

@@ -17,9 +17,9 @@ use crate::panic_boundary::{GuardedFuture, log_safely};
 use super::host::{Address, Stream, within};
 
 /// How long a request may take. It ends before the next statement on the same connection can time out.
-const PATIENCE: Duration = Duration::from_secs(5);
+const CANCEL_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How many requests may run at once. Each takes a thread, for up to `PATIENCE` if the server hangs.
+/// How many requests may run at once. Each takes a thread, for up to `CANCEL_TIMEOUT` if the server hangs.
 const MOST: usize = 16;
 
 static REQUESTS: LazyLock<Arc<()>> = LazyLock::new(Arc::default);
@@ -43,7 +43,7 @@ impl CancelRoute {
     fn request_guarded(&self) -> io::Result<()> {
         let request =
             async { GuardedFuture::new(|| self.request()).await.unwrap_or_else(|it| Err(io::Error::other(it))) };
-        async_io::block_on(within(PATIENCE, request))
+        async_io::block_on(within(CANCEL_TIMEOUT, request))
     }
 }
 

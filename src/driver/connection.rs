@@ -28,7 +28,7 @@ use super::host::{Address, Host, Stream, within};
 use super::{credentials, fallback, pool_mode, process_id};
 
 /// Used if the settings have no `connect_timeout`.
-const PATIENCE: Duration = Duration::from_secs(10);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// An open connection. The client sends statements, and the traffic carries them.
 pub(crate) struct Connection {
@@ -78,7 +78,7 @@ pub(super) struct HostConnector<'a> {
     encryption: Encryption,
     database: &'a Database,
     reading: bool,
-    patience: Duration,
+    connect_timeout: Duration,
     has_logged_in: Arc<AtomicBool>,
 }
 
@@ -90,12 +90,16 @@ impl<'a> HostConnector<'a> {
         reading: bool,
     ) -> Result<(Self, Vec<Address>, Option<String>), Fault> {
         let mut config = database.config().clone();
-        let patience = config.get_connect_timeout().copied().unwrap_or(PATIENCE);
-        let addresses = host.addresses(patience).await.map_err(|error| unreachable(&error))?;
-        let password = credentials::password(database, host, patience).await?;
+        let connect_timeout = config.get_connect_timeout().copied().unwrap_or(CONNECT_TIMEOUT);
+        let addresses = host.addresses(connect_timeout).await.map_err(|error| unreachable(&error))?;
+        let password = credentials::password(database, host, connect_timeout).await?;
         password.value.map(|password| config.password(password));
         let (encryption, has_logged_in) = Default::default();
-        Ok((Self { host, config, encryption, database, reading, patience, has_logged_in }, addresses, password.remark))
+        Ok((
+            Self { host, config, encryption, database, reading, connect_timeout, has_logged_in },
+            addresses,
+            password.remark,
+        ))
     }
 
     async fn open(host: &'a Host, database: &'a Database, reading: bool, listening: bool) -> Result<Connection, Fault> {
@@ -152,7 +156,7 @@ impl<'a> HostConnector<'a> {
         let mut it = Self { has_logged_in: Arc::default(), ..self.clone() };
         it.config.ssl_mode(mode);
         if mode != SslMode::Disable {
-            it.encryption = credentials::encryption(self.database, self.host, self.patience).await?;
+            it.encryption = credentials::encryption(self.database, self.host, self.connect_timeout).await?;
         }
         Ok(it)
     }
@@ -169,7 +173,7 @@ impl<'a> HostConnector<'a> {
     /// Limits the time, and catches panics, because TLS settings can hold code of the user's.
     async fn guarded(&self, open: impl Future<Output = Result<Connection, Fault>>) -> Result<Connection, Fault> {
         let open = Box::pin(open);
-        let opened = within(self.patience, async { Ok(GuardedFuture::new(|| open).await) }).await;
+        let opened = within(self.connect_timeout, async { Ok(GuardedFuture::new(|| open).await) }).await;
         opened.map_err(|late| unreachable(&late))?.unwrap_or_else(|panic| Err(Fault::client_panicked(&panic)))
     }
 

@@ -33,9 +33,9 @@ pub(super) struct Password {
     pub(super) remark: Option<String>,
 }
 
-pub(super) async fn password(database: &Database, host: &Host, patience: Duration) -> Result<Password, Fault> {
+pub(super) async fn password(database: &Database, host: &Host, timeout: Duration) -> Result<Password, Fault> {
     if let Some(callback) = &database.password_callback {
-        let answer = within(patience, ask(callback, login(database, host))).await;
+        let answer = within(timeout, ask(callback, login(database, host))).await;
         let answer = answer.unwrap_or_else(|error| Err(format!("failed: {error}")));
         let value = answer.map_err(|what| Fault::connection(format!("the password callback {what}")).not_sent())?;
         let remark = "the password is from the callback".to_owned();
@@ -44,7 +44,7 @@ pub(super) async fn password(database: &Database, host: &Host, patience: Duratio
     let file = database.server().password_file.as_ref().filter(|_| database.config().get_password().is_none());
     let Some(file) = file else { return Ok(Password::default()) };
     let (path, login) = (file.clone(), login(database, host));
-    let found = within(patience, unblock(move || Ok(password_file::find(&read_private(&path)?, &login)))).await;
+    let found = within(timeout, unblock(move || Ok(password_file::find(&read_private(&path)?, &login)))).await;
     // The server may need no password, so a file that can't be used is no fault yet.
     let remark = match &found {
         Ok(Some(_)) => format!("the password is from {}", file.display()),
@@ -93,11 +93,11 @@ fn read_private(path: &Path) -> io::Result<Vec<u8>> {
     fs::read(path)
 }
 
-pub(super) async fn encryption(database: &Database, host: &Host, patience: Duration) -> Result<Encryption, Fault> {
+pub(super) async fn encryption(database: &Database, host: &Host, timeout: Duration) -> Result<Encryption, Fault> {
     let database = database.clone();
     let name = host.server_name.clone();
     // The crypto provider may be the application's code.
-    let made = within(patience, unblock(move || Ok(guarded(|| Encryption::of(&database, &name, &Disk))))).await;
+    let made = within(timeout, unblock(move || Ok(guarded(|| Encryption::of(&database, &name, &Disk))))).await;
     let made = made.map_err(|late| Fault::connection(format!("reading the certificates: {late}")).not_sent())?;
     made.map_err(|panic| Fault::client_panicked(&panic))?.map_err(|error| Fault::of_settings(&error))
 }

@@ -15,7 +15,7 @@ use crate::error::{Error, ErrorKind};
 use crate::worker::status::HealthStatus;
 
 /// A handler may still return after its timeout, and a thread may be late on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+const GRACE: Duration = Duration::from_secs(60);
 
 /// Bounds for the requests of probes, which are small and quick.
 const REQUESTS_AT_ONCE: usize = 256;
@@ -85,7 +85,7 @@ impl Health {
 
     fn status_at(&self, now: Instant) -> HealthStatus {
         let Report { status, stuck_since, due } = *self.0.lock();
-        let is_stuck = stuck_since.into_iter().chain(due).any(|at| now.saturating_duration_since(at) >= PATIENCE);
+        let is_stuck = stuck_since.into_iter().chain(due).any(|at| now.saturating_duration_since(at) >= GRACE);
         if is_stuck { HealthStatus::Stuck } else { status }
     }
 

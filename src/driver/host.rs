@@ -85,7 +85,7 @@ impl Host {
     }
 
     /// Looks the name up, on another thread, because the system's resolver can block for many seconds.
-    pub(super) async fn addresses(&self, patience: Duration) -> Result<Vec<Address>> {
+    pub(super) async fn addresses(&self, timeout: Duration) -> Result<Vec<Address>> {
         let port = self.port;
         match &self.name {
             Name::Numbered(number) => Ok(vec![Address::Tcp(SocketAddr::new(*number, port))]),
@@ -94,7 +94,7 @@ impl Host {
             Name::Named(name) => {
                 let name = name.clone();
                 let look_up = blocking::unblock(move || (name.as_str(), port).to_socket_addrs());
-                Ok(within(patience, look_up).await?.map(Address::Tcp).collect())
+                Ok(within(timeout, look_up).await?.map(Address::Tcp).collect())
             }
         }
     }
@@ -131,10 +131,10 @@ impl fmt::Display for Address {
 }
 
 /// Returns the future's result, or a timeout error.
-pub(super) async fn within<T>(patience: Duration, work: impl Future<Output = Result<T>>) -> Result<T> {
+pub(super) async fn within<T>(timeout: Duration, work: impl Future<Output = Result<T>>) -> Result<T> {
     let alarm = async {
-        Timer::after(patience).await;
-        Err(Error::new(ErrorKind::TimedOut, format!("no reply within {patience:?}")))
+        Timer::after(timeout).await;
+        Err(Error::new(ErrorKind::TimedOut, format!("no reply within {timeout:?}")))
     };
     future::or(work, alarm).await
 }

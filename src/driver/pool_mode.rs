@@ -4,7 +4,7 @@ use async_io::Timer;
 use futures_lite::future;
 
 use crate::connection::fault::{Fault, FaultKind};
-use crate::connection::pooler::{LOOKS, PATIENCE, PAUSE, Route, Visit, verdict};
+use crate::connection::pooler::{DETECTION_TIMEOUT, LOOKS, PAUSE, Route, Visit, verdict};
 use crate::sql::session::{last_statement, own_process};
 
 use super::connection::Connection;
@@ -28,7 +28,7 @@ where
             }
         }
     };
-    match within(PATIENCE, async { Ok(found.await) }).await {
+    match within(DETECTION_TIMEOUT, async { Ok(found.await) }).await {
         Ok(Ok(route)) => Ok(route),
         Ok(Err(fault)) if matches!(fault.kind, FaultKind::Connection) => Err(fault),
         _ => Ok(Route::Pooler),

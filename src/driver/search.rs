@@ -15,7 +15,7 @@ use super::connection::{Connection, HostConnector};
 use super::host::{Address, Host, within};
 
 /// For the whole search. Some hosts may be down.
-const PATIENCE: Duration = Duration::from_secs(10);
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// So many addresses are dialled at the same time.
 const AT_ONCE: usize = 4;
@@ -77,7 +77,7 @@ pub(super) async fn find(database: &Database, question: Text) -> Option<Connecti
         }
         Ok(None)
     };
-    within(PATIENCE, Box::pin(search)).await.ok().flatten()
+    within(SEARCH_TIMEOUT, Box::pin(search)).await.ok().flatten()
 }
 
 /// An address, and where it has led so far.

@@ -30,7 +30,7 @@ pub(crate) fn duties(cx: &WorkerContext) -> Duties {
         Scheduled::new(output::duty::Outputs::default()),
         Scheduled::new(requests::claim_checks::ClaimChecks::default()),
         Scheduled::new(requests::Requests::default()),
-        Scheduled::new(requests::patience::Patience::default()),
+        Scheduled::new(requests::fallback::FallbackTimer::default()),
         Scheduled::new(workflow::duty::Wakes::new(cx)),
         Scheduled::new(recovery::Recovery::new()),
         Scheduled::new(promotion::Promotion::default()),

@@ -253,7 +253,7 @@ impl QueueEngine {
         if held > 0 && held.saturating_add(request.weight()) > self.settings.max_waiting {
             return self.answer(id, Err(overloaded(self.settings.max_waiting)));
         }
-        let deadline = later(now, self.settings.patience(&request));
+        let deadline = later(now, self.settings.timeout_of(&request));
         match request {
             Request::Keyed(request) if request.until.is_some_and(|until| until <= now) => {
                 self.answer(id, Err(merge_too_slow(&request)));

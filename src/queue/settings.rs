@@ -64,7 +64,7 @@ impl QueueSettings {
     }
 
     /// How long a call waits. `connect` waits for a probe, which has at least the default time.
-    pub(super) fn patience(&self, request: &Request) -> Duration {
+    pub(super) fn timeout_of(&self, request: &Request) -> Duration {
         match request {
             Request::Probe => self.timeout.max(DEFAULT_TIMEOUT),
             _ => self.timeout,

@@ -20,7 +20,7 @@ use super::{LEASE, Outcomes, SLOTS};
 
 const ORDERS: &str = "VENTURI_CHAOS_ORDERS";
 /// How long an enqueue waits for a server that is away.
-const PATIENCE: Duration = Duration::from_secs(3);
+const TIMEOUT: Duration = Duration::from_secs(3);
 /// After this time the test has certainly ended, so a leftover process ends, too.
 const LEFT_BEHIND: Duration = Duration::from_secs(90);
 
@@ -250,7 +250,7 @@ macro_rules! produce {
             if $stop.is_cancelled() {
                 return Ok(());
             }
-            match venturi::$front::Queue::builder(&database).timeout(PATIENCE).connect()$($await)* {
+            match venturi::$front::Queue::builder(&database).timeout(TIMEOUT).connect()$($await)* {
                 Ok(queue) => break queue,
                 Err(error) => eprintln!("not connected: {error}"),
             }

@@ -26,7 +26,7 @@ use super::{Outcomes, lock};
 /// The time that a request works in its transaction, on average.
 const WORK: u64 = 100;
 /// Each request waits for the server, so this many of one client stand for as many rounds of waiting.
-const PATIENCE: usize = 300;
+const MOST_REQUESTS: usize = 300;
 /// The jobs of a client that have to start while its requests go on.
 const STARTS: usize = 3;
 
@@ -145,7 +145,7 @@ impl Scene {
         // Claims can't tell from a row that a subtransaction has locked it.
         let begin = dice.pick(&["BEGIN", "BEGIN; SAVEPOINT s"]);
         client.batch_execute(begin)?;
-        for _ in 0..PATIENCE {
+        for _ in 0..MOST_REQUESTS {
             let numbers = Vec::from_iter((self.way == Way::Merge).then(|| dice.roll(u64::MAX)));
             let priority = dice.pick(&[Priority::High, Priority::Normal, Priority::Low, Priority::Low]);
             let job = self.queue.enqueue_with(&mut client, self.task(numbers.clone()).priority(priority))?.id.get();

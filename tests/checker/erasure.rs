@@ -82,7 +82,7 @@ fn erase_and_judge(stage: &mut Stage<'_>, erase: &Erase) -> Outcomes {
 
 fn options(stage: &Stage<'_>, erase: &Erase) -> Erasure {
     let names = erase.of_kind.into_iter().flat_map(|kind| operator::names(stage, kind));
-    names.fold(Erasure::of(lane_named(&erase.lane)), Erasure::kind).wait_at_most(ms(erase.patience))
+    names.fold(Erasure::of(lane_named(&erase.lane)), Erasure::kind).wait_at_most(ms(erase.timeout))
 }
 
 fn call(stage: &Stage<'_>, options: Erasure, stop: Option<Stop>) -> Outcomes<Erased> {

@@ -491,7 +491,7 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                     "program": [{"ChildrenOrCancel": {"count": 2, "program": [{"Step": 0}, "Die"]}}, "Die", {"Step": 0}]}},
                 "Rest", {"One": ["Retry", "cancelled", 0]}, {"One": ["Retry", "dead", 1]}, {"One": ["Retry", "dead", 2]},
                 "Rest", {"All": ["Delete", "dead", 0]},
-                "Rest", {"Erase": {"lane": "0", "of_kind": 0, "patience": 700}}, "Rest"]}"#,
+                "Rest", {"Erase": {"lane": "0", "of_kind": 0, "timeout": 700}}, "Rest"]}"#,
     ),
     (
         "run_now follows a chain that hands over during the call",

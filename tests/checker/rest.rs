@@ -23,7 +23,7 @@ pub(super) enum Workers {
     Stuck,
 }
 
-/// A debt becomes a breach when it has stood for more rounds without progress than its patience allows.
+/// A debt becomes a breach when it has stood for more rounds without progress than its timeout allows.
 pub(super) fn rest(stage: &Stage<'_>) -> Outcomes<Workers> {
     let (mut ages, mut busy_rounds, since) = (BTreeMap::new(), 0, now());
     while busy_rounds < BUSY_ROUNDS {
@@ -39,7 +39,7 @@ pub(super) fn rest(stage: &Stage<'_>) -> Outcomes<Workers> {
             return Ok(Workers::Idle);
         }
         ages = debts.iter().map(|debt| (debt.key(), ages.get(&debt.key()).unwrap_or(&0) + 1)).collect();
-        let overdue: Vec<_> = debts.into_iter().filter(|debt| ages[&debt.key()] > debt.patience).collect();
+        let overdue: Vec<_> = debts.into_iter().filter(|debt| ages[&debt.key()] > debt.timeout).collect();
         if !overdue.is_empty() {
             stage.history().breaches.extend(overdue.into_iter().map(|debt| debt.breach));
             return Ok(Workers::Stuck);

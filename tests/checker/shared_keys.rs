@@ -29,7 +29,7 @@ const KEYS: u64 = 2;
 /// The time that a sender works in its transaction.
 const WORK: u64 = 60;
 /// Each transaction waits for the server, so a slow machine gets more time.
-const PATIENCE: usize = 150;
+const MOST_SIGNALS: usize = 150;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Way {
@@ -127,14 +127,14 @@ fn may_go_on(job: &JobInfo) -> bool {
     matches!(job.status, JobStatus::Pending | JobStatus::Dead) && job.cancel_requested_at.is_none()
 }
 
-/// Two clients signal the job in transactions that overlap. Returns true if `act` has outlasted their patience.
+/// Two clients signal the job in transactions that overlap. Returns true if `act` has lasted until they have sent all their signals.
 fn beside_senders(dsn: &str, job: JobId, act: impl FnOnce() -> Outcomes) -> Outcomes<bool> {
     let (is_over, sent) = (&AtomicBool::new(false), &AtomicUsize::new(0));
     let send = |nth: u64| -> Outcomes {
         let mut client = Client::connect(dsn, NoTls)?;
         thread::sleep(ms(nth * WORK / 2));
         client.batch_execute("BEGIN")?;
-        while !is_over.load(Relaxed) && sent.load(Relaxed) < 2 * PATIENCE {
+        while !is_over.load(Relaxed) && sent.load(Relaxed) < 2 * MOST_SIGNALS {
             client.batch_execute(&format!("COMMIT; BEGIN; SELECT venturi.push_signal({job}, 'of {nth}', '1')"))?;
             sent.fetch_add(1, Relaxed);
             thread::sleep(ms(WORK));
@@ -145,7 +145,7 @@ fn beside_senders(dsn: &str, job: JobId, act: impl FnOnce() -> Outcomes) -> Outc
         let senders = [0, 1].map(|nth| scope.spawn(move || send(nth)));
         let acted = until("the senders have begun", || Ok(sent.load(Relaxed) >= 2)).and_then(|()| act());
         is_over.store(true, Relaxed);
-        let has_starved = sent.load(Relaxed) >= 2 * PATIENCE;
+        let has_starved = sent.load(Relaxed) >= 2 * MOST_SIGNALS;
         senders.into_iter().try_for_each(|sender| sender.join().map_err(|_| "a sender has panicked")?)?;
         acted.map(|()| has_starved)
     })

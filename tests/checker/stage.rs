@@ -1,4 +1,4 @@
-//! The shared state of a play, and its measure of patience.
+//! The shared state of a play, and the measure of its timeouts.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread;
@@ -66,7 +66,7 @@ impl<'a> Stage<'a> {
         Ok(snapshot)
     }
 
-    /// Gives the workers one chance to act. Patience is counted in rounds, so it grows when the machine is busy.
+    /// Gives the workers one chance to act. Timeouts are counted in rounds, so they grow when the machine is busy.
     ///
     /// A round takes some time. Then it lasts until all workers are connected, and until the server has ended each
     /// transaction that was open. So nobody has waited for a reply or a lock throughout a round.

@@ -205,7 +205,7 @@ pub(super) struct Erase {
     /// `None` means all kinds.
     pub(super) of_kind: Option<Kind>,
     /// How long it waits for running jobs.
-    pub(super) patience: u64,
+    pub(super) timeout: u64,
     /// A dry run comes first.
     pub(super) previews: bool,
     pub(super) stop: Option<Stop>,

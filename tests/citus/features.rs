@@ -11,18 +11,18 @@ use venturi::{
 use crate::shop::{Chat, HOUR, Lookup, Mail, Order, Posting, Search, Visit, Webhook};
 use crate::site::{both, call};
 
-const PATIENCE: Duration = test_support::wait::PATIENCE;
+const TIMEOUT: Duration = test_support::wait::TIMEOUT;
 
 #[test]
 fn a_waiting_worker_hears_of_new_and_delayed_jobs_without_a_poll() {
     both(|site| {
         let (queue, _worker) = (site.queue("producer"), site.work_with(HOUR));
-        assert_eq!(call!(queue.call(Mail(1), PATIENCE)).unwrap(), Ended::Completed(1));
+        assert_eq!(call!(queue.call(Mail(1), TIMEOUT)).unwrap(), Ended::Completed(1));
         for_a_while(Duration::from_secs(1), "the worker falls idle");
         let urgent = || Submit::new(Mail(2)).priority(Priority::High);
-        assert_eq!(call!(queue.call(urgent(), PATIENCE)).unwrap(), Ended::Completed(2));
+        assert_eq!(call!(queue.call(urgent(), TIMEOUT)).unwrap(), Ended::Completed(2));
         let later = || Submit::new(Mail(3)).delay(Duration::from_millis(500));
-        assert_eq!(call!(queue.call(later(), PATIENCE)).unwrap(), Ended::Completed(3));
+        assert_eq!(call!(queue.call(later(), TIMEOUT)).unwrap(), Ended::Completed(3));
     });
 }
 
@@ -56,8 +56,8 @@ fn keys_merge_and_repeat_jobs_and_a_deadline_cancels_one() {
         assert_eq!(repeated[1].effect, Effect::Repeated);
         let late = call!(queue.enqueue(Submit::new(Mail(5)).start_within(Duration::from_millis(1)))).unwrap().id;
         let _worker = site.work();
-        assert_eq!(call!(queue.wait::<Mail>(merged[0].id, PATIENCE)).unwrap(), Ended::Completed(2));
-        assert_eq!(call!(queue.wait_by_key::<Mail>("b", PATIENCE)).unwrap(), Ended::Completed(3));
+        assert_eq!(call!(queue.wait::<Mail>(merged[0].id, TIMEOUT)).unwrap(), Ended::Completed(2));
+        assert_eq!(call!(queue.wait_by_key::<Mail>("b", TIMEOUT)).unwrap(), Ended::Completed(3));
         site.await_status(late, JobStatus::Cancelled);
     });
 }

@@ -10,7 +10,7 @@ use futures_lite::future::block_on;
 use postgres::{Client, NoTls};
 use serde::{Deserialize, Serialize};
 use test_support::cluster;
-use test_support::wait::PATIENCE;
+use test_support::wait::TIMEOUT;
 use venturi::{
     Backoff, Batch, BatchJob, CancellationToken, JobId, Limits, Outcome, PanicPolicy, Priority, ShutdownReport, Submit,
     Task, TaskError, r#async, blocking,
@@ -200,7 +200,7 @@ impl Site {
     }
 
     fn call(&self) -> Vec<JobId> {
-        self.calls.recv_timeout(PATIENCE).unwrap()
+        self.calls.recv_timeout(TIMEOUT).unwrap()
     }
 
     fn stop(&self, worker: JoinHandle<Option<ShutdownReport>>) -> ShutdownReport {
@@ -224,7 +224,7 @@ impl Site {
     fn wait_for(&mut self, jobs: &[&str]) {
         let began = Instant::now();
         while self.jobs() != jobs {
-            assert!(began.elapsed() < PATIENCE, "{:?} instead of {jobs:?} on {:?}", self.jobs(), self.front);
+            assert!(began.elapsed() < TIMEOUT, "{:?} instead of {jobs:?} on {:?}", self.jobs(), self.front);
             thread::sleep(Duration::from_millis(30));
         }
     }

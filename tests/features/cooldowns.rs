@@ -16,7 +16,7 @@ use venturi::{
 use super::site;
 
 const HOUR: Duration = Duration::from_secs(3_600);
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Its first run may get a 429, which holds back its lane or its kind for this time.
 #[derive(Clone, Copy, Serialize, Deserialize, Task)]
@@ -200,7 +200,7 @@ fn a_busy_worker_goes_on_without_a_poll_when_a_cooldown_or_a_rate_ends() {
     for is_async in test_support::front_ends([false, true]) {
         let stop = CancellationToken::new();
         let worker = site.start(is_async, 1, Some(stop.clone()));
-        let next_call = || site.calls.recv_timeout(PATIENCE).unwrap();
+        let next_call = || site.calls.recv_timeout(TIMEOUT).unwrap();
         for (lane, cools) in
             [(None, Call::CoolsKind as fn(_) -> _), (Some("7"), Call::CoolsLane), (Some("/key/7"), Call::CoolsLane)]
         {

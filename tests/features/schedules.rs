@@ -17,7 +17,7 @@ use venturi::{
 };
 
 const DAY: Duration = Duration::from_secs(86_400);
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 const COMMIT_WHEN_AWAITED: &str = "DO $$ BEGIN
     WHILE NOT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid))) LOOP
@@ -88,7 +88,7 @@ fn nightly() -> Schedule {
 fn times(ran: &Receiver<Ran>, jobs: usize) -> BTreeSet<SystemTime> {
     let mut seen: BTreeMap<JobId, (SystemTime, u32)> = BTreeMap::new();
     while seen.values().filter(|(_, runs)| *runs == 2).count() < jobs {
-        let (job, at) = ran.recv_timeout(PATIENCE).expect("a run in time");
+        let (job, at) = ran.recv_timeout(TIMEOUT).expect("a run in time");
         let (first, runs) = seen.entry(job).or_insert((at, 0));
         assert_eq!(*first, at, "each run has the time of the job");
         *runs += 1;
@@ -152,7 +152,7 @@ macro_rules! front {
                     let _stop = StopAtEnd(stop.clone());
                     let worker = worker(schema, sender, nightly());
                     scope.spawn(move || $wait(worker.run(stop)).expect("a report"));
-                    ran.recv_timeout(PATIENCE).expect("a run in time");
+                    ran.recv_timeout(TIMEOUT).expect("a run in time");
                 });
             }
 
@@ -327,7 +327,7 @@ macro_rules! front {
                     let (worker, stop_it) = (worker(&schema, sender.clone(), nightly()), stop.clone());
                     scope.spawn(move || $wait(worker.run(stop_it)).expect("a report"));
                     $wait(queue.enqueue(Report)).expect("stored");
-                    ran.recv_timeout(PATIENCE).expect("the worker runs");
+                    ran.recv_timeout(TIMEOUT).expect("the worker runs");
                     let often = Schedule::cron("nightly", "* * * * * *").expect("an expression").of(Report);
                     $wait(queue.set_schedule(&often)).expect("stored");
                     times(&ran, 2);

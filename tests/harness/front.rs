@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
-use test_support::wait::PATIENCE;
+use test_support::wait::TIMEOUT;
 use venturi::{
     CancelOutcome, CancellationToken, CancelledAll, Cleaned, Cleanup, Cursor, Database, DeleteOutcome, DeletedAll,
     Ended, Enqueued, Error, JobFilter, JobInfo, JobPage, JournalPage, Limits, LimitsInfo, PausedKind,
@@ -56,7 +56,7 @@ pub(crate) fn refusals(front: &dyn Front, database: &Database) -> [Error; 3] {
     let lazy = front.lazy(database).enqueue(super::probe::job("refused")).expect_err("its first call is refused");
     assert_eq!((lazy.kind(), lazy.to_string()), (queue.kind(), queue.to_string()));
     let worker = front.start(&WorkerSpec::default(), database.clone(), Arc::default());
-    let worker = worker.expect("building connects to nothing").end_within(PATIENCE);
+    let worker = worker.expect("building connects to nothing").end_within(TIMEOUT);
     [migration, queue, worker.expect_err("the worker is refused")]
 }
 
@@ -483,7 +483,7 @@ impl Running {
     /// Tells the worker to stop, and returns its report.
     pub(crate) fn stop(&self) -> ShutdownReport {
         self.tell_to_stop();
-        self.end_within(PATIENCE).expect("a worker that is told to stop has nothing to complain of")
+        self.end_within(TIMEOUT).expect("a worker that is told to stop has nothing to complain of")
     }
 
     /// Returns the result of `run`, within this time.

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
 
-use test_support::wait::PATIENCE;
+use test_support::wait::TIMEOUT;
 use venturi::{CancelReason, CancellationToken, Event, Observed, Observer, Priority, Stats};
 
 /// One run, as its handler saw it.
@@ -187,7 +187,7 @@ impl Lab {
 
     /// Waits until the record has what the test wants.
     pub(crate) fn wait<T>(&self, what: &str, wanted: impl Fn(&Book) -> Option<T>) -> T {
-        self.wait_within(PATIENCE, what, wanted)
+        self.wait_within(TIMEOUT, what, wanted)
     }
 
     pub(crate) fn wait_within<T>(&self, time: Duration, what: &str, wanted: impl Fn(&Book) -> Option<T>) -> T {

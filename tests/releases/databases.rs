@@ -24,7 +24,7 @@ use super::policies::{Apology, Refund};
 use super::tasks::{Chore, HOUR, Hand, Held, chore};
 use super::workflows::{Booking, Order};
 
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Of tables, and of the columns of tables on which the role lacks them as a whole.
 const PRIVILEGES: &str = "SELECT relname::text, grantee::regrole, privilege_type FROM pg_class, aclexplode(relacl)
@@ -176,7 +176,7 @@ fn work(frozen: &Frozen, is_async: bool) -> Vec<String> {
     // A worker that lacks a privilege tries again without end.
     let (end, ended) = channel();
     thread::spawn(move || end.send(drain()).is_ok());
-    ended.recv_timeout(PATIENCE).expect("the worker ends").expect("the worker works");
+    ended.recv_timeout(TIMEOUT).expect("the worker ends").expect("the worker works");
     done.try_iter().collect()
 }
 

@@ -3,7 +3,7 @@
 use std::thread;
 use std::time::Duration;
 
-use test_support::wait::{PATIENCE, eventually};
+use test_support::wait::{TIMEOUT, eventually};
 use venturi::{Ended, ErrorKind};
 
 use crate::harness::front::{Front, Job, WorkerSpec};
@@ -35,12 +35,12 @@ fn await_caller(stage: &Stage<'_>) {
 pub(crate) fn a_caller_gets_what_its_job_has_attached(front: &dyn Front) {
     let stage = Stage::new(front);
     stage.work(&WorkerSpec::default());
-    assert_eq!(stage.queue().call(echo("seven"), PATIENCE).expect("an answer"), completed("seven"));
-    assert_eq!(stage.queue().call(job("nothing"), PATIENCE).expect("an answer"), Ended::Completed(None));
+    assert_eq!(stage.queue().call(echo("seven"), TIMEOUT).expect("an answer"), completed("seven"));
+    assert_eq!(stage.queue().call(job("nothing"), TIMEOUT).expect("an answer"), Ended::Completed(None));
     let last_run = job("twice")
         .run([Step::Attach("first".to_owned()), Step::Fail("no".to_owned())])
         .run([Step::Attach("second".to_owned())]);
-    assert_eq!(stage.queue().call(last_run, PATIENCE).expect("an answer"), completed("second"));
+    assert_eq!(stage.queue().call(last_run, TIMEOUT).expect("an answer"), completed("second"));
 }
 
 pub(crate) fn a_caller_learns_how_its_job_ended(front: &dyn Front) {
@@ -48,15 +48,15 @@ pub(crate) fn a_caller_learns_how_its_job_ended(front: &dyn Front) {
     let queue = stage.queue();
     let pending = stage.enqueue(job("pending"));
     thread::scope(|scope| {
-        let caller = scope.spawn(|| queue.wait(pending, PATIENCE).expect("an answer"));
+        let caller = scope.spawn(|| queue.wait(pending, TIMEOUT).expect("an answer"));
         queue.cancel(pending).expect("an answer");
         assert!(matches!(caller.join().expect("no panic"), Ended::Cancelled(_)));
     });
     stage.work(&WorkerSpec { discard_completed: true, ..WorkerSpec::default() });
-    let dead = queue.call(job("dead").run([Step::Permanent("no".to_owned())]), PATIENCE);
+    let dead = queue.call(job("dead").run([Step::Permanent("no".to_owned())]), TIMEOUT);
     assert_eq!(dead.expect("an answer"), Ended::Dead(Some("no".to_owned())));
-    assert_eq!(queue.call(echo("discarded"), PATIENCE).expect("an answer"), Ended::Gone);
-    assert_eq!(queue.wait(1_000_000, PATIENCE).expect("an answer"), Ended::Gone, "there never was such a job");
+    assert_eq!(queue.call(echo("discarded"), TIMEOUT).expect("an answer"), Ended::Gone);
+    assert_eq!(queue.wait(1_000_000, TIMEOUT).expect("an answer"), Ended::Gone, "there never was such a job");
 }
 
 pub(crate) fn a_caller_that_is_late_can_wait_again(front: &dyn Front) {
@@ -66,7 +66,7 @@ pub(crate) fn a_caller_that_is_late_can_wait_again(front: &dyn Front) {
     let Ended::Late(id) = late else { panic!("{late:?}") };
     assert_eq!(stage.queue().wait(id.get(), Duration::ZERO).expect("an answer"), Ended::Late(id));
     stage.open("gate");
-    assert_eq!(stage.queue().wait(id.get(), PATIENCE).expect("an answer"), completed("slow"));
+    assert_eq!(stage.queue().wait(id.get(), TIMEOUT).expect("an answer"), completed("slow"));
     // The one look of such a wait is late if the server needs a second for it.
     let look = || stage.queue().wait(id.get(), Duration::ZERO).expect("an answer");
     assert_eq!(eventually("it looks once", || Some(look()).filter(|it| *it != Ended::Late(id))), completed("slow"));
@@ -78,15 +78,15 @@ pub(crate) fn callers_of_one_job_get_the_same_result(front: &dyn Front) {
     let queue = front.connect(&stage.fixture.database()).expect("a queue");
     let pending = stage.enqueue(echo("first").keyed("k", Manner::Keep));
     thread::scope(|scope| {
-        let merged = scope.spawn(|| queue.call(echo("second").keyed("k", Manner::Keep), PATIENCE));
+        let merged = scope.spawn(|| queue.call(echo("second").keyed("k", Manner::Keep), TIMEOUT));
         await_caller(&stage);
         stage.work(&WorkerSpec::default());
         assert_eq!(merged.join().expect("no panic").expect("an answer"), completed("first"));
     });
-    assert_eq!(queue.wait(pending, PATIENCE).expect("an answer"), completed("first"));
+    assert_eq!(queue.wait(pending, TIMEOUT).expect("an answer"), completed("first"));
     let day = Duration::from_secs(86_400);
     for tag in ["third", "fourth"] {
-        assert_eq!(queue.call(echo(tag).once("event", day), PATIENCE).expect("an answer"), completed("third"));
+        assert_eq!(queue.call(echo(tag).once("event", day), TIMEOUT).expect("an answer"), completed("third"));
     }
 }
 
@@ -95,7 +95,7 @@ pub(crate) fn a_result_that_does_not_fit_the_type_is_an_error_that_names_the_job
     stage.work(&WorkerSpec::default());
     let (id, _) = stage.finish(job("number"));
     stage.fixture.run(&format!("UPDATE finished SET attachment = '[7]' WHERE id = {id}"));
-    let error = stage.queue().wait(id, PATIENCE).expect_err("it is no text");
+    let error = stage.queue().wait(id, TIMEOUT).expect_err("it is no text");
     assert_eq!((error.kind(), error.job().map(venturi::JobId::get)), (ErrorKind::Payload, Some(id)));
     assert!(error.to_string().starts_with(&format!("waiting for job {id}: ")), "{error}");
     let stored = stage.queue().job(id).expect("an answer").expect("it is there");
@@ -108,7 +108,7 @@ pub(crate) fn a_caller_gets_its_answer_over_a_new_connection(front: &dyn Front) 
     let queue = front.connect(&stage.fixture.database_through(&proxy)).expect("a queue");
     stage.work(&WorkerSpec::default());
     thread::scope(|scope| {
-        let caller = scope.spawn(|| queue.call(slow_echo("slow", "gate"), PATIENCE));
+        let caller = scope.spawn(|| queue.call(slow_echo("slow", "gate"), TIMEOUT));
         stage.wait_start("slow", 1);
         await_caller(&stage);
         proxy.wire(0).cut();
@@ -126,7 +126,7 @@ pub(crate) fn many_callers_wait_over_one_connection(front: &dyn Front) {
     thread::scope(|scope| {
         for nth in 0..50 {
             let (queue, tag) = (&queue, format!("{nth}"));
-            scope.spawn(move || assert_eq!(queue.call(echo(&tag), PATIENCE).expect("an answer"), completed(&tag)));
+            scope.spawn(move || assert_eq!(queue.call(echo(&tag), TIMEOUT).expect("an answer"), completed(&tag)));
         }
     });
     assert_eq!(proxy.connections(), 1);

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use test_support::wait::{PATIENCE, eventually, for_a_while};
+use test_support::wait::{TIMEOUT, eventually, for_a_while};
 
 use crate::harness::front::{Front, Inside, Job, WorkerSpec};
 use crate::harness::lab::End;
@@ -109,7 +109,7 @@ pub(crate) fn a_run_that_is_held_has_not_ended(front: &dyn Front) {
     assert!(!worker.has_ended());
     assert_eq!([held, next].map(|id| stage.fixture.job(id).status), ["claimed", "pending"]);
     stage.open("let go");
-    let report = worker.end_within(PATIENCE).expect("a report");
+    let report = worker.end_within(TIMEOUT).expect("a report");
     assert_eq!((report.settled, report.left_claimed.len()), (1, 0), "{report:?}");
     let row = stage.fixture.job(held);
     assert_eq!((row.status.as_str(), row.note.as_deref()), ("completed", Some("done")));

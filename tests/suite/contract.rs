@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use test_support::wait::{PATIENCE, eventually, for_a_while};
+use test_support::wait::{TIMEOUT, eventually, for_a_while};
 use venturi::{CancelReason, LeftReason, ShutdownReport};
 
 use crate::harness::front::{Front, Job, WorkerSpec};
@@ -94,7 +94,7 @@ pub(crate) fn a_stopping_worker_keeps_the_claim_of_a_running_handler_beside_a_pe
     }
     assert!(!worker.has_ended());
     stage.open("end");
-    let report = worker.end_within(PATIENCE).expect("a report");
+    let report = worker.end_within(TIMEOUT).expect("a report");
     assert_eq!((report.settled, report.late), (1, 0));
     assert_eq!((stage.starts("long"), stage.fixture.job(id).run_count), (1, 1));
     assert_eq!(stage.fixture.events(id), ["completed"]);
@@ -123,7 +123,7 @@ pub(crate) fn a_job_whose_claim_is_answered_during_the_drain_is_released_before_
     eventually("the claim hangs", hangs);
     worker.tell_to_stop();
     transaction.rollback().expect("a roll-back");
-    let report = worker.end_within(PATIENCE).expect("a report");
+    let report = worker.end_within(TIMEOUT).expect("a report");
     assert_eq!((report.released, report.settled, stage.starts("untouched")), (1, 0, 0), "{report:?}");
     assert_given_back(&stage, id);
     let after = rest_of_row(&stage, id);
@@ -144,7 +144,7 @@ pub(crate) fn a_job_that_another_has_by_now_is_neither_settled_nor_released(fron
     if stage.on_threads() {
         stage.open("end");
     }
-    let report = worker.end_within(PATIENCE).expect("a report");
+    let report = worker.end_within(TIMEOUT).expect("a report");
     assert_eq!((report.settled, report.released, report.late), (0, 0, 1), "{report:?}");
     let row = stage.fixture.job(id);
     assert_eq!((row.status.as_str(), row.claimed_by.as_deref()), ("claimed", Some("another")));
@@ -163,7 +163,7 @@ pub(crate) fn without_a_time_to_wind_down_only_threads_are_waited_for(front: &dy
         assert_eq!((worker.has_ended(), stage.fixture.job(id).status.as_str()), (false, "claimed"));
         stage.open("end");
     }
-    let report = worker.end_within(PATIENCE).expect("a report");
+    let report = worker.end_within(TIMEOUT).expect("a report");
     let threads = u64::from(stage.on_threads());
     assert_eq!((report.settled, report.released), (threads, 1 - threads));
     assert_owns_nothing(&stage, &report);
@@ -210,7 +210,7 @@ fn assert_left_behind(stage: &Stage<'_>, worker: &crate::harness::front::Running
         assert!(!worker.has_ended(), "a thread is waited for, server or not");
         stage.open("end");
     }
-    let report = worker.end_within(PATIENCE).expect("a report");
+    let report = worker.end_within(TIMEOUT).expect("a report");
     let left: Vec<_> = report.left_claimed.iter().map(|left| (left.job.get(), left.kind, left.reason)).collect();
     assert_eq!(left, [(id, "plain", LeftReason::NotStored)], "{report:?}");
     assert_eq!((report.settled, report.released), (0, 0));
@@ -238,7 +238,7 @@ pub(crate) fn a_held_run_delays_the_stop(front: &dyn Front) {
     }
     assert!(!worker.has_ended());
     stage.open("let go");
-    let report = worker.end_within(PATIENCE).expect("a report");
+    let report = worker.end_within(TIMEOUT).expect("a report");
     let events = if stage.on_threads() { ["completed"] } else { ["released"] };
     assert_eq!(
         (stage.fixture.events(id), stage.fixture.job(id).failure_count),
@@ -263,7 +263,7 @@ pub(crate) fn a_thread_is_waited_for_through_all_windows(front: &dyn Front) {
         assert!(ids.iter().all(|id| stage.fixture.job(*id).status == "claimed"));
     }
     stage.open("end");
-    let report = worker.end_within(PATIENCE).expect("a report");
+    let report = worker.end_within(TIMEOUT).expect("a report");
     assert_eq!((report.settled, report.released, report.timed_out), (2, 0, 0));
     assert!(ids.iter().all(|id| stage.fixture.events(*id) == ["completed"]));
     assert_owns_nothing(&stage, &report);
@@ -285,7 +285,7 @@ pub(crate) fn the_result_of_a_late_thread_is_settled_as_usual(front: &dyn Front)
     worker.tell_to_stop();
     for_a_while(500 * MS, "beyond the drain and the grace");
     stage.open("end");
-    let report = worker.end_within(PATIENCE).expect("a report");
+    let report = worker.end_within(TIMEOUT).expect("a report");
     assert_eq!((report.settled, report.released), (4, 0), "{report:?}");
     for (id, (_, status, failures, event)) in ids.into_iter().zip(&ends) {
         let row = stage.fixture.job(id);
@@ -314,7 +314,7 @@ pub(crate) fn a_thread_that_times_out_keeps_its_slot_and_delays_the_stop(front: 
     for_a_while(300 * MS, "a worker that does not wait has ended by now");
     assert!(!worker.has_ended());
     stage.open("end");
-    let report = worker.end_within(PATIENCE).expect("a report");
+    let report = worker.end_within(TIMEOUT).expect("a report");
     assert_eq!((report.timed_out, report.late, report.settled, report.released), (1, 1, 1, 0), "{report:?}");
     assert_eq!(stage.look(|book| book.of("slow")[0].cancelled), Some(CancelReason::TimedOut));
     assert_eq!((stage.fixture.events(slow), stage.fixture.job(slow).run_count), (vec!["retried".to_owned()], 1));
@@ -335,7 +335,7 @@ pub(crate) fn a_thread_never_times_out_after_the_shutdown_was_forced(front: &dyn
         for_a_while(100 * MS, "looked at until the timeout is past");
     }
     stage.open("end");
-    let report = worker.end_within(PATIENCE).expect("a report");
+    let report = worker.end_within(TIMEOUT).expect("a report");
     assert_eq!((report.settled, report.timed_out, report.late), (1, 0, 0));
     assert_eq!(stage.fixture.events(id), ["completed"]);
 }
@@ -386,7 +386,7 @@ pub(crate) fn the_first_of_time_out_and_shutdown_decides(front: &dyn Front) {
     let id = stage.enqueue(job("brisk").of(Kind::Brisk).run([Step::Add(1), wait("never")]));
     stage.wait_start("brisk", 1);
     worker.tell_to_stop();
-    let report = worker.end_within(PATIENCE).expect("a report");
+    let report = worker.end_within(TIMEOUT).expect("a report");
     assert_eq!((report.timed_out, report.released), (1, 0), "{report:?}");
     let row = stage.fixture.job(id);
     assert_eq!((row.failure_count, row.carry, stage.fixture.events(id)), (1, None, vec!["retried".to_owned()]));
@@ -450,7 +450,7 @@ fn loses_the_reply_to_a_release(front: &dyn Front) -> bool {
     let (has_ended, is_lost) = (worker.has_ended(), proxy.connections() <= 2);
     assert!(!is_lost || !has_ended, "it waits for the reply");
     proxy.wire(0).cut();
-    let report = worker.end_within(PATIENCE).expect("a report");
+    let report = worker.end_within(TIMEOUT).expect("a report");
     assert_eq!((report.released, stage.fixture.events(id)), (1, vec!["released".to_owned()]));
     assert_owns_nothing(&stage, &report);
     is_lost

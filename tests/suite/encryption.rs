@@ -8,7 +8,7 @@ use rustls::pki_types::UnixTime;
 use rustls::time_provider::TimeProvider;
 use rustls::{ClientConfig, RootCertStore};
 use test_support::cluster::{Cluster, PASSWORD, USER};
-use test_support::wait::{PATIENCE, eventually};
+use test_support::wait::{TIMEOUT, eventually};
 use venturi::{Database, Error, ErrorKind};
 
 use super::diagnosis::found_by;
@@ -302,7 +302,7 @@ pub(crate) fn required_tls_holds_for_the_connection_that_listens(front: &dyn Fro
         let database = database.expect("a proper DSN");
         let queue = front.connect(&database).expect("connecting");
         let worker = front.start(&WorkerSpec::default(), database, Arc::default()).expect("its settings are fine");
-        assert_eq!(worker.end_within(PATIENCE).expect_err("it can't listen").kind(), ErrorKind::Tls);
+        assert_eq!(worker.end_within(TIMEOUT).expect_err("it can't listen").kind(), ErrorKind::Tls);
         let (_, evidence) = found_by(&*queue, "listener_unreachable").expect("plain text is refused");
         assert!(evidence.contains("does not support TLS"), "{evidence}");
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_lite::future;
-use test_support::wait::{PATIENCE, eventually};
+use test_support::wait::{TIMEOUT, eventually};
 use venturi::r#async::{BoxFuture, Queue, Worker, WorkerBuilder, migrate};
 use venturi::{CancellationToken, Database, ErrorKind, LeftReason};
 
@@ -112,7 +112,7 @@ pub(crate) fn one_worker_runs_futures_and_threads_each_by_its_own_rules(front: &
     stage.fixture.wait_status(future, "pending");
     assert_eq!((stage.fixture.job(thread).status.as_str(), running.has_ended()), ("claimed", false));
     stage.open("end");
-    let report = running.end_within(PATIENCE).expect("a report");
+    let report = running.end_within(TIMEOUT).expect("a report");
     assert_eq!((report.settled, report.released, report.left_claimed.len()), (1, 1, 0), "{report:?}");
     assert_eq!(stage.fixture.job(thread).status, "completed");
     assert_eq!((stage.fixture.events(future), stage.starts("future")), (vec!["released".to_owned()], 1));

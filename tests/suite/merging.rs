@@ -4,7 +4,7 @@ use std::thread;
 use std::time::Duration;
 
 use postgres::fallible_iterator::FallibleIterator;
-use test_support::wait::{PATIENCE, eventually};
+use test_support::wait::{TIMEOUT, eventually};
 use venturi::{Effect, Enqueued, ErrorKind, Priority};
 
 use crate::harness::fixture::fresh_name;
@@ -310,7 +310,7 @@ pub(crate) fn a_merge_while_the_job_runs_and_pauses_loses_nothing(front: &dyn Fr
     thread::scope(|scope| {
         let queue = stage.queue();
         let merge = scope.spawn(move || queue.enqueue(job("add").keyed("k", Manner::Meet(name))).expect("stored"));
-        assert!(meet.begun.wait_timeout(PATIENCE), "the merge has begun");
+        assert!(meet.begun.wait_timeout(TIMEOUT), "the merge has begun");
         let worker = stage.work(&WorkerSpec::default());
         stage.fixture.wait_job(id, "paused", |job| job.run_count == 1 && job.status == "pending");
         worker.stop();

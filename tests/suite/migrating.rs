@@ -5,7 +5,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::thread;
 
 use test_support::cluster::Cluster;
-use test_support::wait::{PATIENCE, eventually, for_a_while};
+use test_support::wait::{TIMEOUT, eventually, for_a_while};
 use venturi::{Database, Error, ErrorKind, JobFilter, Severity};
 
 use crate::harness::fixture::{self, Fixture, fresh_name};
@@ -28,7 +28,7 @@ fn refusals(front: &dyn Front, database: &Database) -> [Option<ErrorKind>; 3] {
     let running = front
         .start(&WorkerSpec::default(), database.clone(), Default::default())
         .expect("building connects to nothing");
-    let worker = running.end_within(PATIENCE).err();
+    let worker = running.end_within(TIMEOUT).err();
     let queue = front.connect(database).err();
     let migration = front.migrate(database).err();
     [worker, queue, migration].map(|error| error.map(|error| error.kind()))
@@ -133,7 +133,7 @@ pub(crate) fn a_schema_that_was_never_migrated_is_refused(front: &dyn Front) {
     let stage = Stage::bare(front, fixture::url());
     let database = stage.fixture.database();
     let running = front.start(&WorkerSpec::default(), database.clone(), stage.lab.clone()).expect("a worker");
-    let error = running.end_within(PATIENCE).expect_err("there is nothing to work on");
+    let error = running.end_within(TIMEOUT).expect_err("there is nothing to work on");
     assert_eq!(error.kind(), ErrorKind::SchemaMissing);
     said(&error, &["migrate"]);
     let error = front.connect(&database).err().expect("there is nothing to enqueue to");
@@ -194,7 +194,7 @@ pub(crate) fn a_schema_whose_tables_were_all_truncated_is_adopted(front: &dyn Fr
     truncate_all_tables(&stage.fixture);
 
     let running = front.start(&WorkerSpec::default(), database.clone(), stage.lab.clone()).expect("a worker");
-    for error in [running.end_within(PATIENCE).err(), front.connect(&database).err()] {
+    for error in [running.end_within(TIMEOUT).err(), front.connect(&database).err()] {
         let error = error.expect("no version is recorded");
         assert_eq!(error.kind(), ErrorKind::SchemaMissing);
         said(&error, &["`migration` is empty", "run `migrate`"]);

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use test_support::wait::{PATIENCE, for_a_while};
+use test_support::wait::{TIMEOUT, for_a_while};
 use venturi::CancelReason;
 
 use crate::harness::front::{Front, WorkerSpec};
@@ -78,7 +78,7 @@ pub(crate) fn a_stopping_worker_lets_its_handlers_end_and_claims_nothing_more(fr
     assert_eq!(stage.starts("waiting"), 0);
     assert!(!worker.has_ended());
     stage.open("end");
-    let report = worker.end_within(PATIENCE).expect("a report");
+    let report = worker.end_within(TIMEOUT).expect("a report");
     // A claim that was on its way may have brought the other job. Then that job went back.
     assert!(report.settled == 1 && report.released <= 1, "{report:?}");
     assert_eq!(stage.fixture.job(going).status, "completed");
@@ -101,12 +101,12 @@ pub(crate) fn a_handler_that_does_not_end_in_time_loses_its_job_only_if_it_can_b
         assert!(!first.has_ended());
         assert_eq!(stage.fixture.job(id).status, "claimed");
         stage.open("end");
-        let report = first.end_within(PATIENCE).expect("a report");
+        let report = first.end_within(TIMEOUT).expect("a report");
         assert_eq!((report.settled, report.released), (1, 0), "{report:?}");
         assert_eq!((stage.fixture.events(id), stage.starts("deaf")), (vec!["completed".to_owned()], 1));
         return;
     }
-    let report = first.end_within(PATIENCE).expect("a report");
+    let report = first.end_within(TIMEOUT).expect("a report");
     assert!(before.elapsed() >= 150 * MS, "it had its time");
     assert_eq!((report.settled, report.released), (0, 1), "{report:?}");
     // The other worker takes it at once, and starts with the earlier carry.
@@ -144,7 +144,7 @@ pub(crate) fn a_stopping_worker_whose_connections_are_cut_still_stores_its_resul
     worker.tell_to_stop();
     stage.fixture.terminate(&stage.fixture.backends("true"));
     stage.open("end");
-    let report = worker.end_within(PATIENCE).expect("a report");
+    let report = worker.end_within(TIMEOUT).expect("a report");
     assert_eq!((report.settled, report.left_claimed.len()), (1, 0), "{report:?}");
     assert_eq!(stage.fixture.job(id).status, "completed");
 }

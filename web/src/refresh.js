@@ -4,7 +4,7 @@
 const PAUSE = 2000;
 const LONGEST_PAUSE = 60000;
 const LONGEST_PAUSE_OFFLINE = 10000;
-const PATIENCE = 15000;
+const TIMEOUT = 15000;
 
 // A page that takes the server long is read less often, so that it costs a twentieth of the time at most.
 const SHARE = 20;
@@ -85,7 +85,7 @@ async function refresh(pause) {
     if (content().hasAttribute("data-refreshes") && !document.hidden) {
         const began = performance.now();
         try {
-            const page = await read(location.href, { signal: AbortSignal.timeout(PATIENCE) });
+            const page = await read(location.href, { signal: AbortSignal.timeout(TIMEOUT) });
             const fresh = withoutTokens(page.getElementById("content"));
             // A page that is in use stays, so the banner has to say it.
             setOnline(!(page.hasFailed && isBusy()), "The database");

@@ -14,7 +14,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(5);
 /// Calls and samples that don't count, because connections are opened and plans are made.
 const WARM_UPS: usize = 10;
 /// Longer than any job here waits.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The times are those of the processor, for one job.
 #[derive(Clone, Copy)]
@@ -102,7 +102,7 @@ pub(crate) async fn latencies(server: &Server, contenders: &[Contender], samples
         sleep(Duration::from_millis(100) + Duration::from_millis(250).mul_f64((sample as f64 * 0.618).fract())).await;
         for ((_, queue, started, _), waits) in idle.iter_mut().zip(&mut waits) {
             queue.enqueue().await?;
-            let wait = timeout(PATIENCE, started.recv()).await?.ok_or("a worker has ended")?;
+            let wait = timeout(TIMEOUT, started.recv()).await?.ok_or("a worker has ended")?;
             if sample >= WARM_UPS {
                 waits.push(wait);
             }

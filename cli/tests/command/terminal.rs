@@ -5,12 +5,12 @@ use rexpect::session::{PtySession, spawn_command};
 
 use super::fixture::Fixture;
 
-const PATIENCE: Option<u64> = Some(30_000);
+const TIMEOUT: Option<u64> = Some(30_000);
 
 pub(crate) fn on_terminal(fixture: &Fixture, arguments: &[&str]) -> PtySession {
     let mut command = fixture.command(arguments);
     command.env("TERM", "xterm").env_remove("NO_COLOR").env_remove("CI");
-    spawn_command(command, PATIENCE).expect("a terminal")
+    spawn_command(command, TIMEOUT).expect("a terminal")
 }
 
 pub(crate) fn code(session: PtySession) -> i32 {
@@ -98,6 +98,6 @@ fn there_is_colour_on_a_terminal_only_and_not_where_it_is_unwanted() {
     assert!(on_terminal(&fixture, &list).exp_eof().expect("the end").contains("\u{1b}["));
     let mut command = fixture.command(&list);
     command.env("TERM", "xterm").env("NO_COLOR", "1");
-    let shown = spawn_command(command, PATIENCE).and_then(|mut it| it.exp_eof()).expect("the end");
+    let shown = spawn_command(command, TIMEOUT).and_then(|mut it| it.exp_eof()).expect("the end");
     assert!(shown.contains("mail") && !shown.contains("\u{1b}["), "{shown:?}");
 }

@@ -14,7 +14,7 @@ use test_support::cluster::Cluster;
 use super::fixture::Fixture;
 
 /// A call waits ten seconds for a server that is away.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A running command that ends with the test.
 struct Watching {
@@ -49,7 +49,7 @@ fn lines(from: impl Read + Send + 'static) -> Receiver<String> {
 }
 
 fn first(lines: &Receiver<String>, fits: impl Fn(&str) -> bool) -> String {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         let left = deadline.saturating_duration_since(Instant::now());
         let line = lines.recv_timeout(left).expect("such a line comes in time");

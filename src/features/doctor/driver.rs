@@ -44,7 +44,7 @@ impl QueueHandle {
         traffic.drive(client.batch_execute(&texts.sql(Listen::TEXT))).await.map_err(in_words)?;
         self.run(test.announcement()).await?;
         let late = async {
-            Timer::after(ListenTest::PATIENCE).await;
+            Timer::after(ListenTest::TIMEOUT).await;
             Ok(false)
         };
         let heard = future::or(heard(test, &mut traffic), late).await.map_err(in_words)?;

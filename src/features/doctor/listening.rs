@@ -3,7 +3,7 @@
 //! The driver carries the [`ListenTest`] out:
 //! 1. Connect as a worker does for listening.
 //! 2. Listen, unless a pooler may share the session.
-//! 3. Let the queue send the test's notification, and wait for it, at most [`ListenTest::PATIENCE`].
+//! 3. Let the queue send the test's notification, and wait for it, at most [`ListenTest::TIMEOUT`].
 
 use std::time::Duration;
 
@@ -36,7 +36,7 @@ pub(crate) enum ListenResult {
 
 impl ListenTest {
     /// How long a notification may take. Usually it takes milliseconds.
-    pub(crate) const PATIENCE: Duration = Duration::from_secs(5);
+    pub(crate) const TIMEOUT: Duration = Duration::from_secs(5);
     /// For error messages.
     pub(crate) const DOING: &str = "listening for a notification";
 
@@ -81,8 +81,8 @@ impl ListenResult {
 
 fn ended(heard: bool, pooled: bool) -> Vec<Finding> {
     let silent = (!heard).then(|| {
-        let patience = ListenTest::PATIENCE.as_secs();
-        let evidence = format!("LISTEN succeeded, but no notification arrived within {patience} s");
+        let timeout = ListenTest::TIMEOUT.as_secs();
+        let evidence = format!("LISTEN succeeded, but no notification arrived within {timeout} s");
         let remedy = "Behind a pooler in transaction mode, set Database::pooled(true), and listen_on to an \
                           address past the pooler. If listen_on is set, check that it leads to the same database.";
         found(Severity::Warning, "listener_silent", evidence, remedy)

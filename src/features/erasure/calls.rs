@@ -40,10 +40,10 @@ pub(super) async fn erase(
     mut progress: impl FnMut(&Erased) -> ControlFlow<()>,
 ) -> Result<Erased, Error> {
     erasure.check()?;
-    let Erasure { lane, kinds, is_dry, patience, so_far } = erasure;
+    let Erasure { lane, kinds, is_dry, timeout, so_far } = erasure;
     let target = Target { lane, kinds };
-    let waits = BusyWaits::within(patience);
-    let mut eraser = Eraser { queue, target, is_dry, patience, waits, done: so_far, window: BATCH, batch: BATCH };
+    let waits = BusyWaits::within(timeout);
+    let mut eraser = Eraser { queue, target, is_dry, timeout, waits, done: so_far, window: BATCH, batch: BATCH };
     eraser.check_caller().await?;
     while !eraser.done.is_finished() {
         eraser.step().await.map_err(|error| partly_done(eraser.done.total(), &error))?;
@@ -58,7 +58,7 @@ struct Eraser<'a> {
     queue: &'a QueueHandle,
     target: Target,
     is_dry: bool,
-    patience: Duration,
+    timeout: Duration,
     waits: BusyWaits,
     done: Erased,
     /// Rows of each table that the next search reads.
@@ -210,7 +210,7 @@ impl Eraser<'_> {
 
     async fn wait(&mut self) -> Result<(), Error> {
         let position = &mut self.done.position;
-        let time = self.patience.saturating_sub(position.waited).min(WAIT_AT_ONCE);
+        let time = self.timeout.saturating_sub(position.waited).min(WAIT_AT_ONCE);
         let Some(first) = position.running.first().copied().filter(|_| !time.is_zero()) else {
             position.enter(Stage::Delete);
             return Ok(());

@@ -9,7 +9,7 @@ use crate::job::lane::Lane;
 use crate::job::task::check_kind;
 
 /// Enough for a handler to finish what it does, and to notice the cancellation.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The lane and the options for [`erase_lane_with`](crate::blocking::Queue::erase_lane_with).
 ///
@@ -26,7 +26,7 @@ pub struct Erasure {
     /// Empty means all.
     pub(crate) kinds: Vec<String>,
     pub(crate) is_dry: bool,
-    pub(crate) patience: Duration,
+    pub(crate) timeout: Duration,
     pub(crate) so_far: Erased,
 }
 
@@ -34,7 +34,7 @@ impl Erasure {
     /// Erases the lane with this name in all kinds.
     pub fn of(lane: impl Into<Lane>) -> Self {
         let lane = lane.into().as_str().to_owned();
-        Self { lane, kinds: Vec::new(), is_dry: false, patience: PATIENCE, so_far: Erased::default() }
+        Self { lane, kinds: Vec::new(), is_dry: false, timeout: TIMEOUT, so_far: Erased::default() }
     }
 
     /// Erases the lane only in this kind. Use it if the name means something else in other kinds, and repeat it to name several.
@@ -52,7 +52,7 @@ impl Erasure {
 
     /// How long to wait for running jobs, in all. The default is two minutes.
     pub fn wait_at_most(self, patience: Duration) -> Self {
-        Self { patience, ..self }
+        Self { timeout: patience, ..self }
     }
 
     /// Goes on where a call with the same options was ended early, and adds to its numbers.

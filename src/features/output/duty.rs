@@ -29,10 +29,10 @@ const RETRY: Duration = Duration::from_millis(500);
 const ATTEMPTS: u32 = 20;
 
 /// How long a handler with an open transaction waits for its output.
-const PATIENCE: Duration = Duration::from_secs(5);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Behind a pooler, that transaction may hold the very connection that the worker waits for.
-const PATIENCE_WITH_POOLER: Duration = Duration::from_millis(250);
+const FLUSH_TIMEOUT_WITH_POOLER: Duration = Duration::from_millis(250);
 
 #[derive(Default)]
 pub(crate) struct Outputs {
@@ -53,8 +53,9 @@ impl Duty for Outputs {
                 cx.out.notice(Notice::OutputOpened(id));
             }
             (HandlerRequest::FlushOutput(sender), Some(source)) => {
-                let patience = if cx.connections.is_pooled(Self::CONNECTION) { PATIENCE_WITH_POOLER } else { PATIENCE };
-                source.flush(sender, Timer::at(cx.after(patience)));
+                let timeout =
+                    if cx.connections.is_pooled(Self::CONNECTION) { FLUSH_TIMEOUT_WITH_POOLER } else { FLUSH_TIMEOUT };
+                source.flush(sender, Timer::at(cx.after(timeout)));
             }
             (HandlerRequest::Output(_) | HandlerRequest::FlushOutput(_), _) => {}
             // No later run repeats the output of this work, so it goes first.

@@ -57,9 +57,9 @@ impl Source {
         self.urgent_until = Some(buffer.emitted());
     }
 
-    pub(super) fn flush(&mut self, sender: AnswerSender<Vec<OutputWrite>>, patience: Timer) {
+    pub(super) fn flush(&mut self, sender: AnswerSender<Vec<OutputWrite>>, deadline: Timer) {
         self.hurry();
-        self.waiting.push((sender, patience));
+        self.waiting.push((sender, deadline));
     }
 
     pub(super) fn end(&mut self) {
@@ -82,9 +82,9 @@ impl Source {
             // Dropping a sender lets its handler go on.
             self.waiting.clear();
         }
-        for (sender, patience) in std::mem::take(&mut self.waiting) {
-            if patience.is_running(cx.now) && !cx.shutdown.is_forced() {
-                self.waiting.push((sender, patience));
+        for (sender, deadline) in std::mem::take(&mut self.waiting) {
+            if deadline.is_running(cx.now) && !cx.shutdown.is_forced() {
+                self.waiting.push((sender, deadline));
             } else if cx.connections.is_pooled(ConnectionId::Work) {
                 sender.send(Ok(self.copy_of_urgent(cx)));
             }
@@ -119,7 +119,7 @@ impl Source {
 
     pub(super) fn timers(&self) -> impl Iterator<Item = Timer> {
         let progress = self.progress.map(|_| self.progress_rest);
-        self.waiting.iter().map(|(_, patience)| *patience).chain([self.retry]).chain(progress)
+        self.waiting.iter().map(|(_, deadline)| *deadline).chain([self.retry]).chain(progress)
     }
 
     pub(super) fn next(&mut self, cx: &WorkerContext) -> Option<OutputWrite> {

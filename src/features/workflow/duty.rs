@@ -20,7 +20,7 @@ const FIRST_PAUSE: Duration = Duration::from_millis(50);
 const MAX_PAUSE: Duration = Duration::from_secs(1);
 
 /// How long a job is tried before the worker may stop. It then tells the others.
-const PATIENCE: Duration = Duration::from_secs(2);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(crate) struct Wakes {
     /// The jobs to ask for.
@@ -29,7 +29,7 @@ pub(crate) struct Wakes {
     again: BTreeSet<i64>,
     pause: Timer,
     retry: Retry,
-    patience: Timer,
+    deadline: Timer,
     /// The id behind which to go through the table.
     sweep: Option<i64>,
     /// Deleted jobs whose children are to be deleted.
@@ -41,7 +41,7 @@ impl Duty for Wakes {
 
     fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         let (jobs, after) = if !self.new.is_empty() {
-            self.patience.set(cx.after(PATIENCE));
+            self.deadline.set(cx.after(RETRY_TIMEOUT));
             (take(&mut self.new), None)
         } else if self.pause.is_running(cx.now) {
             return None;
@@ -96,15 +96,15 @@ impl Duty for Wakes {
 
     fn may_find_jobs(&self, cx: &WorkerContext) -> bool {
         let sweeps = self.sweep.is_some() && cx.is_running() && !self.pause.is_running(cx.now);
-        !self.new.is_empty() || sweeps || !self.again.is_empty() && self.patience.is_running(cx.now)
+        !self.new.is_empty() || sweeps || !self.again.is_empty() && self.deadline.is_running(cx.now)
     }
 }
 
 impl Wakes {
     pub(crate) fn new(cx: &WorkerContext) -> Self {
-        let (new, again, pause, patience, deleted) = Default::default();
+        let (new, again, pause, deadline, deleted) = Default::default();
         let retry = Retry::between(cx.rules.seed, FIRST_PAUSE, MAX_PAUSE);
-        Self { new, again, pause, retry, patience, sweep: None, deleted }
+        Self { new, again, pause, retry, deadline, sweep: None, deleted }
     }
 
     fn woken(&mut self, cx: &WorkerContext, sent: &Wake, reply: Replied<'_, Wake>) -> Handled {
@@ -113,7 +113,7 @@ impl Wakes {
         announce(cx, &woken);
         // A drain finishes a cancel, however long that takes.
         if woken.has_progressed && cx.is_running() {
-            self.patience.set(cx.after(PATIENCE));
+            self.deadline.set(cx.after(RETRY_TIMEOUT));
         }
         if !woken.again.is_empty() {
             self.postpone(cx, &woken.again);

@@ -7,7 +7,7 @@ use futures_lite::future::{block_on, poll_once, zip};
 use super::*;
 
 /// More time than any of these tests needs.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 fn children(token: &CancellationToken) -> usize {
     token.node.waiting.lock().children.len()
@@ -76,7 +76,7 @@ fn threads_and_futures_that_wait_are_all_woken() {
                 ready.send(()).unwrap();
                 match style % 3 {
                     0 => token.wait(),
-                    1 => assert!(token.wait_timeout(PATIENCE)),
+                    1 => assert!(token.wait_timeout(TIMEOUT)),
                     _ => drop(block_on(zip(token.cancelled(), token.cancelled()))),
                 }
             });

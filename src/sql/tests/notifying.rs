@@ -7,7 +7,7 @@ use postgres::fallible_iterator::FallibleIterator;
 use super::*;
 use crate::sql::interest;
 
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// One who listens and is interested in nothing, and so hears what is told for others.
 pub(super) fn listener(db: &Db) -> Client {
@@ -45,7 +45,7 @@ pub(super) fn heard(db: &mut Db, listener: &mut Client) -> Vec<String> {
     assert!(db.ask(Notify { channel: channel.clone(), payload, keys: Vec::new(), naming: Naming::None }));
     let mut heard = Vec::new();
     loop {
-        let next = listener.notifications().timeout_iter(PATIENCE).next().unwrap().expect("the end comes");
+        let next = listener.notifications().timeout_iter(TIMEOUT).next().unwrap().expect("the end comes");
         assert_eq!(next.channel(), channel);
         if next.payload() == "the end" {
             return heard;
@@ -102,7 +102,7 @@ fn an_interest_ends_with_its_session_and_no_sooner() {
     assert!(tell(&mut db, &["a"]));
     let pid: i32 = second.query_one("SELECT pg_backend_pid()", &[]).unwrap().get(0);
     db.rows(&format!("SELECT pg_terminate_backend({pid})"));
-    let (end, mut told) = (Instant::now() + PATIENCE, 1);
+    let (end, mut told) = (Instant::now() + TIMEOUT, 1);
     while tell(&mut db, &["a"]) {
         told += 1;
         assert!(Instant::now() < end, "the session has ended");

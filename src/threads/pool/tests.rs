@@ -24,7 +24,7 @@ use crate::threads::gate::Gate;
 use crate::worker::{Input, Start};
 
 /// Long enough for everything in these tests.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 #[derive(Default)]
 struct Seen {
@@ -125,7 +125,7 @@ impl Rig {
     }
 
     fn input(&self) -> Input {
-        self.inputs.recv_timeout(PATIENCE).unwrap()
+        self.inputs.recv_timeout(TIMEOUT).unwrap()
     }
 
     /// The next report.
@@ -140,7 +140,7 @@ impl Rig {
     }
 
     fn until_running(&self, count: usize) {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         while self.seen.running.load(Ordering::SeqCst) < count {
             assert!(Instant::now() < deadline, "{count} handlers are running");
             thread::yield_now();
@@ -261,9 +261,9 @@ fn handlers_are_told_to_end_when_their_worker_is_gone() {
     pool.start(1, PoolJob::Wait);
     pool.until_running(1);
     drop((pool.runs, pool.pool));
-    assert!(matches!(pool.inputs.recv_timeout(PATIENCE), Ok(Input::Finished(run, _)) if run == id(1)));
+    assert!(matches!(pool.inputs.recv_timeout(TIMEOUT), Ok(Input::Finished(run, _)) if run == id(1)));
     // The thread held the last sender.
-    assert!(pool.inputs.recv_timeout(PATIENCE).is_err_and(|error| error.is_disconnected()));
+    assert!(pool.inputs.recv_timeout(TIMEOUT).is_err_and(|error| error.is_disconnected()));
 }
 
 #[test]
@@ -273,7 +273,7 @@ fn ending_waits_for_idle_threads_and_leaves_a_busy_one_behind() {
     idle.finished();
     let seen = Arc::downgrade(&idle.seen);
     drop(idle.seen);
-    idle.pool.end_by(Instant::now() + PATIENCE);
+    idle.pool.end_by(Instant::now() + TIMEOUT);
     assert!(seen.upgrade().is_none(), "no thread holds the state any more");
 
     let mut busy = pool(1);

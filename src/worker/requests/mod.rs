@@ -5,7 +5,7 @@
 
 pub(crate) mod claim_checks;
 mod events;
-pub(crate) mod patience;
+pub(crate) mod fallback;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
@@ -46,7 +46,7 @@ const PAUSE: Duration = Duration::from_millis(25);
 const LAST_CHANCE: Duration = Duration::from_millis(300);
 
 /// How long a request is repeated whose reply asks for that.
-const PATIENCE: Duration = Duration::from_secs(2);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Default)]
 pub(crate) struct Requests {
@@ -310,7 +310,7 @@ impl Requests {
             cx.now,
         ));
         timer.set(cx.after(retry.next_delay()));
-        cx.since(*since) < PATIENCE && !cx.shutdown.is_forced() && !has_ended(cx, id)
+        cx.since(*since) < RETRY_TIMEOUT && !cx.shutdown.is_forced() && !has_ended(cx, id)
     }
 
     /// When a request of this run is sent again, which does no harm. It fails only if the server rejects its content, or if there is

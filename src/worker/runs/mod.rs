@@ -407,11 +407,14 @@ impl Runs {
                     run.last_wait.set(last_wait.map(|timeout| later(now, timeout)));
                     self.out.direct(Directive::Settle(result));
                 } else {
-                    let patience = Timer::at(later(now, self.rules.config.abort_grace));
-                    run.abort = Some(Abort { reason: AbortReason::TimedOut, patience });
+                    let stop_deadline = Timer::at(later(now, self.rules.config.abort_grace));
+                    run.abort = Some(Abort { reason: AbortReason::TimedOut, stop_deadline });
                     self.out.output(Output::Abort(id));
                 }
-            } else if run.abort.as_mut().is_some_and(|it| it.patience.take(now) && it.reason == AbortReason::ClaimLost)
+            } else if run
+                .abort
+                .as_mut()
+                .is_some_and(|it| it.stop_deadline.take(now) && it.reason == AbortReason::ClaimLost)
             {
                 self.out.output(Output::Abort(id));
             }
@@ -424,8 +427,8 @@ impl Runs {
         run.row = RowState::Gone;
         run.timeout.stop();
         if !run.blocking {
-            let patience = Timer::at(later(now, self.rules.config.abort_grace));
-            run.abort.get_or_insert(Abort { reason: AbortReason::ClaimLost, patience });
+            let stop_deadline = Timer::at(later(now, self.rules.config.abort_grace));
+            run.abort.get_or_insert(Abort { reason: AbortReason::ClaimLost, stop_deadline });
             self.timed.insert(id);
         }
         let kind = self.rules.kind_name(run.kind);
@@ -459,7 +462,7 @@ impl Runs {
         for (id, run) in self.runs.iter_mut().filter(|(_, run)| run.is_running()) {
             run.timeout.stop();
             if !run.blocking {
-                run.abort.get_or_insert(Abort { reason: AbortReason::Shutdown, patience: Timer::default() });
+                run.abort.get_or_insert(Abort { reason: AbortReason::Shutdown, stop_deadline: Timer::default() });
             }
             self.out.output(Output::Abort(*id));
         }

@@ -88,15 +88,15 @@ impl RowState {
 pub(super) struct Abort {
     pub(super) reason: AbortReason,
     /// How long the handler has to stop. It is stopped when this time is over, or if there is no limit.
-    pub(super) patience: Timer,
+    pub(super) stop_deadline: Timer,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum AbortReason {
     Shutdown,
-    /// It was aborted at once. When the patience ends, we stop renewing its lease.
+    /// It was aborted at once. At its `stop_deadline`, we stop renewing its lease.
     TimedOut,
-    /// It may end by itself. When the patience ends, it is aborted.
+    /// It may end by itself. At its `stop_deadline`, it is aborted.
     ClaimLost,
 }
 
@@ -142,7 +142,7 @@ impl Run {
     /// True while its lease is renewed. This goes on until its row is settled. But a future that doesn't stop after its
     /// timeout might hang forever, so its lease may expire.
     pub(crate) fn is_renewed(&self) -> bool {
-        let hangs = self.has_timed_out() && self.abort.is_some_and(|abort| !abort.patience.is_set());
+        let hangs = self.has_timed_out() && self.abort.is_some_and(|abort| !abort.stop_deadline.is_set());
         matches!(self.row, RowState::Claimed | RowState::Unsettled) && !hangs
     }
 
@@ -154,6 +154,6 @@ impl Run {
     }
 
     pub(super) fn timers(&self) -> [Timer; 3] {
-        [self.timeout, self.last_wait, self.abort.map(|abort| abort.patience).unwrap_or_default()]
+        [self.timeout, self.last_wait, self.abort.map(|abort| abort.stop_deadline).unwrap_or_default()]
     }
 }

@@ -7,7 +7,7 @@ use crate::worker::prelude::*;
 use crate::worker::shared_slots::SharedSlots;
 
 /// How long no run ends before this is reported. Runs that are known to take longer get twice their time.
-const PATIENCE: Duration = Duration::from_secs(60);
+const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(Default)]
 pub(crate) struct StallDetector {
@@ -55,18 +55,18 @@ impl Duty for StallDetector {
             None => return,
         };
         let Some((id, run)) = cx.runs.running().min_by_key(|(_, run)| run.started_at) else { return };
-        let (ran, kind, waited) = (cx.since(run.started_at), cx.rules.kind_name(run.kind), self.patience());
+        let (ran, kind, waited) = (cx.since(run.started_at), cx.rules.kind_name(run.kind), self.timeout());
         cx.out.observe(Event::SlotsTaken { slots, waited, job: id.job_id(), run: id.run_count(), kind, ran });
     }
 }
 
 impl StallDetector {
-    fn patience(&self) -> Duration {
-        self.longest_run.saturating_mul(2).max(PATIENCE)
+    fn timeout(&self) -> Duration {
+        self.longest_run.saturating_mul(2).max(STALL_TIMEOUT)
     }
 
     fn wait(&mut self, cx: &WorkerContext) {
-        self.report.set(cx.after(self.patience()));
+        self.report.set(cx.after(self.timeout()));
         self.ended_before = cx.rules.config.shared_slots.as_ref().map_or(0, |slots| slots.occupancy().ended);
     }
 }

@@ -161,7 +161,7 @@ struct Arrival {
     /// Its reply gets lost.
     reply_lost: bool,
     /// How much longer it waits for a lock.
-    patience: Duration,
+    timeout: Duration,
 }
 
 pub(super) struct Node {
@@ -684,8 +684,8 @@ impl World {
             return;
         }
         let reply_lost = matches!(mishap, Some(Mishap::LostAfter)) || self.chance(self.faults.lost_after);
-        let patience = if lock_wait == LockWait::Long { LOCK_TIMEOUT } else { ms(25) };
-        let arrival = Arrival { node, connection, epoch, id, statement, reply_lost, patience };
+        let timeout = if lock_wait == LockWait::Long { LOCK_TIMEOUT } else { ms(25) };
+        let arrival = Arrival { node, connection, epoch, id, statement, reply_lost, timeout };
         self.schedule(TRIP / 2 + slow, Happening::Arrive(arrival));
         if matches!(mishap, Some(Mishap::LostMeanwhile(_))) {
             self.nodes[node].connected.remove(&connection);
@@ -749,8 +749,8 @@ impl World {
 
     fn wait_for_lock(&mut self, arrival: Arrival) {
         self.nodes[arrival.node].unsure = true;
-        if let Some(patience) = arrival.patience.checked_sub(LOOK) {
-            self.schedule(LOOK, Happening::Arrive(Arrival { patience, ..arrival }));
+        if let Some(timeout) = arrival.timeout.checked_sub(LOOK) {
+            self.schedule(LOOK, Happening::Arrive(Arrival { timeout, ..arrival }));
         } else {
             self.tell(
                 arrival.node,
@@ -844,8 +844,8 @@ impl World {
         let entered =
             |wanted| self.nodes[node].states.iter().find(|(_, state, ..)| *state == wanted).map(|(at, ..)| *at);
         // The worker measures this time with its own clock.
-        let patience = self.nodes[node].clock.longest(abort_grace).saturating_sub(Duration::from_micros(1));
-        let gave_up = entered("forced").is_some_and(|at| entered("stopped") >= Some(at + patience));
+        let timeout = self.nodes[node].clock.longest(abort_grace).saturating_sub(Duration::from_micros(1));
+        let gave_up = entered("forced").is_some_and(|at| entered("stopped") >= Some(at + timeout));
         let name = &self.nodes[node].name;
         let left: BTreeSet<i64> = report.left_claimed.iter().map(|left| left.job.get()).collect();
         // A worker that gave up may not know of its last claim. Nor does it know of a claim that took effect late.

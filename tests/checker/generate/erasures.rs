@@ -53,7 +53,7 @@ impl Generator {
         Action::Erase(Erase {
             lane: home.lane(0).unwrap_or_default(),
             of_kind: self.chance(30).then_some(home.kind),
-            patience: self.pick(&[0, 50, 700, 700]),
+            timeout: self.pick(&[0, 50, 700, 700]),
             previews: self.chance(30),
             stop,
             meanwhile: (stop.is_some() && self.chance(60)).then_some(newcomers),

@@ -6,7 +6,7 @@ use super::handler::CHILDREN;
 use super::history::{Call, History, Line, Run, Time};
 use super::views::{JobRow, Snapshot};
 use super::workload::{Op, Race, Status, Verb};
-use super::{Breach, Check, Debt, PATIENCE};
+use super::{Breach, Check, Debt, TIMEOUT_ROUNDS};
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     for run in history.runs.values() {
@@ -45,10 +45,10 @@ pub(super) fn debts(history: &History, snapshot: &Snapshot, debts: &mut Vec<Debt
     for job in snapshot.unfinished() {
         if job.cancel_requested {
             if history.runs.get(&(job.id, job.runs)).is_some_and(Run::is_at_gate) {
-                debts.push(Check::RunIsTold.of(job.id, "its run has not heard of the cancel").after(PATIENCE));
+                debts.push(Check::RunIsTold.of(job.id, "its run has not heard of the cancel").after(TIMEOUT_ROUNDS));
             }
         } else if let Some(why) = reason_to_cancel(history, snapshot, job) {
-            debts.push(Check::Family.of(job.id, why).after(PATIENCE));
+            debts.push(Check::Family.of(job.id, why).after(TIMEOUT_ROUNDS));
         }
     }
 }

@@ -6,7 +6,7 @@ use super::history::{History, Line, Run, group};
 use super::task::{Origin, float};
 use super::views::{JobRow, Snapshot};
 use super::workload::{Batch, Erase, Kind, Merging, NEVER, Op, Race, Status, Verb, ms};
-use super::{Breach, Check, Debt, LONG_PATIENCE, handovers};
+use super::{Breach, Check, Debt, LONG_TIMEOUT_ROUNDS, handovers};
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     steps_keep_their_task(history, found);
@@ -105,7 +105,9 @@ pub(super) fn debts(history: &History, snapshot: &Snapshot, debts: &mut Vec<Debt
         |job: &JobRow| history.slot_of((job.id, job.runs)).iter().filter_map(|it| history.runs.get(it)).any(is_held);
     for job in snapshot.with(Status::Claimed).filter(|job| !waits(job)) {
         debts.push(
-            Check::ClaimEnds.of(job.id, format!("it stays claimed by worker {:?}", job.worker)).after(LONG_PATIENCE),
+            Check::ClaimEnds
+                .of(job.id, format!("it stays claimed by worker {:?}", job.worker))
+                .after(LONG_TIMEOUT_ROUNDS),
         );
     }
 }

@@ -42,9 +42,9 @@ use super::views::{self, Cost, Said, Snapshot};
 use super::{handler, names, worker, workload};
 
 /// The rounds of waiting for what is promised at once, within a second or at the next poll.
-const PATIENCE: u32 = 50;
+const TIMEOUT_ROUNDS: u32 = 50;
 /// The rounds of waiting for what needs a recovery, or a look that workers make now and then.
-const LONG_PATIENCE: u32 = 600;
+const LONG_TIMEOUT_ROUNDS: u32 = 600;
 
 macro_rules! rules {
     ($($rule:literal: $($check:ident)*;)*) => {
@@ -83,7 +83,7 @@ pub(super) struct Breach {
 #[derive(Debug)]
 pub(super) struct Debt {
     pub(super) breach: Breach,
-    pub(super) patience: u32,
+    pub(super) timeout: u32,
 }
 
 /// Judges the history so far.
@@ -166,8 +166,8 @@ impl Check {
 }
 
 impl Breach {
-    fn after(self, patience: u32) -> Debt {
-        Debt { breach: self, patience }
+    fn after(self, timeout: u32) -> Debt {
+        Debt { breach: self, timeout }
     }
 }
 

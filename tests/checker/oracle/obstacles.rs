@@ -15,7 +15,7 @@ const KNOWN_DELAYED: usize = 1_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Holds {
     No,
-    /// It may hold now, but it ends by itself within the oracle's patience.
+    /// It may hold now, but it ends by itself within the oracle's timeout.
     Briefly,
     Perhaps,
     Yes,

@@ -5,7 +5,7 @@ use super::obstacles::{Holds, Obstacles};
 use super::task::Origin;
 use super::views::{JobRow, Said, Snapshot};
 use super::workload::{Action, Caps, Status};
-use super::{Breach, Check, Debt, LONG_PATIENCE, PATIENCE, cooldowns, cost, waits};
+use super::{Breach, Check, Debt, LONG_TIMEOUT_ROUNDS, TIMEOUT_ROUNDS, cooldowns, cost, waits};
 
 pub(super) fn debts(history: &History, snapshot: &Snapshot, said: &[Said], debts: &mut Vec<Debt>) {
     let obstacles = Obstacles::new(history, snapshot);
@@ -15,10 +15,11 @@ pub(super) fn debts(history: &History, snapshot: &Snapshot, said: &[Said], debts
         for job in jobs.into_iter().filter(may_start) {
             let what =
                 format!("it may start in lane {:?} of kind {kind}, and worker {worker} has a free slot", job.lane);
-            // One cooldown may follow another, so the patience for the start begins after each.
+            // One cooldown may follow another, so the timeout for the start begins after each.
             let cools = [false, true].iter().any(|it| cooldowns::holds(history, job, *it, snapshot.at) != Holds::No);
-            let (check, patience) = if cools { (Check::Cooldown, LONG_PATIENCE) } else { (Check::Starts, PATIENCE) };
-            debts.push(check.of(job.id, what).after(patience));
+            let (check, timeout) =
+                if cools { (Check::Cooldown, LONG_TIMEOUT_ROUNDS) } else { (Check::Starts, TIMEOUT_ROUNDS) };
+            debts.push(check.of(job.id, what).after(timeout));
         }
     }
     debts.extend(said.iter().filter_map(|said| says_why(history, snapshot, &obstacles, said)));
@@ -32,13 +33,14 @@ fn says_why(history: &History, snapshot: &Snapshot, obstacles: &Obstacles<'_>, s
         return Some(
             Check::WaitsFor
                 .of(job.id, format!("the view has the waits {waits:?}, the oracle {causes:?}"))
-                .after(PATIENCE),
+                .after(TIMEOUT_ROUNDS),
         );
     }
     // After a merge, the view may still name the waits of the earlier task.
     if let Some(first) = ["signal", "children", "sleep"].into_iter().find(|it| waits.iter().any(|wait| wait == it)) {
-        return (said != first)
-            .then(|| Check::WaitsFor.of(job.id, format!("the view says {said:?} for {waits:?}")).after(PATIENCE));
+        return (said != first).then(|| {
+            Check::WaitsFor.of(job.id, format!("the view says {said:?} for {waits:?}")).after(TIMEOUT_ROUNDS)
+        });
     }
     // The server knows no limits of code that has never run, and a name without workers may have other ones.
     history.policies[job.kind].current().covers(job.name).then_some(())?;
@@ -49,8 +51,9 @@ fn says_why(history: &History, snapshot: &Snapshot, obstacles: &Obstacles<'_>, s
         "abandoned job" => has_lost_claims && reasons.iter().any(|(reason, _)| reason.starts_with("full ")),
         _ => reasons.iter().any(|(reason, _)| *reason == said),
     });
-    (!is_right)
-        .then(|| Check::WaitsFor.of(job.id, format!("the view says {said:?}, the oracle {reasons:?}")).after(PATIENCE))
+    (!is_right).then(|| {
+        Check::WaitsFor.of(job.id, format!("the view says {said:?}, the oracle {reasons:?}")).after(TIMEOUT_ROUNDS)
+    })
 }
 
 /// The schedule stores a job after its last change, unless an earlier one is in its way.
@@ -64,8 +67,8 @@ fn fires(history: &History, snapshot: &Snapshot) -> Option<Debt> {
             .any(|job| is_ours(job.origin) && (job.created > *changed || log.overlaps.last() == Some(&false)));
     let is_heard =
         !history.has_outages() && history.workers.iter().any(|it| !(it.gone || it.spec.deaf || it.spec.pooled));
-    let patience = if is_heard { PATIENCE } else { history.setup.patient.then_some(LONG_PATIENCE)? };
-    (!has_fired).then(|| Check::Fires.broken("the schedule stores no job").after(patience))
+    let timeout = if is_heard { TIMEOUT_ROUNDS } else { history.setup.patient.then_some(LONG_TIMEOUT_ROUNDS)? };
+    (!has_fired).then(|| Check::Fires.broken("the schedule stores no job").after(timeout))
 }
 
 /// While a lane without limits waits, a lone worker takes only a few claims' worth from another lane of that priority.

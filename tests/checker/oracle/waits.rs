@@ -8,7 +8,7 @@ use super::handler::{CHILDREN, TIMED_OUT};
 use super::history::{History, Line, Run, Signal, Time, Visit};
 use super::views::{JobRow, Snapshot};
 use super::workload::{Action, Batch, Op, SOON, Status, Verb, ms};
-use super::{Breach, Check, Debt, PATIENCE};
+use super::{Breach, Check, Debt, TIMEOUT_ROUNDS};
 
 /// Times travel as seconds in a float.
 const ROUNDING: Duration = Duration::from_micros(10);
@@ -167,7 +167,7 @@ pub(super) fn debts(history: &History, snapshot: &Snapshot, debts: &mut Vec<Debt
                     && (history.setup.polls || !has_child_in_held_batch(history, run, line))
         };
         if let Some(line) = run.open_lines().find(is_over) {
-            debts.push(Check::Wakes.of(job.id, format!("{} is over: {}", line.name, job.note)).after(PATIENCE));
+            debts.push(Check::Wakes.of(job.id, format!("{} is over: {}", line.name, job.note)).after(TIMEOUT_ROUNDS));
         }
     }
 }

@@ -1,6 +1,6 @@
 //! How far is this import?
 
-use test_support::wait::PATIENCE;
+use test_support::wait::TIMEOUT;
 use venturi::{JobFilter, JobId, Progress, Update};
 
 use super::site::{Does, Reports, Site, on_both, parent};
@@ -25,8 +25,8 @@ type Updates = Box<dyn Iterator<Item = Result<Update<serde_json::Value>, venturi
 
 fn follow(site: &Site, job: JobId) -> Updates {
     match &site.futures {
-        Some(queue) => Box::new(futures_lite::stream::block_on(queue.follow_raw(job).timeout(PATIENCE))),
-        None => Box::new(site.queue.follow_raw(job).timeout(PATIENCE)),
+        Some(queue) => Box::new(futures_lite::stream::block_on(queue.follow_raw(job).timeout(TIMEOUT))),
+        None => Box::new(site.queue.follow_raw(job).timeout(TIMEOUT)),
     }
 }
 

@@ -2,7 +2,7 @@
 
 use futures_lite::future::{block_on, poll_once};
 use futures_util::future::{FutureExt, LocalBoxFuture, TryFutureExt, try_join_all};
-use test_support::wait::PATIENCE;
+use test_support::wait::TIMEOUT;
 use venturi::r#async::Queue;
 use venturi::{Error, Limits, Schedule, ScheduleChange};
 
@@ -18,7 +18,7 @@ fn call<'a, T: 'a>(call: impl Future<Output = Result<T, Error>> + 'a) -> Call<'a
 impl Fixture {
     /// A future can begin a call without waiting for it. A blocking queue has the same engine.
     fn patient_queue(&self) -> Queue {
-        Queue::builder(&self.schema.database()).timeout(PATIENCE).lazy()
+        Queue::builder(&self.schema.database()).timeout(TIMEOUT).lazy()
     }
 
     /// Begins the calls while another transaction has run `locks`. Other calls end before its commit, and these calls after it.

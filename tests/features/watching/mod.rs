@@ -13,7 +13,7 @@ use venturi::{CancelOutcome, Ended, ErrorKind, JobFilter, JobId, Progress, RawJo
 use super::site::ask;
 use site::{Report, on, on_both};
 
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 const DONE: &str = r#"Completed("done")"#;
 
 #[test]
@@ -31,7 +31,7 @@ fn a_reader_gets_each_item_with_its_run_and_step_and_can_resume() {
 fn a_running_job_is_followed_looked_up_and_cancelled_by_its_key() {
     on_both(|site| {
         let job = site.start("order-7", Report::Endless);
-        let mut updates = site.follow("order-7", Default::default(), PATIENCE);
+        let mut updates = site.follow("order-7", Default::default(), TIMEOUT);
         assert_eq!(Vec::from_iter(updates.by_ref().take(2)), ["1-1 -: alive", "progress 1 of 10"]);
         let found = ask!(site, job_by_key::<Report>("order-7")).unwrap().unwrap();
         let listed = site.queue.jobs(JobFilter::new()).unwrap().jobs.remove(0);
@@ -54,14 +54,14 @@ fn a_key_finds_a_job_under_a_former_name_and_an_unknown_key_none() {
     on_both(|site| {
         let job = site
             .queue
-            .enqueue_raw(RawJob::new("summary", r#"{"Returns": 1}"#).unwrap().once("old", PATIENCE).unwrap())
+            .enqueue_raw(RawJob::new("summary", r#"{"Returns": 1}"#).unwrap().once("old", TIMEOUT).unwrap())
             .unwrap()
             .id;
-        assert_eq!(ask!(site, wait_by_key::<Report>("old", PATIENCE)).unwrap(), Ended::Completed("x".to_owned()));
+        assert_eq!(ask!(site, wait_by_key::<Report>("old", TIMEOUT)).unwrap(), Ended::Completed("x".to_owned()));
         assert_eq!(ask!(site, job_by_raw_key("summary", "old")).unwrap().unwrap().id, job);
 
         assert!(ask!(site, job_by_key::<Report>("other")).unwrap().is_none());
-        assert_eq!(ask!(site, wait_by_key::<Report>("other", PATIENCE)).unwrap(), Ended::Gone);
+        assert_eq!(ask!(site, wait_by_key::<Report>("other", TIMEOUT)).unwrap(), Ended::Gone);
         assert_eq!(ask!(site, cancel_by_key::<Report>("other")).unwrap(), CancelOutcome::NotFound);
         assert_eq!(site.items("other", "0-0"), ["Gone"]);
         assert_eq!(ask!(site, job_by_key::<Report>("a\0")).unwrap_err().kind(), ErrorKind::DedupKey);
@@ -83,7 +83,7 @@ fn too_much_output_and_too_large_an_item_are_gaps_and_no_failures() {
         assert_eq!(site.items("large", "0-0"), ["gap", DONE]);
 
         let job = site.start("many", Report::Repeats(300, "x".repeat(10_000)));
-        ask!(site, wait::<Report>(job, PATIENCE)).unwrap();
+        ask!(site, wait::<Report>(job, TIMEOUT)).unwrap();
         let updates = site.items("many", "0-0");
         assert!((100..205).contains(&updates.len()) && updates.iter().any(|it| it == "gap"), "{}", updates.len());
         assert!(updates[updates.len() - 2].starts_with("1-300 "));
@@ -101,7 +101,7 @@ fn output_survives_another_encoding_and_a_job_survives_a_table_that_rejects_it()
     on(&database, &url, false, |site| {
         let mut client = postgres::Client::connect(&url, postgres::NoTls).unwrap();
         site.queue
-            .enqueue_raw(RawJob::new("report", r#"{"Repeats": [1, "\u2713"]}"#).unwrap().once("k", PATIENCE).unwrap())
+            .enqueue_raw(RawJob::new("report", r#"{"Repeats": [1, "\u2713"]}"#).unwrap().once("k", TIMEOUT).unwrap())
             .unwrap();
         assert_eq!(site.items("k", "0-0"), ["1-1 -: \u{2713}", DONE]);
 
@@ -115,8 +115,8 @@ fn output_survives_another_encoding_and_a_job_survives_a_table_that_rejects_it()
 fn a_parent_gets_the_results_of_its_children_in_their_type() {
     on_both(|site| {
         let parent = Report::Parent(vec![Report::Returns(2), Report::Returns(1)]);
-        assert_eq!(ask!(site, call(&parent, PATIENCE)).unwrap(), Ended::Completed("xx+x".to_owned()));
-        let error = ask!(site, call(Report::ForgetsResult, PATIENCE)).unwrap_err();
+        assert_eq!(ask!(site, call(&parent, TIMEOUT)).unwrap(), Ended::Completed("xx+x".to_owned()));
+        let error = ask!(site, call(Report::ForgetsResult, TIMEOUT)).unwrap_err();
         assert!(error.to_string().contains("without calling set_result"), "{error}");
     });
 }
@@ -125,7 +125,7 @@ fn a_parent_gets_the_results_of_its_children_in_their_type() {
 fn a_result_that_is_too_large_ends_its_job_at_once_and_the_parent_names_it() {
     on_both(|site| {
         let parent = site.start("k", Report::Parent(vec![Report::Returns(70_000)]));
-        let Ended::Dead(Some(note)) = ask!(site, wait::<Report>(parent, PATIENCE)).unwrap() else {
+        let Ended::Dead(Some(note)) = ask!(site, wait::<Report>(parent, TIMEOUT)).unwrap() else {
             panic!("it is dead")
         };
         let child = site.queue.jobs(JobFilter::new().parent(parent)).unwrap().jobs.remove(0);
@@ -141,10 +141,10 @@ fn a_result_that_is_too_large_ends_its_job_at_once_and_the_parent_names_it() {
 fn the_doctor_names_a_job_that_has_run_without_the_lane_of_its_task() {
     on_both(|site| {
         let finding = || ask!(site, doctor()).unwrap().into_iter().find(|it| it.code == "lane_missing");
-        ask!(site, call(Report::Returns(1), PATIENCE)).unwrap();
+        ask!(site, call(Report::Returns(1), TIMEOUT)).unwrap();
         assert_eq!(finding(), None);
         let job = site.queue.enqueue_raw(RawJob::new("report", r#"{"Returns": 1}"#).unwrap()).unwrap().id;
-        assert_eq!(ask!(site, wait::<Report>(job, PATIENCE)).unwrap(), Ended::Completed("x".to_owned()));
+        assert_eq!(ask!(site, wait::<Report>(job, TIMEOUT)).unwrap(), Ended::Completed("x".to_owned()));
         let found = (0..20).find_map(|_| finding()).unwrap();
         assert!(found.evidence.contains(&format!("job {job} of the kind report")), "{found:?}");
     });
@@ -161,7 +161,7 @@ fn a_handler_that_holds_the_only_connection_of_a_pooler_loses_no_item() {
     for (is_async, key) in [(false, "thread"), (true, "future")] {
         // Before the worker starts, because it hears no notifications.
         venturi::blocking::Queue::lazy(&database)
-            .enqueue(Submit::new(Report::InTransaction).once(key, PATIENCE))
+            .enqueue(Submit::new(Report::InTransaction).once(key, TIMEOUT))
             .unwrap();
         on(&database, &pooler.url(), is_async, |site| {
             assert_eq!(site.items(key, "0-0"), ["1-1 book: work", "1-2 -: last", DONE]);
@@ -186,14 +186,14 @@ struct Payslip;
 fn the_id_of_another_kind_gives_an_error_and_no_data_but_a_former_name_works() {
     on_both(|site| {
         let [ended, running] = [site.start("a", Report::Retried), site.start("b", Report::Endless)];
-        ask!(site, wait::<Report>(ended, PATIENCE)).unwrap();
+        ask!(site, wait::<Report>(ended, TIMEOUT)).unwrap();
         for job in [ended, running] {
             let first_update = match &site.futures {
                 Some(queue) => futures_lite::stream::block_on(queue.follow::<Payslip>(job)).next(),
                 None => site.queue.follow::<Payslip>(job).after(Default::default()).next(),
             };
             let info = site.queue.job(job).unwrap().unwrap();
-            let waited = ask!(site, wait::<Payslip>(job, PATIENCE));
+            let waited = ask!(site, wait::<Payslip>(job, TIMEOUT));
             for error in
                 [first_update.unwrap().unwrap_err(), waited.unwrap_err(), info.result::<Payslip>().unwrap_err()]
             {
@@ -204,7 +204,7 @@ fn the_id_of_another_kind_gives_an_error_and_no_data_but_a_former_name_works() {
         site.queue.cancel(running).unwrap();
 
         let former = site.queue.enqueue_raw(RawJob::new("summary", r#"{"Returns":1}"#).unwrap()).unwrap().id;
-        assert!(matches!(ask!(site, wait::<Report>(former, PATIENCE)), Ok(Ended::Completed(_))));
+        assert!(matches!(ask!(site, wait::<Report>(former, TIMEOUT)), Ok(Ended::Completed(_))));
         assert!(matches!(site.queue.follow::<Report>(former).last(), Some(Ok(Update::Ended(Ended::Completed(_))))));
     });
 }

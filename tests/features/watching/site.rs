@@ -138,7 +138,7 @@ fn work(database: Database, url: String, is_async: bool, stop: CancellationToken
 
 impl Site {
     pub(super) fn start(&self, key: &str, task: Report) -> JobId {
-        self.queue.enqueue(Submit::new(task).once(key, 10 * PATIENCE)).unwrap().id
+        self.queue.enqueue(Submit::new(task).once(key, 10 * TIMEOUT)).unwrap().id
     }
 
     /// The updates in words.
@@ -164,6 +164,6 @@ impl Site {
 
     /// All updates but the progress, whose position among the items varies.
     pub(super) fn items(&self, key: &str, after: &str) -> Vec<String> {
-        self.follow(key, after.parse().unwrap(), PATIENCE).filter(|it| !it.starts_with("progress")).collect()
+        self.follow(key, after.parse().unwrap(), TIMEOUT).filter(|it| !it.starts_with("progress")).collect()
     }
 }

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures_lite::future;
-use test_support::wait::{PATIENCE, for_a_while};
+use test_support::wait::{TIMEOUT, for_a_while};
 use venturi::CancellationToken;
 use venturi::r#async::{BoxFuture, Worker, WorkerBuilder};
 
@@ -77,7 +77,7 @@ pub(crate) fn a_future_that_has_not_begun_when_the_time_is_over_is_released_and_
 /// ended.
 pub(crate) fn what_has_stopped_is_released_within_a_renewal_after_run_was_dropped(front: &dyn Front) {
     let stage = Stage::new(front);
-    // Its first renewal comes after the patience of this test.
+    // Its first renewal comes after the timeout of this test.
     let lease = Duration::from_secs(3_600);
     let drop_run = droppable(impatient(&stage).lease(lease));
     let free = stage.enqueue(job("free").waiting("never"));
@@ -143,6 +143,6 @@ pub(crate) fn a_token_that_was_cancelled_before_the_run_stops_it_at_once(front: 
             send.send(report)
         });
         shutdown.cancel();
-        ends.recv_timeout(PATIENCE).expect("it ends").expect("a report");
+        ends.recv_timeout(TIMEOUT).expect("it ends").expect("a report");
     }
 }

@@ -5,22 +5,22 @@ use std::time::{Duration, Instant};
 
 /// The longest wait for something that must happen. It is long because the machine may be busy. No test passes because
 /// of it.
-pub const PATIENCE: Duration = Duration::from_secs(120);
+pub const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The pause between two looks doubles, because looking often would slow the machine down.
 const FIRST_PAUSE: Duration = Duration::from_millis(5);
 const LONGEST_PAUSE: Duration = Duration::from_millis(80);
 
-/// Looks again and again until there is a value. Panics after [`PATIENCE`].
+/// Looks again and again until there is a value. Panics after [`TIMEOUT`].
 #[track_caller]
 pub fn eventually<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     let mut pause = FIRST_PAUSE;
     loop {
         if let Some(found) = look() {
             return found;
         }
-        assert!(Instant::now() < deadline, "{what}: not within {PATIENCE:?}");
+        assert!(Instant::now() < deadline, "{what}: not within {TIMEOUT:?}");
         thread::sleep(pause);
         pause = (pause * 2).min(LONGEST_PAUSE);
     }

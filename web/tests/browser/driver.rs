@@ -8,7 +8,7 @@ use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use test_support::wait::PATIENCE;
+use test_support::wait::TIMEOUT;
 
 /// One browser for all tests, because its start takes a second.
 static BROWSER: LazyLock<Option<Mutex<Browser>>> = LazyLock::new(|| {
@@ -24,7 +24,7 @@ static BROWSER: LazyLock<Option<Mutex<Browser>>> = LazyLock::new(|| {
 });
 
 /// One script follows all links of the site, which takes minutes on a busy machine.
-const SCRIPT_PATIENCE: Duration = Duration::from_secs(600);
+const SCRIPT_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Runs the driver until our end of the pipe is closed. That happens even if we are killed. The browser then ends, too, because
 /// its own pipe to the driver is closed.
@@ -63,7 +63,7 @@ impl Browser {
         let port = port.expect("the driver starts").trim_end_matches('.').to_owned();
 
         let http = ureq::Agent::config_builder().http_status_as_error(false).proxy(None);
-        let http = http.timeout_global(Some(SCRIPT_PATIENCE + PATIENCE)).build().into();
+        let http = http.timeout_global(Some(SCRIPT_TIMEOUT + TIMEOUT)).build().into();
         let mut browser = Self { http, address: format!("http://127.0.0.1:{port}/session"), _guardian: guardian };
         let session = browser.post("", &json!({ "capabilities": { "alwaysMatch": capabilities(&chromium) } }));
         let session = session.expect("a browser")["sessionId"].as_str().expect("a name").to_owned();
@@ -131,7 +131,7 @@ fn capabilities(chromium: &Path) -> Value {
     json!({
         "goog:chromeOptions": { "binary": chromium, "args": arguments },
         "goog:loggingPrefs": { "browser": "ALL" },
-        "timeouts": { "implicit": PATIENCE.as_millis(), "pageLoad": SCRIPT_PATIENCE.as_millis(), "script": SCRIPT_PATIENCE.as_millis() },
+        "timeouts": { "implicit": TIMEOUT.as_millis(), "pageLoad": SCRIPT_TIMEOUT.as_millis(), "script": SCRIPT_TIMEOUT.as_millis() },
     })
 }
 

@@ -14,7 +14,7 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
 use http_body_util::BodyExt;
-use test_support::wait::PATIENCE;
+use test_support::wait::TIMEOUT;
 use tower::ServiceExt;
 use venturi::{Database, JobFilter, Limits, Priority, RawJob};
 
@@ -348,7 +348,7 @@ async fn a_page_without_tables_or_rights_says_what_to_do_and_recovers() {
     assert_eq!(fixture.get("ada", "overview").await.status, StatusCode::OK);
 
     fixture.execute("CREATE ROLE {schema}_guest");
-    let guest = fixture.over(&fixture.database(&format!("-c role={}_guest", fixture.schema)), PATIENCE);
+    let guest = fixture.over(&fixture.database(&format!("-c role={}_guest", fixture.schema)), TIMEOUT);
     let refused = guest.get("ada", "jobs").await;
     assert!(refused.status == 503 && refused.text.contains("lacks a privilege"), "{}", refused.text);
     fixture.execute(

@@ -7,7 +7,7 @@ use axum::Router;
 use axum::http::request::Parts;
 use postgres::{Client, NoTls};
 use test_support::spare_schemas;
-use test_support::wait::PATIENCE;
+use test_support::wait::TIMEOUT;
 use tokio::runtime::Handle;
 use tokio::task::block_in_place;
 use venturi::Database;
@@ -42,7 +42,7 @@ impl Fixture {
 
     fn in_schema(schema: String) -> Self {
         let url = shared_url();
-        let queue = Queue::builder(&database(&url, &schema)).timeout(PATIENCE).lazy();
+        let queue = Queue::builder(&database(&url, &schema)).timeout(TIMEOUT).lazy();
         Self { url, schema, queue, is_owner: true }
     }
 

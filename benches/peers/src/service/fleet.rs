@@ -8,7 +8,7 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::jobs::{Handlers, Start};
-use super::{PATIENCE, Service};
+use super::{Service, TIMEOUT};
 use crate::Result;
 use crate::queues::Stop;
 
@@ -37,7 +37,7 @@ impl Fleet {
     pub(super) async fn waits_ms(&mut self, jobs: usize) -> Result<Vec<f64>> {
         let mut waits = Vec::new();
         while waits.len() < jobs {
-            let start = timeout(PATIENCE, self.starts.recv()).await.ok().flatten();
+            let start = timeout(TIMEOUT, self.starts.recv()).await.ok().flatten();
             let start = start.ok_or_else(|| format!("{} jobs have not started", jobs - waits.len()))?;
             waits.extend(start.wait_ms);
         }

@@ -30,7 +30,7 @@ use crate::queues::Stop;
 
 const SLOTS: usize = 16;
 /// A run fails if it waits longer for anything. It is enough for a job that only a poll finds.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A queue in an empty database.
 #[async_trait]
@@ -63,7 +63,7 @@ trait Service: Send + Sync {
 }
 
 async fn wait_until<F: Future<Output = Result<bool>>>(what: &str, is_true: impl Fn() -> F) -> Result<()> {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while !is_true().await? {
         if Instant::now() > deadline {
             return Err(format!("waited in vain until {what}").into());

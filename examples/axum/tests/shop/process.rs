@@ -10,7 +10,7 @@ use test_support::cluster::Cluster;
 use test_support::wait::until;
 
 /// Long enough for a busy machine.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Dropping it kills the process with SIGKILL.
 pub struct Shop {
@@ -58,7 +58,7 @@ impl Drop for Shop {
 /// Returns the status of the answer, or `None` if none has come.
 pub fn request(address: &str, method_and_path: &str, form: &str) -> Option<u16> {
     let mut connection = TcpStream::connect(address).ok()?;
-    connection.set_read_timeout(Some(PATIENCE)).ok()?;
+    connection.set_read_timeout(Some(TIMEOUT)).ok()?;
     let request = format!(
         "{method_and_path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\
          Content-Type: application/x-www-form-urlencoded\r\nContent-Length: {}\r\n\r\n{form}",

@@ -30,8 +30,8 @@ pub(crate) struct BusyWaits {
 
 impl BusyWaits {
     /// For a caller that has limited its waits. It does not wait at all if one wait could take longer.
-    pub(crate) fn within(patience: Duration) -> Self {
-        Self { in_vain: AtomicU32::new(if patience < LONGEST_WAIT { MOST_IN_VAIN } else { 0 }) }
+    pub(crate) fn within(timeout: Duration) -> Self {
+        Self { in_vain: AtomicU32::new(if timeout < LONGEST_WAIT { MOST_IN_VAIN } else { 0 }) }
     }
 
     /// Changes these jobs. Those that are busy are tried again, until none has become free for a moment.

@@ -7,13 +7,13 @@ use crate::features::fleet::queries::Leave;
 use crate::worker::prelude::*;
 
 /// How long a shutdown waits for it. An idle worker has to stop within half a second, and closing may take 300 ms.
-const PATIENCE: Duration = Duration::from_millis(150);
+const TIMEOUT: Duration = Duration::from_millis(150);
 
 #[derive(Default)]
 pub(crate) struct Departure {
     has_row: bool,
     is_sent: bool,
-    patience: Timer,
+    deadline: Timer,
 }
 
 impl Duty for Departure {
@@ -34,12 +34,12 @@ impl Duty for Departure {
 
     fn tick(&mut self, cx: &WorkerContext) {
         if is_finished(cx) {
-            self.patience.set_sooner(cx.after(PATIENCE));
+            self.deadline.set_sooner(cx.after(TIMEOUT));
         }
     }
 
     fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        cx.soonest([self.patience])
+        cx.soonest([self.deadline])
     }
 
     fn on_notice(&mut self, _: &WorkerContext, notice: &Notice) {
@@ -47,6 +47,6 @@ impl Duty for Departure {
     }
 
     fn delays_stop(&self, cx: &WorkerContext) -> bool {
-        self.has_row && cx.connections.is_up(Self::CONNECTION) && self.patience.is_running(cx.now)
+        self.has_row && cx.connections.is_up(Self::CONNECTION) && self.deadline.is_running(cx.now)
     }
 }

@@ -33,7 +33,7 @@ use crate::worker::{ConnectionId, Input};
 use super::script::{Action, CALM, Choice, End, Job, Line, Step, Worker, kind as kind_of};
 
 /// The longest time until all jobs are finished once nothing goes wrong any more.
-const PATIENCE: Duration = Duration::from_secs(180);
+const TIMEOUT: Duration = Duration::from_secs(180);
 
 /// How long the workers are idle after that, and how many statements each may send in this time.
 const IDLE: (Duration, usize) = (Duration::from_secs(60), 40);
@@ -447,7 +447,7 @@ fn running(world: &World) -> impl Iterator<Item = usize> + use<'_> {
 }
 
 fn settle(world: &mut World) {
-    let settled = world.run_while(world.time + PATIENCE, |world| !world.all_finished());
+    let settled = world.run_while(world.time + TIMEOUT, |world| !world.all_finished());
     assert!(settled, "everything settles when nothing goes wrong: {:?} are left", world.server.live);
     world.server.full_look = 0.0;
     // First a worker may finish what it began after the last fault.

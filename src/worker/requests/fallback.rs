@@ -11,12 +11,12 @@ use crate::job::id::RunId;
 use crate::worker::prelude::*;
 
 /// With a free connection, a reply takes about a millisecond.
-const PATIENCE: Duration = Duration::from_millis(100);
+const FALLBACK_AFTER: Duration = Duration::from_millis(100);
 
 #[derive(Default)]
-pub(crate) struct Patience(VecDeque<(Instant, Fallback)>);
+pub(crate) struct FallbackTimer(VecDeque<(Instant, Fallback)>);
 
-impl Duty for Patience {
+impl Duty for FallbackTimer {
     const CONNECTION: ConnectionId = ConnectionId::Work;
 
     fn deadline(&self, _: &WorkerContext) -> Option<Instant> {
@@ -25,7 +25,7 @@ impl Duty for Patience {
 
     fn on_request(&mut self, cx: &WorkerContext, _: RunId, request: HandlerRequest) -> Option<HandlerRequest> {
         let HandlerRequest::InTransaction(fallback) = request else { return Some(request) };
-        self.0.extend(cx.connections.is_pooled(Self::CONNECTION).then(|| (cx.after(PATIENCE), fallback)));
+        self.0.extend(cx.connections.is_pooled(Self::CONNECTION).then(|| (cx.after(FALLBACK_AFTER), fallback)));
         None
     }
 
