@@ -10,7 +10,7 @@ use crate::sql::session::{last_statement, own_process};
 use super::connection::Connection;
 use super::host::within;
 
-/// `log_in` connects a visitor to the same address. An error means that our own connection is lost.
+/// `log_in` connects a second client to the same address. An error means that our own connection is lost.
 pub(super) async fn find<F>(ours: &mut Connection, log_in: impl Fn() -> F) -> Result<Route, Fault>
 where
     F: Future<Output = Result<Connection, Fault>>,
@@ -20,7 +20,7 @@ where
         let mut visits = Vec::new();
         loop {
             visits.push(match log_in().await {
-                Ok(visitor) => watcher.visit(visitor).await?,
+                Ok(second_client) => watcher.visit(second_client).await?,
                 Err(_) => watcher.look(None).await?.map_or(Visit::Shared, |_| Visit::Unclear),
             });
             if let Some(route) = verdict(&visits) {
@@ -42,7 +42,7 @@ struct Watcher<'a> {
 }
 
 struct Seen {
-    /// The last statement of the visitor's process. `None` means that there is no such process.
+    /// The last statement of the second client's process. `None` means that there is no such process.
     statement: Option<String>,
 }
 
@@ -53,8 +53,8 @@ impl Seen {
 }
 
 impl Watcher<'_> {
-    async fn visit(&mut self, mut visitor: Connection) -> Result<Visit, Fault> {
-        let served = async { Ok(visitor.process().await) };
+    async fn visit(&mut self, mut second_client: Connection) -> Result<Visit, Fault> {
+        let served = async { Ok(second_client.process().await) };
         let process = match future::or(served, async { Err(self.overtake().await) }).await {
             Ok(Ok(process)) => Some(process),
             Ok(Err(_)) => return Ok(Visit::Unclear),
@@ -63,7 +63,7 @@ impl Watcher<'_> {
         if !self.look(process).await?.is_some_and(|seen| seen.is_untouched()) {
             return Ok(Visit::Shared);
         }
-        drop(visitor);
+        drop(second_client);
         for _ in 0..LOOKS {
             let Some(seen) = self.look(process).await? else { break };
             if !seen.is_untouched() {
@@ -73,7 +73,7 @@ impl Watcher<'_> {
         Ok(Visit::Shared)
     }
 
-    /// In transaction mode, a visitor that waits would get our session during one of the pauses.
+    /// In transaction mode, a second client that waits would get our session during one of the pauses.
     async fn overtake(&mut self) -> Result<Visit, Fault> {
         for _ in 0..LOOKS {
             if self.look(None).await?.is_none() {
@@ -84,9 +84,9 @@ impl Watcher<'_> {
     }
 
     /// `None` means that we have got another session.
-    async fn look(&mut self, visitor: Option<i32>) -> Result<Option<Seen>, Fault> {
+    async fn look(&mut self, second_process: Option<i32>) -> Result<Option<Seen>, Fault> {
         Timer::after(PAUSE).await;
-        let (process, statement) = self.ours.ask(&last_statement(visitor.unwrap_or_default())).await?;
+        let (process, statement) = self.ours.ask(&last_statement(second_process.unwrap_or_default())).await?;
         Ok((process == self.process).then_some(Seen { statement }))
     }
 }

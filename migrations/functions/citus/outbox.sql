@@ -1,9 +1,10 @@
 -- Notifications on Citus. Each server has its own, and only the schema's node knows what a statement
 -- has done. copies.sql lets the functions for the node call these instead of the usual ones.
 --
--- A visitor is a session that another server has opened. Citus may prepare its transaction, and a
--- prepared transaction can't notify. So a visitor stores its notifications in the outbox, as long
--- as workers at the node attend to it. These look every 250 ms, and more often under load.
+-- A remote session is one that another server has opened, and `is_visitor` tests for that. Citus
+-- may prepare its transaction, and a prepared transaction can't notify. So a remote session stores
+-- its notifications in the outbox, as long as workers at the node attend to it. These look every
+-- 250 ms, and more often under load.
 DO LANGUAGE plpgsql $venturi_citus$
 BEGIN
   IF NOT EXISTS (SELECT FROM {schema}.list_shards()) THEN
@@ -43,8 +44,8 @@ BEGIN
   LANGUAGE sql IMMUTABLE
   AS $node$ SELECT 'v1;*;0;cancel=*;schedules;wakes' $node$;
 
-  -- Stands for `pg_notify`, which each role may call, too. A visitor stores 16 notifications for
-  -- each transaction, and then one for all the rest.
+  -- Stands for `pg_notify`, which each role may call, too. A remote session stores 16 notifications
+  -- for each transaction, and then one for all the rest.
   CREATE OR REPLACE FUNCTION {schema}.tell(channel text, news text) RETURNS void
   LANGUAGE plpgsql VOLATILE SECURITY DEFINER
   SET search_path = pg_catalog, {schema}, pg_temp
@@ -74,7 +75,8 @@ BEGIN
   END
   $node$;
 
-  -- Stands for `take_news`. The outbox is never over here, because a visitor may come at any time.
+  -- Stands for `take_news`. The outbox is never over here, because a remote session may come at
+  -- any time.
   CREATE OR REPLACE FUNCTION {schema}.take_news_at_home(
     opens boolean, OUT state text, OUT renewed boolean, OUT commits int, OUT jobs bigint[],
     OUT news text[])
@@ -125,7 +127,7 @@ BEGIN
     INTO commits, jobs, news, is_new
     FROM taken;
 
-    -- The first workers here look in each time slice, until the visitors from before them
+    -- The first workers here look in each time slice, until the remote sessions from before them
     -- have ended.
     IF (CASE WHEN is_new THEN NOT pg_try_advisory_xact_lock(outbox_key('unheard'))
              ELSE NOT is_recent AND NOT is_attended() END)
