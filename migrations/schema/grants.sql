@@ -4,18 +4,18 @@
 -- sequences. A role that may work on jobs also has to draw the IDs of children.
 DO LANGUAGE plpgsql $venturi_sequence$
 DECLARE
-  home      CONSTANT regnamespace := pg_catalog.to_regnamespace(E'{schema_in_text}');
-  role_name text;
+  own_schema CONSTANT regnamespace := pg_catalog.to_regnamespace(E'{schema_in_text}');
+  role_name  text;
 BEGIN
   FOR role_name IN
     SELECT coalesce(nullif(granted.grantee, 0)::regrole::text, 'PUBLIC')
     FROM pg_catalog.pg_class own, pg_catalog.aclexplode(own.relacl) granted
-    WHERE own.relnamespace = home
+    WHERE own.relnamespace = own_schema
       AND own.relname = 'live'
       AND granted.grantee <> own.relowner
       AND granted.privilege_type = 'DELETE'
   LOOP
-    EXECUTE pg_catalog.format('GRANT USAGE ON SEQUENCE %s.job_id TO %s', home, role_name);
+    EXECUTE pg_catalog.format('GRANT USAGE ON SEQUENCE %s.job_id TO %s', own_schema, role_name);
   END LOOP;
 END
 $venturi_sequence$;

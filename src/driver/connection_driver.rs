@@ -22,7 +22,7 @@ use crate::sql::text::Texts;
 use super::cancel::CancelOnDrop;
 use super::connection::{Connection, Traffic};
 use super::execute::StatementClient;
-use super::home::{self, Node};
+use super::schema_node::{self, Node};
 
 #[derive(Debug)]
 pub(super) enum ConnectionEvent {
@@ -52,7 +52,7 @@ struct Up {
     /// Their answers come in this order.
     in_flight: VecDeque<Execution>,
     /// If Citus has the schema on another server, this ends when a new connection could get there.
-    home_in_reach: Option<MaybeDone<LocalBoxFuture<'static, ()>>>,
+    schema_node_in_reach: Option<MaybeDone<LocalBoxFuture<'static, ()>>>,
     /// Dropped last, so that the statement in flight is dropped before its connection ends.
     traffic: Traffic,
 }
@@ -83,7 +83,7 @@ impl ConnectionDriver {
         self.state = DriverState::Down;
         self.epoch = epoch;
         let (database, listens) = (self.database.clone(), self.listens);
-        self.state = DriverState::Connecting(Box::pin(async move { home::open(&database, listens).await }));
+        self.state = DriverState::Connecting(Box::pin(async move { schema_node::open(&database, listens).await }));
     }
 
     /// As [`connect`](Self::connect). From now on, a standby will do if there is no primary.
@@ -140,10 +140,10 @@ impl Up {
     fn new(connection: Connection, node: Node, texts: Texts, database: &Database) -> Self {
         let Connection { client, traffic, route } = connection;
         Self {
-            client: Rc::new(StatementClient::new(client, texts, database, route, node == Node::Home)),
+            client: Rc::new(StatementClient::new(client, texts, database, route, node == Node::OfSchema)),
             in_flight: VecDeque::new(),
-            home_in_reach: (node == Node::Away)
-                .then(|| maybe_done(home::comes_in_reach(database.clone()).boxed_local())),
+            schema_node_in_reach: (node == Node::Other)
+                .then(|| maybe_done(schema_node::comes_in_reach(database.clone()).boxed_local())),
             traffic,
         }
     }
@@ -154,7 +154,9 @@ impl Up {
         if let Poll::Ready(reply) = self.poll_answer(cx) {
             return Poll::Ready(Ok(reply));
         }
-        if self.home_in_reach.as_mut().is_some_and(|it| it.poll_unpin(cx).is_ready()) && self.in_flight.is_empty() {
+        if self.schema_node_in_reach.as_mut().is_some_and(|it| it.poll_unpin(cx).is_ready())
+            && self.in_flight.is_empty()
+        {
             return Poll::Ready(Err(Fault::moved()));
         }
         match self.traffic.poll(cx) {

@@ -31,15 +31,15 @@ pub(super) struct StatementClient {
     /// There is a pooler, which may give the server's connection to another client after each transaction.
     pooled: bool,
     /// This is the node on which Citus has the schema, and statements use its tables directly.
-    is_home: bool,
+    is_schema_node: bool,
     begin: &'static str,
     prepared: RefCell<HashMap<Text, Prepared>>,
 }
 
 impl StatementClient {
-    pub(super) fn new(client: Client, texts: Texts, database: &Database, route: Route, is_home: bool) -> Self {
+    pub(super) fn new(client: Client, texts: Texts, database: &Database, route: Route, is_schema_node: bool) -> Self {
         let (pooled, begin) = (route.is_pooled(), database.begin(route));
-        Self { client, texts, pooled, is_home, begin, prepared: RefCell::default() }
+        Self { client, texts, pooled, is_schema_node, begin, prepared: RefCell::default() }
     }
 
     /// Runs the statement's commands and reads their rows. Several commands share a transaction.
@@ -62,15 +62,15 @@ impl StatementClient {
         };
         match rows {
             Ok(rows) => Ok(statement.read(&rows.into_iter().map(rows::Row::all).collect::<Vec<_>>())?),
-            Err(fault) if self.has_lost_home(&fault).await => Err(Fault::moved()),
+            Err(fault) if self.has_lost_schema_node(&fault).await => Err(Fault::moved()),
             Err(fault) => Err(fault),
         }
     }
 
     /// After a move, a statement can fail before its guard runs. Its tables are gone, or are being copied back and lack their
     /// grants and indexes. The guard itself may be withdrawn, too.
-    async fn has_lost_home(&self, fault: &Fault) -> bool {
-        if !self.is_home || !matches!(fault.kind, FaultKind::Fatal(_) | FaultKind::Statement) {
+    async fn has_lost_schema_node(&self, fault: &Fault) -> bool {
+        if !self.is_schema_node || !matches!(fault.kind, FaultKind::Fatal(_) | FaultKind::Statement) {
             return false;
         }
         let answer = self.client.query_typed(&self.texts.sql(MAY_WORK_HERE), &[]).await;
@@ -96,7 +96,8 @@ impl StatementClient {
             }
             // Citus takes locks before the function begins, if it passes the statement on.
             [(prepared, command)]
-                if command.text.waits_briefly && (self.is_home || self.texts.is_distributed() == Some(false)) =>
+                if command.text.waits_briefly
+                    && (self.is_schema_node || self.texts.is_distributed() == Some(false)) =>
             {
                 Ok(vec![self.query(prepared, command).await.map_err(Fault::from_postgres)?])
             }
@@ -133,8 +134,8 @@ impl StatementClient {
         if self.texts.is_distributed() != Some(true) {
             return Ok(self.texts.sql(text));
         }
-        if self.is_home {
-            return self.sql_at_home(text).await;
+        if self.is_schema_node {
+            return self.sql_on_schema_node(text).await;
         }
         if let Some(warning) = self.texts.warning_of_passing_on() {
             log_safely(Level::Warn, format_args!("{warning}"));
@@ -152,7 +153,7 @@ impl StatementClient {
         sql
     }
 
-    async fn sql_at_home(&self, text: Text) -> Result<Arc<str>, Error> {
+    async fn sql_on_schema_node(&self, text: Text) -> Result<Arc<str>, Error> {
         if let Some(sql) = self.texts.for_any_server(text) {
             return Ok(sql);
         }

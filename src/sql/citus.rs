@@ -1,7 +1,7 @@
-//! Statements for schemas that Citus has put onto one of its nodes, which is their home.
+//! Statements for schemas that Citus has put onto one of its nodes, called the schema's node.
 //!
-//! The planner of Citus refuses most of our statements. A connection of our own to the home avoids it, and uses the tables there
-//! directly. All others send a small statement, which passes ours on to the home. `migrations/functions/citus/` has the other half.
+//! The planner of Citus refuses most of our statements. A connection of our own to the schema's node avoids it, and uses the tables there
+//! directly. All others send a small statement, which passes ours on to the schema's node. `migrations/functions/citus/` has the other half.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,25 +18,25 @@ use crate::sql::text_form::with_room_for_result;
 /// for each execution.
 pub(crate) const SESSION_ON_CITUS: &str = "SET plan_cache_mode = force_custom_plan";
 
-/// For a session at home. Citus would hide the shards in the catalogues, where the doctor looks for them.
-pub(crate) const SESSION_AT_HOME: &str = "SET citus.override_table_visibility = off";
+/// For a session on the schema's node. Citus would hide the shards in the catalogues, where the doctor looks for them.
+pub(crate) const SESSION_ON_SCHEMA_NODE: &str = "SET citus.override_table_visibility = off";
 
-/// Notifies the workers of this server in a transaction of the application's. The statement before it has notified those at home.
+/// Notifies the workers of this server in a transaction of the application's. The statement before it has notified those on the schema's node.
 pub(crate) const TELL: Text = Text::new("tell", || {
     "-- tell: notify workers.\nSELECT pg_notify($1::text, $2::text) WHERE NOT {schema}.is_home()".to_owned()
 });
 
-/// Returns a text with the names that its tables and functions have at home.
+/// Returns a text with the names that its tables and functions have on the schema's node.
 pub(crate) const TEXT_ON_NODE: Text = Text::new("text_on_node", || {
     "-- text_on_node: how does the node write this statement?\nSELECT {schema}.text_on_node($1::text)".to_owned()
 });
 
-/// Asks whether this is the schema's home, and may be used as such. NULL means that no server may.
+/// Asks whether this is the schema's node, and may be used as such. NULL means that no server may.
 pub(crate) const MAY_WORK_HERE: Text = Text::new("may_work_here", || {
     format!("-- may_work_here: is the schema on this server?\nSELECT {{schema}}.may_work_here(), {WHICH_SERVER}")
 });
 
-/// Asks whether this server may pass statements on. While the home has a clone, only the coordinator may.
+/// Asks whether this server may pass statements on. While the schema's node has a clone, only the coordinator may.
 pub(crate) const MAY_PASS_ON: Text = Text::new("may_pass_on", || {
     format!("-- may_pass_on: are writes through this server safe?\nSELECT {{schema}}.may_pass_on(), {WHICH_SERVER}")
 });
@@ -87,7 +87,7 @@ impl Texts {
         ))
     }
 
-    /// The SQL for a connection at home, unless it has to be [`guarded`](Self::guarded).
+    /// The SQL for a connection on the schema's node, unless it has to be [`guarded`](Self::guarded).
     pub(crate) fn for_any_server(&self, text: Text) -> Option<Arc<str>> {
         let OnCitus::AnyServer(template) = text.on_citus else { return None };
         Some(text.with_template(template).render(&self.schema).into())
@@ -105,10 +105,10 @@ impl Texts {
     /// The text that passes this one on. The server has prepared this one, which does not run the planner of Citus.
     pub(crate) fn for_node(&self, text: Text, writes: bool, prepared: &Prepared) -> Arc<str> {
         match text.on_citus {
-            OnCitus::AnyServer(template) | OnCitus::HomeOr(template) => {
+            OnCitus::AnyServer(template) | OnCitus::SchemaNodeOr(template) => {
                 text.with_template(template).render(&self.schema).into()
             }
-            OnCitus::Home => {
+            OnCitus::SchemaNode => {
                 let columns = prepared.columns().iter().map(|it| format!("\"{}\" {}", it.name(), it.type_().name()));
                 self.pass_on(&self.sql(text), writes, prepared.params(), &columns.collect::<Vec<_>>().join(", ")).into()
             }
@@ -118,10 +118,10 @@ impl Texts {
     /// The same in the text form, whose types are known without the server.
     pub(crate) fn text_form_for_node(&self, text: Text, writes: bool, params: usize) -> String {
         match text.on_citus {
-            OnCitus::AnyServer(template) | OnCitus::HomeOr(template) => {
+            OnCitus::AnyServer(template) | OnCitus::SchemaNodeOr(template) => {
                 text.with_template(template).render_text_form(&self.schema)
             }
-            OnCitus::Home => self.pass_on(&self.text_form(text), writes, &vec![Type::TEXT; params], "value text"),
+            OnCitus::SchemaNode => self.pass_on(&self.text_form(text), writes, &vec![Type::TEXT; params], "value text"),
         }
     }
 
@@ -150,7 +150,8 @@ impl Texts {
     /// The channel and the text with which the application's transaction has to notify the workers of its own server.
     pub(crate) fn notification_of(&self, statement: &dyn AnyOperation) -> Option<(&str, String)> {
         let kinds = if self.is_distributed()? { statement.notified_kinds()? } else { return None };
-        let is_passed_on = statement.commands().iter().all(|command| matches!(command.text.on_citus, OnCitus::Home));
+        let is_passed_on =
+            statement.commands().iter().all(|command| matches!(command.text.on_citus, OnCitus::SchemaNode));
         is_passed_on.then(|| (self.schema.as_str(), notification::encode(&kinds, Duration::ZERO)))
     }
 }

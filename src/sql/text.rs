@@ -54,9 +54,9 @@ pub(crate) struct Text {
 #[derive(Clone, Copy)]
 pub(super) enum OnCitus {
     /// The schema's node runs it. Other servers pass it on.
-    Home,
+    SchemaNode,
     /// The same, but other servers run this instead. It also does all notifying.
-    HomeOr(fn() -> String),
+    SchemaNodeOr(fn() -> String),
     /// Each server runs this by itself.
     AnyServer(fn() -> String),
 }
@@ -71,7 +71,7 @@ pub(crate) use sql;
 
 impl Text {
     pub(crate) const fn new(name: &'static str, template: fn() -> String) -> Self {
-        Self { name, template, on_citus: OnCitus::Home, call_columns: None, waits_briefly: false }
+        Self { name, template, on_citus: OnCitus::SchemaNode, call_columns: None, waits_briefly: false }
     }
 
     /// For a `SELECT * FROM` one function, which returns these columns. Its text form has next to nothing to plan.
@@ -95,7 +95,7 @@ impl Text {
 
     /// A server of Citus runs this instead of passing the text on.
     pub(crate) const fn passed_on_as(self, template: fn() -> String) -> Self {
-        Self { on_citus: OnCitus::HomeOr(template), ..self }
+        Self { on_citus: OnCitus::SchemaNodeOr(template), ..self }
     }
 
     pub(super) fn with_template(self, template: fn() -> String) -> Self {

@@ -12,11 +12,11 @@
 mod balancer;
 mod clones;
 mod features;
-mod home;
 mod ids;
 mod moves;
 mod restores;
 mod roles;
+mod schema_node;
 mod shop;
 mod site;
 mod storm;

@@ -205,8 +205,8 @@ impl Site {
 
     /// The port of the node that does not have it.
     pub(crate) fn other_node(&self, citus: &Citus) -> u16 {
-        let home = self.node();
-        citus.nodes().iter().map(Cluster::port).find(|port| *port != home).unwrap()
+        let schema_node = self.node();
+        citus.nodes().iter().map(Cluster::port).find(|port| *port != schema_node).unwrap()
     }
 
     /// Says if workers and queues have so many connections to this server, and none to another one.

@@ -59,8 +59,8 @@ fn shake(site: &Site, citus: &Citus) {
         site.await_notes("account", postings + 5);
         site.move_in_mode(site.other_node(citus), if nth % 4 < 2 { "force_logical" } else { "block_writes" });
         if nth == MOVES / 2 {
-            let home = site.node();
-            citus.nodes().iter().find(|node| node.port() == home).unwrap().restart().unwrap();
+            let schema_node = site.node();
+            citus.nodes().iter().find(|node| node.port() == schema_node).unwrap().restart().unwrap();
             // Citus would do it within a minute.
             site.value("SELECT recover_prepared_transactions()");
         }

@@ -2,8 +2,8 @@
 -- the shards only on the coordinator. A write that begins on any other server gets past that lock,
 -- and goes to tables that are about to be left behind.
 --
--- So from `citus_add_clone_node` until the promotion, the schema has no home, and takes writes only
--- through the coordinator.
+-- So from `citus_add_clone_node` until the promotion, no server counts as the schema's node, and
+-- the schema takes writes only through the coordinator.
 DO LANGUAGE plpgsql $venturi_citus$
 BEGIN
   IF NOT EXISTS (SELECT FROM {schema}.list_shards()) THEN

@@ -1,4 +1,4 @@
--- The functions for connections to the schema's home, which is the node that has its tables.
+-- The functions for connections to the schema's node, which is the server that has its tables.
 -- src/driver/home.rs looks for it. There, statements use those tables without Citus.
 DO LANGUAGE plpgsql $venturi_citus$
 BEGIN
@@ -28,9 +28,9 @@ BEGIN
   END
   $node$;
 
-  -- The guard of each statement at home. It fails unless the schema is here, and keeps it here
-  -- until the commit, because a move needs this lock exclusively. Without it, the tables that a
-  -- move leaves behind would take writes until Citus drops them.
+  -- The guard of each statement on the schema's node. It fails unless the schema is here, and keeps
+  -- it here until the commit, because a move needs this lock exclusively. Without it, the tables
+  -- that a move leaves behind would take writes until Citus drops them.
   --
   -- Only the owner of the tables may take the lock. The first check is for a schema that is about to
   -- come back, because the statement's snapshot would lack its last rows. The second check needs
@@ -121,8 +121,8 @@ BEGIN
   END
   $node$;
 
-  -- Locks a table on the node, because Citus does not pass LOCK on to the shards that statements at
-  -- home use. `wait` is the `lock_timeout`.
+  -- Locks a table on the node, because Citus does not pass LOCK on to the shards that statements on
+  -- the schema's node use. `wait` is the `lock_timeout`.
   CREATE OR REPLACE FUNCTION {schema}.lock_shard(shard text, mode text, wait text) RETURNS void
   LANGUAGE plpgsql VOLATILE
   SET search_path = pg_catalog, {schema}, pg_temp

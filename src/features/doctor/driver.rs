@@ -18,8 +18,8 @@ use crate::sql::text::Texts;
 use crate::worker::builder::random_seed;
 
 use crate::driver::connection::{Connection, Traffic};
-use crate::driver::home;
 use crate::driver::queue::QueueHandle;
+use crate::driver::schema_node;
 use crate::driver::thread::wall;
 
 impl QueueHandle {
@@ -37,7 +37,8 @@ impl QueueHandle {
     async fn carry_out(&self, test: &ListenTest, watched: &Database) -> Result<ListenResult, Error> {
         let in_words = |fault: Fault| fault.to_error(ListenTest::DOING);
         let texts = Texts::new(watched.schema_name());
-        let (Connection { client, mut traffic, route }, _) = home::open(watched, true).await.map_err(in_words)?;
+        let (Connection { client, mut traffic, route }, _) =
+            schema_node::open(watched, true).await.map_err(in_words)?;
         if !route.can_listen() {
             return Ok(ListenResult::Shared);
         }

@@ -21,13 +21,13 @@ impl Generator {
 
     fn erased_customer(&mut self) -> Action {
         let (first_lane, shared) = (self.pick(&[0, 0, 1, OWN_LANE]), self.uses(F::SharedLanes, 70));
-        let home = Batch { lanes: 1, first_lane, shared, ..self.empty_task() };
-        let keyed = Batch { count: 3, once_keys: 3, first_once_key: FIRST_KEY, ..home.clone() };
+        let customer = Batch { lanes: 1, first_lane, shared, ..self.empty_task() };
+        let keyed = Batch { count: 3, once_keys: 3, first_once_key: FIRST_KEY, ..customer.clone() };
         let mut actions = vec![Action::Enqueue(keyed.clone())];
         for _ in 0..self.pick(&[2, 4, 6]) {
-            actions.push(Action::Enqueue(self.work_of(&home)));
+            actions.push(Action::Enqueue(self.work_of(&customer)));
         }
-        actions.extend(self.rules_of(&home));
+        actions.extend(self.rules_of(&customer));
         actions.push(if self.chance(50) { Action::Rest } else { Action::Wait(self.pick(&[0, 5, 30, 100])) });
         actions.extend(self.uses(F::Inspections, 100).then_some(Action::Inspect));
         if self.chance(50) {
@@ -35,24 +35,30 @@ impl Generator {
         }
         // These jobs are at work when the erasure begins.
         actions.extend(self.chance(30).then_some(Action::OpenGate));
-        actions.extend(self.chance(60).then(|| Action::Enqueue(self.work_of(&home))));
-        actions.extend([self.erase(&home), Action::Enqueue(keyed), Action::Rest]);
+        actions.extend(self.chance(60).then(|| Action::Enqueue(self.work_of(&customer))));
+        actions.extend([self.erase(&customer), Action::Enqueue(keyed), Action::Rest]);
         if self.chance(40) {
-            actions.extend([Action::OpenGate, Action::Rest, self.erase(&home), Action::Enqueue(home), Action::Rest]);
+            actions.extend([
+                Action::OpenGate,
+                Action::Rest,
+                self.erase(&customer),
+                Action::Enqueue(customer),
+                Action::Rest,
+            ]);
         }
         Action::Repeat(1, actions)
     }
 
-    fn erase(&mut self, home: &Batch) -> Action {
+    fn erase(&mut self, customer: &Batch) -> Action {
         let stop = match self.below(10) {
             0..3 => Some(Stop::AfterCalls(1 + self.below(6))),
             3..5 => Some(Stop::BeforeRules),
             _ => None,
         };
-        let newcomers = Batch { count: 6, via: Some(Via::Bulk), program: vec![Op::Work(20)], ..home.clone() };
+        let newcomers = Batch { count: 6, via: Some(Via::Bulk), program: vec![Op::Work(20)], ..customer.clone() };
         Action::Erase(Erase {
-            lane: home.lane(0).unwrap_or_default(),
-            of_kind: self.chance(30).then_some(home.kind),
+            lane: customer.lane(0).unwrap_or_default(),
+            of_kind: self.chance(30).then_some(customer.kind),
             timeout: self.pick(&[0, 50, 700, 700]),
             previews: self.chance(30),
             stop,
@@ -62,11 +68,11 @@ impl Generator {
     }
 
     /// Jobs that belong to the lane, or whose children do.
-    fn work_of(&mut self, home: &Batch) -> Batch {
-        let kind = if self.chance(60) { home.kind } else { self.kind() };
-        let own = Batch { kind, count: self.pick(&[1, 3]), ..home.clone() };
+    fn work_of(&mut self, customer: &Batch) -> Batch {
+        let kind = if self.chance(60) { customer.kind } else { self.kind() };
+        let own = Batch { kind, count: self.pick(&[1, 3]), ..customer.clone() };
         match self.below(10) {
-            0 | 1 => Batch { lanes: 1, first_lane: home.first_lane, shared: home.shared, ..self.batch(0) },
+            0 | 1 => Batch { lanes: 1, first_lane: customer.first_lane, shared: customer.shared, ..self.batch(0) },
             2..5 => Batch { program: vec![self.family(1)], ..own },
             5 => {
                 let children = Batch { program: vec![self.last_line()], ..own };
@@ -104,16 +110,16 @@ impl Generator {
         lines[self.below(lines.len())].clone()
     }
 
-    fn rules_of(&mut self, home: &Batch) -> Vec<Action> {
+    fn rules_of(&mut self, customer: &Batch) -> Vec<Action> {
         let mut actions = Vec::new();
-        if !home.shared && self.uses(F::LimitChanges, 80) {
+        if !customer.shared && self.uses(F::LimitChanges, 80) {
             let lane_rate = self.uses(F::LaneRates, 70).then(|| self.rate());
             let caps = Caps { per_lane: Some(self.pick(&[0, 1])), lane_rate, ..Caps::default() };
-            actions.push(Action::Limit(home.kind, home.lane(0), Some(caps)));
+            actions.push(Action::Limit(customer.kind, customer.lane(0), Some(caps)));
         }
         if self.uses(F::Schedules, 60) {
             // A schedule cannot change its kind.
-            let (task, overlaps) = (Batch { kind: 0, ..home.clone() }, self.chance(50));
+            let (task, overlaps) = (Batch { kind: 0, ..customer.clone() }, self.chance(50));
             actions.push(Action::Schedule(if self.uses(F::DeclaredSchedules, 50) {
                 ScheduleCall::Declare { task, overlaps }
             } else {

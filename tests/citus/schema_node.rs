@@ -28,7 +28,7 @@ fn programs_find_the_node_among_their_hosts_or_behind_a_load_balancer() {
 }
 
 #[test]
-fn a_worker_at_home_hears_of_jobs_from_each_server_without_a_poll() {
+fn a_worker_on_the_schemas_node_hears_of_jobs_from_each_server_without_a_poll() {
     let site = Site::new(shared().coordinator(), Front::Threads);
     let _worker = site.through(&ports(shared())).work_with(HOUR);
     fall_idle();
@@ -66,7 +66,7 @@ fn a_worker_at_home_hears_of_jobs_from_each_server_without_a_poll() {
 }
 
 #[test]
-fn what_a_statement_does_on_the_node_wakes_a_worker_at_home() {
+fn what_a_statement_does_on_the_schemas_node_wakes_a_worker_there() {
     for front in FRONTS {
         let site = Site::new(shared().coordinator(), front);
         let (queue, _worker) = (site.queue("operator"), site.through(&ports(shared())).work_with(HOUR));
@@ -87,7 +87,7 @@ fn what_a_statement_does_on_the_node_wakes_a_worker_at_home() {
 }
 
 #[test]
-fn the_first_worker_at_home_finds_the_job_of_a_transaction_that_was_open_before_it_came() {
+fn the_first_worker_on_the_schemas_node_finds_the_job_of_a_transaction_that_was_open_before_it_came() {
     let site = Site::new(shared().coordinator(), Front::Threads);
     let (queue, mut session) = (blocking::Queue::lazy(&site.database("producer")), site.session("producer"));
     let mut transaction = session.transaction().unwrap();
@@ -148,7 +148,7 @@ fn migrate_looks_for_the_coordinator_and_says_so_if_it_needs_it() {
 }
 
 #[test]
-fn a_schema_whose_name_needs_quotes_works_at_home_and_through_the_coordinator() {
+fn a_schema_whose_name_needs_quotes_works_on_the_schemas_node_and_through_the_coordinator() {
     let name = "My \"Q's.live(";
     let database = |site: &Site| site.database("owner").schema(name).unwrap();
     let site = Site::existing(shared().coordinator(), Front::Threads, "quoted");
@@ -164,7 +164,7 @@ fn a_schema_whose_name_needs_quotes_works_at_home_and_through_the_coordinator() 
 }
 
 #[test]
-fn a_repair_locks_out_the_programs_at_home() {
+fn a_repair_locks_out_the_programs_on_the_schemas_node() {
     let site = Site::new(shared().coordinator(), Front::Threads);
     let queue = blocking::Queue::connect(&site.through(&ports(shared())).database("producer")).unwrap();
     queue.enqueue(Mail(1)).unwrap();
@@ -211,7 +211,7 @@ fn without_the_lock_against_moves_statements_are_passed_on() {
 }
 
 #[test]
-fn a_worker_behind_a_pooler_that_listens_at_home_hears_of_frequent_requests() {
+fn a_worker_behind_a_pooler_that_listens_on_the_schemas_node_hears_of_frequent_requests() {
     let coordinator = shared().coordinator();
     let server = format!("host=127.0.0.1 port={} dbname={DATABASE} user=worker", coordinator.port());
     let Some(pooler) = PgBouncer::start(&server, "") else { return };
