@@ -1,15 +1,18 @@
--- A chain is a job with its successors. `chain_link` has the first ID with each of them, so that ID
--- leads to the current job without any job in between. IDs rise along a chain.
+-- A chain is a job with its successors. `chain_link` stores the chain's first ID with each of its
+-- jobs, so that ID leads to the current job without any job in between. IDs rise along a chain.
 
 -- The first job of a chain. A job outside of a chain is its own first one.
 CREATE OR REPLACE FUNCTION {schema}.first_job(job bigint) RETURNS bigint
 LANGUAGE plpgsql STABLE STRICT
 AS $venturi_first_job$
 BEGIN
+  -- BETWEEN, unlike =, keeps `job_id` in the order, and so selects the primary key.
   RETURN coalesce(
-    (SELECT link.first_id FROM chain_link link, {hint.in_index_order}
-     WHERE link.job_id BETWEEN job AND job
-     ORDER BY link.job_id LIMIT 1),
+    (SELECT member.first_id
+     FROM chain_link member, {hint.in_index_order}
+     WHERE member.job_id BETWEEN job AND job
+     ORDER BY member.job_id
+     LIMIT 1),
     job);
 END
 $venturi_first_job$;
@@ -26,9 +29,12 @@ DECLARE
   first CONSTANT bigint := first_job(job);
 BEGIN
   RETURN coalesce(
-    (SELECT link.job_id FROM chain_link link, {hint.in_index_order}
-     WHERE (link.first_id, link.job_id) > (first, job) AND link.first_id <= first
-     ORDER BY link.first_id, link.job_id LIMIT 1),
+    (SELECT member.job_id
+     FROM chain_link member, {hint.in_index_order}
+     WHERE (member.first_id, member.job_id) > (first, job)
+       AND member.first_id <= first
+     ORDER BY member.first_id, member.job_id
+     LIMIT 1),
     noted_successor(job));
 END
 $venturi_successor_of$;
@@ -45,13 +51,17 @@ DECLARE
   first bigint;
   later bigint := job;
 BEGIN
-  -- Only a chain that the upgrade from schema 42 has not linked takes further rounds.
+  -- Further rounds are only for a chain that the upgrade from schema 42 has not entered in
+  -- `chain_link`.
   LOOP
     first := first_job(later);
+    -- BETWEEN, unlike =, keeps `first_id` in the order, and so selects `chain_link_order`.
     job := coalesce(
-      (SELECT link.job_id FROM chain_link link, {hint.in_index_order}
-       WHERE link.first_id BETWEEN first AND first
-       ORDER BY link.first_id DESC, link.job_id DESC LIMIT 1),
+      (SELECT member.job_id
+       FROM chain_link member, {hint.in_index_order}
+       WHERE member.first_id BETWEEN first AND first
+       ORDER BY member.first_id DESC, member.job_id DESC
+       LIMIT 1),
       later);
     later := noted_successor(job);
     EXIT WHEN (later > job) IS NOT TRUE;
@@ -60,20 +70,27 @@ BEGIN
 END
 $venturi_current_job$;
 
--- Adds a successor to the chain of a job. The job's ID leads there for another day at least, because
--- callers may be waiting for it.
+-- Adds a successor to the chain of a job. The job's ID leads to that chain for another day at
+-- least, because callers may be waiting for the job.
 CREATE OR REPLACE FUNCTION {schema}.link_successor(job bigint, successor bigint) RETURNS void
 LANGUAGE plpgsql VOLATILE
 AS $venturi_link_successor$
 DECLARE
   first   CONSTANT bigint := first_job(job);
   at      CONSTANT timestamptz := clock_timestamp();
+  -- True if a finished child is dead or cancelled, or has children of its own.
+  -- BETWEEN, unlike =, keeps `parent` in the order, and so selects `finished_children`.
   is_open CONSTANT boolean := (
-    SELECT true FROM finished child, {hint.in_index_order}
+    SELECT true
+    FROM finished child, {hint.in_index_order}
     WHERE child.parent BETWEEN job AND job
-      AND (child.status {hint.no_index} > {status.completed} OR EXISTS (
-        SELECT FROM journal e WHERE e.job_id = child.id AND e.event = {event.children} {hint.keep_subquery}))
-    ORDER BY child.parent, child.id LIMIT 1) IS NOT NULL;
+      AND (child.status {hint.no_index} > {status.completed}
+        OR EXISTS (
+          SELECT FROM journal entry
+          WHERE entry.job_id = child.id AND entry.event = {event.children}
+          {hint.keep_subquery}))
+    ORDER BY child.parent, child.id
+    LIMIT 1) IS NOT NULL;
 BEGIN
   INSERT INTO chain_link (job_id, first_id, stored_at, check_at, has_open_family)
   VALUES (job, first, at, at + interval '1 day', is_open),
@@ -93,15 +110,20 @@ BEGIN
     FROM unnest(jobs) job (id)
     CROSS JOIN LATERAL first_job(job.id) first (id)
     CROSS JOIN LATERAL (
-      SELECT link.job_id FROM chain_link link
-      WHERE first.id <> job.id AND link.first_id {hint.no_index} = first.id AND link.has_open_family
+      -- The condition on `first_id` is the expression of the index `chain_link_open`.
+      SELECT member.job_id
+      FROM chain_link member
+      WHERE first.id <> job.id
+        AND member.first_id {hint.no_index} = first.id
+        AND member.has_open_family
       {hint.keep_subquery}) earlier
     WHERE earlier.job_id < job.id);
 END
 $venturi_open_families$;
 
--- Deletes links whose jobs are gone, and returns how many it has checked. Each check of a link comes
--- at four times the age of the last, so the cost does not grow with the history.
+-- Deletes the rows of `chain_link` whose jobs are gone, and returns how many rows it has checked.
+-- A row that stays is checked again at four times its age, so the cost does not grow with the
+-- history.
 CREATE OR REPLACE FUNCTION {schema}.forget_links(most int) RETURNS bigint
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -113,23 +135,29 @@ DECLARE
   checked bigint;
 BEGIN
   WITH due AS MATERIALIZED (
-    SELECT link.ctid AS tid,
-      EXISTS (SELECT FROM live l WHERE l.id = link.job_id {hint.keep_subquery})
-      OR EXISTS (SELECT FROM finished f WHERE f.id = link.job_id {hint.keep_subquery})
-      OR link.has_open_family AND (
-        EXISTS (SELECT FROM live child WHERE child.parent = link.job_id {hint.keep_subquery})
-        OR EXISTS (SELECT FROM finished child WHERE child.parent = link.job_id {hint.keep_subquery})) AS stays
-    FROM chain_link link
-    WHERE link.check_at < now()
-    ORDER BY link.check_at LIMIT most
-    FOR UPDATE OF link SKIP LOCKED),
+    SELECT member.ctid AS tid,
+      EXISTS (SELECT FROM live job WHERE job.id = member.job_id {hint.keep_subquery})
+      OR EXISTS (SELECT FROM finished job WHERE job.id = member.job_id {hint.keep_subquery})
+      OR member.has_open_family AND (
+        EXISTS (SELECT FROM live child WHERE child.parent = member.job_id {hint.keep_subquery})
+        OR EXISTS (
+          SELECT FROM finished child WHERE child.parent = member.job_id {hint.keep_subquery})
+      ) AS stays
+    FROM chain_link member
+    WHERE member.check_at < now()
+    ORDER BY member.check_at
+    LIMIT most
+    FOR UPDATE OF member SKIP LOCKED),
+
   postponed AS (
-    UPDATE chain_link link
-    SET check_at = now() + greatest(3 * (now() - link.stored_at), interval '1 day')
-    WHERE link.ctid = ANY (ARRAY(SELECT due.tid FROM due WHERE due.stays))),
+    UPDATE chain_link member
+    SET check_at = now() + greatest(3 * (now() - member.stored_at), interval '1 day')
+    WHERE member.ctid = ANY (ARRAY(SELECT due.tid FROM due WHERE due.stays))),
+
   gone AS (
-    DELETE FROM chain_link link
-    WHERE link.ctid = ANY (ARRAY(SELECT due.tid FROM due WHERE NOT due.stays)))
+    DELETE FROM chain_link member
+    WHERE member.ctid = ANY (ARRAY(SELECT due.tid FROM due WHERE NOT due.stays)))
+
   SELECT count(*) INTO checked FROM due;
   RETURN checked;
 END
