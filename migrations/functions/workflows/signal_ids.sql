@@ -2,7 +2,8 @@
 --
 -- When a job hands over or closes a series, its IDs must also count for the next job with its once
 -- key. A copy in that job's journal would make each replay longer than the last. So they go to the
--- table `kept_signal_id`. The same happens when a dead or cancelled job loses its key, or is deleted.
+-- table `kept_signal_id`. The same happens when a dead or cancelled job loses its key, or is
+-- deleted.
 --
 -- The IDs of any other job that completes are kept, too, but don't bind the next job. They tell a
 -- sender that its event has come before, and a later job with that key may use them again.
@@ -14,7 +15,8 @@ AS $venturi_signal_id_note$
   SELECT format('%s (id %s)', name, to_json(signal_id))
 $venturi_signal_id_note$;
 
--- What `kept_signal_id` has for such an entry. No key has a control character, so one parts the two.
+-- What `kept_signal_id` stores for such an entry. A control character separates the key from the
+-- note, because no key has one.
 CREATE OR REPLACE FUNCTION {schema}.signal_id_digest(once_key text, note text) RETURNS bytea
 LANGUAGE sql STABLE
 AS $venturi_signal_id_digest$
@@ -31,18 +33,21 @@ BEGIN
   SELECT own.kind COLLATE "default", own.key COLLATE "default"
   FROM once own
   WHERE own.job_id = job AND is_once_key(own.key);
+
   IF NOT FOUND THEN
+    -- BETWEEN, unlike =, keeps `job_id` in the order, and so selects the primary key.
     RETURN QUERY
-    SELECT '', link.first_id::text
-    FROM chain_link link, {hint.in_index_order}
-    WHERE link.job_id BETWEEN job AND job
-    ORDER BY link.job_id LIMIT 1;
+    SELECT '', member.first_id::text
+    FROM chain_link member, {hint.in_index_order}
+    WHERE member.job_id BETWEEN job AND job
+    ORDER BY member.job_id
+    LIMIT 1;
   END IF;
 END
 $venturi_keys_for_signal_ids$;
 
 -- Keeps the IDs of a job's signals under each of its once keys.
---   series   their name. NULL means all names
+--   series  the name of the signals. NULL means all names
 CREATE OR REPLACE FUNCTION {schema}.remember_signal_ids(
   job bigint, series text, binds_next_job boolean) RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -83,6 +88,7 @@ BEGIN
   IF NOT takes_signals AND (named_entry(job, id_note, is_signal => false)).id IS NOT NULL THEN
     RETURN true;
   END IF;
+
   RETURN EXISTS (
     SELECT
     FROM (
