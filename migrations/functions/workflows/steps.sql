@@ -1,6 +1,8 @@
--- Steps that a worker stores. src/handler/queries/store_steps.sql explains the parameters and the rows.
+-- Steps that a worker stores. src/handler/queries/store_steps.sql explains the parameters and the
+-- rows.
 
--- Stores the results of steps, if their runs still have their jobs. It also checks each claim for the next step.
+-- Stores the results of steps, if their runs still have their jobs. It also checks each claim for
+-- the next step.
 CREATE OR REPLACE FUNCTION {schema}.store_steps(
   worker text, ids bigint[], runs int[], names text[], results json[], parts_of text[],
   begun timestamptz[], last_steps text[], are_copies boolean[])
@@ -20,28 +22,40 @@ BEGIN
       FROM generate_series(1, cardinality(ids)) nth
       LEFT JOIN LATERAL (
         SELECT job.id, job.claim_expires_at,
-          -- A row in wake stands for a cancel that has met a lock on the job.
+          -- A row in `wake` stands for a cancel that has met a lock on the job.
           job.cancel_requested_at IS NOT NULL
-            OR EXISTS (SELECT FROM wake noted WHERE noted.job_id = job.id AND noted.cancels {hint.keep_subquery}) AS is_cancelled
+            OR EXISTS (
+              SELECT FROM wake noted
+              WHERE noted.job_id = job.id AND noted.cancels
+              {hint.keep_subquery}) AS is_cancelled
         FROM live job
-        WHERE job.id = ids[nth] AND job.run_count = runs[nth]
-          AND job.claimed_by = worker AND job.state {hint.no_index} = {state.claimed}
-          AND (last_steps[nth] IS NULL OR entry_of_step(job.id, last_steps[nth], false) IS NOT NULL)
+        WHERE job.id = ids[nth]
+          AND job.run_count = runs[nth]
+          AND job.claimed_by = worker
+          AND job.state {hint.no_index} = {state.claimed}
+          -- A failover may have lost the run's last step.
+          AND (last_steps[nth] IS NULL
+            OR entry_of_step(job.id, last_steps[nth], is_signal => false) IS NOT NULL)
         FOR KEY SHARE) held ON true),
+
+    -- A step without a result is a wait for a signal that has ended without one.
     stored AS (
       INSERT INTO journal (
         job_id, run_no, event, at, note, attachment, part_of, claimed_at, copies_children)
-      SELECT id, runs[nth], CASE WHEN results[nth] IS NULL THEN {event.signal} ELSE {event.step} END,
+      SELECT id, runs[nth],
+        CASE WHEN results[nth] IS NULL THEN {event.signal} ELSE {event.step} END,
         statement_timestamp(), names[nth], results[nth], parts_of[nth], begun[nth], are_copies[nth]
       FROM asked
       WHERE id IS NOT NULL
       ORDER BY id, names[nth]
       ON CONFLICT DO NOTHING
       RETURNING job_id, note, event = {event.signal} AS is_signal)
-    SELECT asked.*, EXISTS (
-      SELECT FROM stored
-      WHERE job_id = asked.id AND note = names[nth] AND is_signal = (results[nth] IS NULL)
-      {hint.keep_subquery}) AS is_stored
+
+    SELECT asked.*,
+      EXISTS (
+        SELECT FROM stored
+        WHERE job_id = asked.id AND note = names[nth] AND is_signal = (results[nth] IS NULL)
+        {hint.keep_subquery}) AS is_stored
     FROM asked
     ORDER BY nth
   LOOP
@@ -52,26 +66,34 @@ BEGIN
       answer := {step.lost};
     ELSE
       SELECT * INTO answer, result
-      FROM earlier_step(step.id, names[step.nth], results[step.nth] IS NULL);
+      FROM earlier_step(step.id, names[step.nth], is_signal => results[step.nth] IS NULL);
     END IF;
+
     at    := clock_timestamp();
-    lease := CASE WHEN NOT step.is_cancelled
-                  THEN date_part('epoch', step.claim_expires_at) - date_part('epoch', at) END;
+    lease := CASE
+      WHEN NOT step.is_cancelled
+        THEN date_part('epoch', step.claim_expires_at) - date_part('epoch', at)
+    END;
     RETURN NEXT;
   END LOOP;
 END
 $venturi_store_steps$;
 
 -- The ID of the entry that a job has for the step or the signal with this name, or NULL.
-CREATE OR REPLACE FUNCTION {schema}.entry_of_step(job bigint, name text, is_signal boolean, OUT id bigint)
+CREATE OR REPLACE FUNCTION {schema}.entry_of_step(
+  job bigint, name text, is_signal boolean, OUT id bigint)
 LANGUAGE plpgsql STABLE
 AS $venturi_entry_of_step$
 BEGIN
+  -- BETWEEN, unlike =, keeps `note` in the order, and so selects the index `journal_step`.
   SELECT entry.id INTO id
   FROM journal entry, {hint.in_index_order}
-  WHERE entry.job_id = job AND entry.note BETWEEN name AND name
-    AND entry.event > {event.before_steps} AND (entry.event = {event.signal}) = is_signal
-  ORDER BY entry.note LIMIT 1;
+  WHERE entry.job_id = job
+    AND entry.note BETWEEN name AND name
+    AND entry.event > {event.before_steps}
+    AND (entry.event = {event.signal}) = is_signal
+  ORDER BY entry.note
+  LIMIT 1;
 END
 $venturi_entry_of_step$;
 

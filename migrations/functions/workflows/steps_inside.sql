@@ -1,6 +1,7 @@
 -- Steps in a transaction of their handler.
--- Trap: under SERIALIZABLE, a scan of all of live or any read of the journal would conflict with the
--- steps of other jobs.
+--
+-- Trap: under SERIALIZABLE, a scan of all of `live` or any read of the journal would conflict with
+-- the steps of other jobs.
 
 -- What this server adds to the IDs of transactions that a run remembers. Each node of Citus counts
 -- its own, and the schema may move during the run. So the bits above the lower 48 name the node.
@@ -16,8 +17,8 @@ END
 $venturi_xid_offset$;
 
 -- Stores the result of a step, if its run still has the job.
---   xid       the ID of this transaction, with xid_offset
---   row_xid   the ID of its savepoint, if it has one
+--   xid      the ID of this transaction, plus `xid_offset`
+--   row_xid  the ID of its savepoint, if it has one
 CREATE OR REPLACE FUNCTION {schema}.store_step_inside(
   worker text, job bigint, run int, name text, result json, began timestamptz,
   OUT answer smallint, OUT xid bigint, OUT row_xid bigint)
@@ -29,14 +30,18 @@ SET enable_bitmapscan = off
 SET jit = off
 AS $venturi_store_step_inside$
 BEGIN
-  PERFORM FROM live held
-  WHERE held.id = job AND held.run_count = run
-    AND held.claimed_by = worker AND held.state {hint.no_index} = {state.claimed}
+  PERFORM
+  FROM live held
+  WHERE held.id = job
+    AND held.run_count = run
+    AND held.claimed_by = worker
+    AND held.state {hint.no_index} = {state.claimed}
   FOR KEY SHARE;
   IF NOT FOUND THEN
     answer := {step.lost};
     RETURN;
   END IF;
+
   xid := txid_current() + xid_offset();
   INSERT INTO journal AS entry (job_id, run_no, event, at, note, attachment, claimed_at)
   VALUES (job, run, {event.step}, statement_timestamp(), name, result, began)
@@ -47,7 +52,10 @@ BEGIN
 END
 $venturi_store_step_inside$;
 
--- Says whether such steps are there. The status of the writer answers, unless `reads_journal` is set.
+-- Says whether such steps are stored. The answer comes from the status of the transaction that has
+-- written the step, unless `reads_journal` is set.
+--   xids, row_xids  as `store_step_inside` has returned them
+--   is_open         the step's transaction has not ended, and has not rolled the step back
 CREATE OR REPLACE FUNCTION {schema}.find_steps(
   job bigint, names text[], xids bigint[], row_xids bigint[], reads_journal boolean)
 RETURNS TABLE (name text, is_there boolean, is_open boolean)
@@ -64,13 +72,14 @@ BEGIN
   RETURN QUERY
   SELECT step.name,
     CASE
-      WHEN step.is_from_other_node THEN entry_of_step(job, step.name, false) IS NOT NULL
+      WHEN step.is_from_other_node
+        THEN entry_of_step(job, step.name, is_signal => false) IS NOT NULL
       WHEN step.xid = txid_current_if_assigned() THEN txid_status(step.row_xid) = 'in progress'
       WHEN NOT reads_journal THEN txid_status(step.row_xid) = 'committed'
-      ELSE entry_of_step(job, step.name, false) IS NOT NULL
+      ELSE entry_of_step(job, step.name, is_signal => false) IS NOT NULL
     END IS TRUE,
     CASE
-      -- The move has waited for its end.
+      -- The move of the schema to this node has waited for the end of that transaction.
       WHEN step.is_from_other_node THEN false
       -- A snapshot may count its own transaction as ended.
       WHEN step.xid IS DISTINCT FROM txid_current_if_assigned()
@@ -78,7 +87,9 @@ BEGIN
       ELSE txid_status(step.row_xid) IS DISTINCT FROM 'aborted'
     END
   FROM (
-    SELECT given.name, given.xid - here AS xid, given.row_xid - here AS row_xid,
+    SELECT given.name,
+      given.xid - here AS xid,
+      given.row_xid - here AS row_xid,
       given.xid >> 48 <> here >> 48 AS is_from_other_node
     FROM unnest(names, xids, row_xids) given (name, xid, row_xid)) step;
 END
