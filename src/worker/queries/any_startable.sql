@@ -1,33 +1,81 @@
--- any_startable: does a job wait for nothing but a worker? Locks count as no reason.
---   $1 kinds text[]  $2 skip bigint[]
--- Rows: one: found bool.  Locks: none.  Index: turn_due, lane_change_pkey, live_lanes, live_ready, live_scheduled, wake_pkey.
--- It asks for the oldest job of each lane that may not be blocked, until one gives an answer for the whole kind.
+-- any_startable: does a job wait for nothing but a worker? Locks count as no reason to wait.
+--
+-- A drain ends when no job may start, but an empty claim does not prove that. If 3 jobs are left
+-- and their kind is paused, the drain is over. If another transaction only has their rows locked
+-- for 50 ms, it has to go on. So before it ends, it asks `waits_for` about a few jobs.
+--
+--   $1 kinds text[]    all names of the worker's kinds
+--   $2 skip bigint[]   jobs to leave alone
+-- Rows: one: found bool.
+-- Locks: none.
+-- Index: turn_due, lane_change_pkey, live_lanes, live_ready, live_scheduled, wake_pkey.
 SELECT EXISTS (
-  SELECT FROM unnest($1::text[]) k (kind)
+  SELECT
+  FROM unnest($1::text[]) asked (kind)
+  -- It asks about one job after another, until one gives an answer for the whole kind.
   WHERE 'free worker' = (
-    SELECT w.reason FROM (
-      (SELECT j.id FROM generate_series(0, 2) p (priority)
+    SELECT waits.reason
+    FROM (
+      -- For each priority, the oldest ready job of each lane that may not be blocked.
+      (SELECT oldest.id
+       FROM generate_series(0, 2) each_of (priority)
        CROSS JOIN LATERAL (
-         SELECT t.lane FROM {schema}.turn t
-         WHERE t.kind = k.kind AND t.priority = p.priority AND t.due < now() + interval '2 s' AND (t.due <= now() OR t.misses > 0)
+         -- Its turn is due, or is only put off a little because a claim has missed its jobs.
+         SELECT turn.lane
+         FROM {schema}.turn turn
+         WHERE turn.kind = asked.kind
+           AND turn.priority = each_of.priority
+           AND turn.due < now() + interval '2 s'
+           AND (turn.due <= now() OR turn.misses > 0)
          UNION
-         SELECT c.lane FROM {schema}.lane_change c WHERE c.kind IN (k.kind, '')) l
+         -- Or it has changed since a claim has looked at it. A shared lane has an empty kind.
+         SELECT change.lane
+         FROM {schema}.lane_change change
+         WHERE change.kind IN (asked.kind, '')) unblocked
        CROSS JOIN LATERAL (
-         SELECT j.id FROM {schema}.live j
-         WHERE j.state = {state.ready_in_lane} AND j.kind = k.kind AND j.priority = p.priority AND j.lane = l.lane AND j.id <> ALL ($2::bigint[])
-         ORDER BY j.created_at, j.id LIMIT 1) j)
+         SELECT job.id
+         FROM {schema}.live job
+         WHERE job.state = {state.ready_in_lane}
+           AND job.kind = asked.kind
+           AND job.priority = each_of.priority
+           AND job.lane = unblocked.lane
+           AND job.id <> ALL ($2::bigint[])
+         ORDER BY job.created_at, job.id
+         LIMIT 1) oldest)
       UNION ALL
-      (SELECT j.id FROM {schema}.live j WHERE j.state = {state.ready} AND j.kind = k.kind AND j.id <> ALL ($2::bigint[])
-       ORDER BY j.kind, j.priority, j.created_at, j.id LIMIT 1)
+      -- The first ready job without a lane.
+      (SELECT job.id
+       FROM {schema}.live job
+       WHERE job.state = {state.ready}
+         AND job.kind = asked.kind
+         AND job.id <> ALL ($2::bigint[])
+       ORDER BY job.kind, job.priority, job.created_at, job.id
+       LIMIT 1)
       UNION ALL
-      (SELECT DISTINCT ON (j.lane) j.id FROM {schema}.live j
-       WHERE j.state = {state.scheduled} AND j.kind = k.kind AND j.visible_at <= now() AND j.id <> ALL ($2::bigint[])
-       ORDER BY j.lane, j.created_at, j.id)) j
-    CROSS JOIN LATERAL {schema}.waits_for(j.id) w
-    WHERE w.reason NOT IN ('cooldown of lane', 'full lane', 'rate of lane', 'earlier job', 'dead job', 'abandoned job')
+      -- For each lane, the oldest job that is due, but not promoted yet.
+      (SELECT DISTINCT ON (job.lane) job.id
+       FROM {schema}.live job
+       WHERE job.state = {state.scheduled}
+         AND job.kind = asked.kind
+         AND job.visible_at <= now()
+         AND job.id <> ALL ($2::bigint[])
+       ORDER BY job.lane, job.created_at, job.id)) sample
+    CROSS JOIN LATERAL {schema}.waits_for(sample.id) waits
+    -- These reasons say nothing about other lanes.
+    WHERE waits.reason NOT IN (
+      'cooldown of lane', 'full lane', 'rate of lane', 'earlier job', 'dead job', 'abandoned job')
     LIMIT 1))
 OR EXISTS (
   -- A job whose wait may be over.
-  SELECT FROM {schema}.wake w
-  CROSS JOIN LATERAL (SELECT j.kind FROM {schema}.live j WHERE j.id = w.job_id AND j.state {hint.no_index} = {state.scheduled} AND j.visible_at > now() {hint.keep_subquery}) j
-  WHERE NOT w.cancels AND j.kind = ANY ($1::text[]) AND w.job_id <> ALL ($2::bigint[])) AS found
+  SELECT
+  FROM {schema}.wake wake
+  CROSS JOIN LATERAL (
+    SELECT job.kind
+    FROM {schema}.live job
+    WHERE job.id = wake.job_id
+      AND job.state {hint.no_index} = {state.scheduled}
+      AND job.visible_at > now()
+    {hint.keep_subquery}) job
+  WHERE NOT wake.cancels
+    AND job.kind = ANY ($1::text[])
+    AND wake.job_id <> ALL ($2::bigint[])) AS found

@@ -1,10 +1,30 @@
--- batch_due: when is the next batch of a kind with a linger due? migrations/functions/lanes/lingering.sql has the rules.
---   $1 names text[]  $2 size int  $3 linger float8 (seconds)  $4 ids bigint[]   as in next_batch
--- Rows: one: due_in float8 (seconds; NULL: no job may start), has_rate bool, ready bigint[], looked_for float8 (the seconds that it took),
---   oldest timestamptz   no job without a lane that it could see is older (NULL: unknown)
---   needs_shared_lane bool   a job that has lingered waits for room in a shared lane
--- Locks: none.  Index: live_pkey, live_ready, live_lanes, turn_pkey, turn_due, lane_change_pkey, and the keys of kind_state, limits and lane.
-SELECT date_part('epoch', b.due) - date_part('epoch', clock_timestamp()) AS due_in, b.has_rate, b.ready,
-  {schema}.has_lingered_in_shared_lane($1::text[], $2::int, $3::float8, b.ready) AS needs_shared_lane,
-  nullif(least(b.oldest, now()), '-infinity') AS oldest, date_part('epoch', clock_timestamp() - statement_timestamp()) AS looked_for
-FROM {schema}.next_batch($1::text[], $2::int, $3::float8, $4::bigint[]) b
+-- batch_due: when is the next batch of a kind with a linger due?
+--
+-- A kind runs in batches of 100, and its jobs may linger for 5 s to fill one. If 30 jobs wait and
+-- the oldest has done so for 2 s, a claim would start a small batch too early. So the worker asks
+-- first, without a lock, and hears "in 3 s".
+-- migrations/functions/lanes/lingering.sql has the rules.
+--
+--   $1 names text[]    the names that the worker has for the kind
+--   $2 size int        so many jobs fill a batch
+--   $3 linger float8   seconds
+--   $4 ids bigint[]    read only these jobs. NULL: search the kind
+-- Rows: one:
+--   due_in float8            seconds. NULL: no job may start until something changes
+--   has_rate bool            a rate may hold back the next batch
+--   ready bigint[]           the waiting jobs, as `ids` for the next call. NULL: there are too many
+--   needs_shared_lane bool   a job that has lingered waits for capacity in a shared lane
+--   oldest timestamptz       no job without a lane that it could see is older. NULL: unknown
+--   looked_for float8        the seconds that it took
+-- Locks: none.
+-- Index: live_pkey, live_ready, live_lanes, turn_pkey, turn_due, lane_change_pkey, and the keys of
+--   kind_state, limits and lane.
+SELECT date_part('epoch', batch.due) - date_part('epoch', clock_timestamp()) AS due_in,
+  batch.has_rate,
+  batch.ready,
+  {schema}.has_lingered_in_shared_lane($1::text[], $2::int, $3::float8, batch.ready)
+    AS needs_shared_lane,
+  nullif(least(batch.oldest, now()), '-infinity') AS oldest,
+  date_part('epoch', clock_timestamp() - statement_timestamp()) AS looked_for
+FROM {schema}.next_batch(
+  kinds => $1::text[], size => $2::int, linger => $3::float8, ids => $4::bigint[]) batch

@@ -1,17 +1,29 @@
--- exchange: settle runs that all completed, and claim, in one statement, which needs no BEGIN and no COMMIT around it.
--- The parameters are those of the claim, and behind them those of the settlement without the worker, which both have.
+-- exchange: settle runs that all completed, and claim the next jobs with a plain search.
+--
+-- A busy worker has finished 16 jobs, and wants 16 new ones for their slots. Two statements would
+-- need two commits, or a BEGIN and a COMMIT around them. This one statement needs neither.
+-- A completion makes no job ready, so the claim misses nothing by sharing its snapshot.
+--
+-- The first 16 parameters are those of claim.sql. Those of the settlement follow, without the
+-- worker, which both have. exchange.rs renumbers them.
 -- Rows: those of claim. The first also has the columns of settle_completed.
--- Locks: as settle_completed and claim; never waits.  Index: as these.
+-- Locks: as settle_completed and claim; never waits.
+-- Index: as these.
 WITH
 {settled},
+
 {candidates},
+
 taken AS (
   {mark_claimed})
-SELECT d.ids, d.runs, d.unread, d.freed_kinds, t.*,
+
+-- The first row has the reply to the settlement. The join gives it a job's columns, all NULL.
+SELECT settled.ids, settled.runs, settled.unread, settled.freed_kinds, job.*,
   {seen}
 FROM (
   {accepted}
-) d
-LEFT JOIN taken t ON false
+) settled
+LEFT JOIN taken job ON false
 UNION ALL
-SELECT NULL, NULL, NULL, NULL, t.*, NULL, NULL, NULL, NULL, NULL, NULL FROM taken t
+SELECT NULL, NULL, NULL, NULL, job.*, NULL, NULL, NULL, NULL, NULL, NULL
+FROM taken job

@@ -1,15 +1,37 @@
 -- exchange_named: settle runs that all completed, and claim jobs by their IDs, in one statement.
---   $1 $2 $3 $4 $5 $6 $7 $8 $9 $10 $11   as claim_named. Those of the settlement follow, without the worker.
+--
+-- Job 4710 has ended, and a notification has announced job 4711. One statement stores the result
+-- and starts the new job, so they share a commit. The order matters: if both are in a lane that may
+-- run one job at a time, 4711 may only start once 4710 no longer counts as running.
+--
+-- The parameters are those of claim_named.sql, which explains them:
+--   $1 worker  $2 leases  $3 kinds  $4 capacities  $5 want  $6 ids  $7 skip  $8 look_back
+--   $9 empties_outbox  $10 unblocked  $11 first_changes
+-- Those of the settlement follow, without the worker. exchange.rs renumbers them.
 -- Rows: those of claim_named. The first also has the columns of settle_completed.
--- Locks: as settle_completed and claim_named.  Index: as these.
--- Trap: the claim names `d`, so that it runs after the settlement and no longer counts those jobs.
+-- Locks: as settle_completed and claim_named.
+-- Index: as these.
 WITH
 {settled}
-SELECT CASE WHEN c.id IS NULL THEN d.ids END AS ids, CASE WHEN c.id IS NULL THEN d.runs END AS runs, d.unread, d.freed_kinds, c.*,
+
+-- Only the first row, which has no job, carries the arrays of the settlement.
+SELECT CASE WHEN claim.id IS NULL THEN settled.ids END AS ids,
+  CASE WHEN claim.id IS NULL THEN settled.runs END AS runs,
+  settled.unread, settled.freed_kinds, claim.*,
   {stale}
 FROM (
   {accepted}
-) d,
+) settled,
   {schema}.claim_named(
-    coalesce($1::text, d.ids::text), $2::float8[], $3::text[], $4::int[], $5::int, $6::bigint[],
-    $7::bigint[], $9::bool, $10::text[], $11::bigint[]) c
+    -- Trap: the worker is never NULL. The call only mentions `settled` so that it runs after the
+    -- settlement, and no longer counts those jobs.
+    worker        => coalesce($1::text, settled.ids::text),
+    leases        => $2::float8[],
+    kinds         => $3::text[],
+    room          => $4::int[],
+    want          => $5::int,
+    ids           => $6::bigint[],
+    skip          => $7::bigint[],
+    is_beat       => $9::bool,
+    unblocked     => $10::text[],
+    first_changes => $11::bigint[]) claim

@@ -1,17 +1,31 @@
--- next_ready: the job that a claim of one would take. It reads nothing else of the job, so it works where the claim fails.
---   $1 kinds text[]  $2 floor int  $3 skip bigint[]  $4 suspect bool (the last three as claim.sql)
--- Rows: id, at most one.  Locks: FOR NO KEY UPDATE SKIP LOCKED on the first row of each kind; never waits.
+-- next_ready: the job that a claim of one would take.
+--
+-- If the server rejects each claim because of the row of job 7, the error does not say which job it
+-- is, and the jobs behind it never start. This reads nothing of the job but its ID, so it works
+-- where the claim fails. The worker can then leave job 7 out of its claims.
+--
+--   $1 kinds text[]         the kinds of that claim for which the worker has capacity
+--   $2 priority_floor int   0 any priority, 1 Normal or lower, 2 Low only
+--   $3 skip bigint[]        jobs to leave alone
+--   $4 suspect bool         whether to take a suspected poison job, as in claim.sql
+-- Rows: id, at most one.
+-- Locks: FOR NO KEY UPDATE SKIP LOCKED on the first row of each kind; never waits.
 -- Index: live_ready, kind_state_pkey.
-SELECT h.id
-FROM unnest($1::text[]) k (kind)
+SELECT head.id
+FROM unnest($1::text[]) asked (kind)
 CROSS JOIN LATERAL (
-  SELECT r.id, r.priority, r.created_at FROM {schema}.live r
-  WHERE r.state = {state.ready} AND r.kind = k.kind AND r.priority >= $2::int AND r.id <> ALL ($3::bigint[])
-    AND ($4::bool OR r.losses < {losses.of_suspect})
-  ORDER BY r.kind, r.priority, r.created_at, r.id
+  SELECT ready.id, ready.priority, ready.created_at
+  FROM {schema}.live ready
+  WHERE ready.state = {state.ready}
+    AND ready.kind = asked.kind
+    AND ready.priority >= $2::int  -- priority_floor
+    AND ready.id <> ALL ($3::bigint[])  -- skip
+    AND ($4::bool OR ready.losses < {losses.of_suspect})  -- suspect
+  ORDER BY ready.kind, ready.priority, ready.created_at, ready.id
   LIMIT 1
-  FOR NO KEY UPDATE OF r SKIP LOCKED) h
-WHERE k.kind <> ALL (
+  -- A claim passes over locked rows, so this does, too.
+  FOR NO KEY UPDATE OF ready SKIP LOCKED) head
+WHERE asked.kind <> ALL (
   {closed_kinds})
-ORDER BY h.priority, h.created_at, h.id
+ORDER BY head.priority, head.created_at, head.id
 LIMIT 1

@@ -1,24 +1,45 @@
--- Jobs in lanes or with limits may be more urgent. So a claim takes nothing when it finds the first ones.
---   $12 finds_lanes bool
-lanes AS MATERIALIZED (
-  SELECT clock_timestamp() AS began, ARRAY(
-    (SELECT w.kind FROM {schema}.live w WHERE $12::bool AND w.state = {state.ready_in_lane} AND w.kind = ANY ($3::text[]) AND w.lane > '' LIMIT 1)
-    UNION ALL
-    SELECT p.kind FROM {schema}.kind_state p WHERE $12::bool AND p.kind = ANY ($3::text[]) AND p.needs = {needs.limits}) AS kinds),
--- The first ready rows of all kinds.
+-- The jobs that a plain search may take: the first ready rows of all its kinds together.
+-- The index has the order only within a kind. So to find the first 6 jobs of 2 kinds, this reads 6
+-- of each and sorts the 12, however long the backlog is.
 --   $3 kinds text[]         registered kinds below their cap
---   $4 room int[]           how many more of each kind the worker may take (no cap: any number >= want)
---   $5 floor int            0 any priority, 1 Normal or lower, 2 Low only
+--   $4 capacities int[]     how many more of each the worker may take (no cap: any number >= want)
+--   $5 priority_floor int   0 any priority, 1 Normal or lower, 2 Low only
 --   $6 want int             free slots
 --   $7 spare int            how many more rows to read, because other workers may take some first
---   $9 skip bigint[]        jobs to leave alone, such as those whose earlier run still goes on in this worker
---   $10 suspect bool        whether to take a suspect
+--   $9 skip bigint[]        jobs to leave alone, such as those whose earlier run still goes on here
+--   $10 suspect bool        whether to take a suspected poison job
 --   $11 past int            how many of the first rows to leave to another claim of this worker
+--   $12 finds_lanes bool    first find out if the claim has to go through lanes
+
+-- A plain search knows neither lanes nor limits, and their jobs may be more urgent. So it takes
+-- nothing if it finds a kind that has them. `began` is for the stopwatch in parts/seen.sql.
+lane_check AS MATERIALIZED (
+  SELECT clock_timestamp() AS began,
+    ARRAY(
+      (SELECT job.kind
+       FROM {schema}.live job
+       WHERE $12::bool  -- finds_lanes
+         AND job.state = {state.ready_in_lane}
+         AND job.kind = ANY ($3::text[])
+         AND job.lane > ''
+       LIMIT 1)
+      UNION ALL
+      SELECT own.kind
+      FROM {schema}.kind_state own
+      WHERE $12::bool
+        AND own.kind = ANY ($3::text[])
+        AND own.needs = {needs.limits}) AS kinds),
+
 candidates AS MATERIALIZED (
-  SELECT c.*
+  SELECT candidate.*
   FROM (
-    {kinds}) k
+    {kinds}) asked
   CROSS JOIN LATERAL (
-    {head}) c
-  ORDER BY c.priority, c.created_at, c.id
-  LIMIT CASE WHEN (SELECT l.kinds <> '{}' FROM lanes l) THEN 0 ELSE $6::int + $7::int END OFFSET $11::int)
+    {head}) candidate
+  ORDER BY candidate.priority, candidate.created_at, candidate.id
+  LIMIT CASE
+    WHEN (SELECT found.kinds <> '{}' FROM lane_check found) THEN 0
+    ELSE $6::int + $7::int  -- want + spare
+  END
+  -- The first `past` rows are for another claim.
+  OFFSET $11::int)

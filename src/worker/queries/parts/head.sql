@@ -1,20 +1,36 @@
--- The first ready rows of one kind. With bounds, each priority is read from a known key on. This steps over index entries of deleted
--- rows, which stay while an old snapshot may need them (200,000 of them: 0.6 ms instead of 27 ms).
---   $13 created_at timestamptz[]  three per kind, for High, Normal and Low. An element that is NULL means from the beginning
---   $14 ids bigint[]              the ids that go with them. Both are empty for a claim without bounds
+-- The first ready rows of the kind `asked`, as far as the worker has capacity for it.
+--
+-- While an old snapshot is open, the index begins with the entries of jobs that are gone. So a
+-- claim may have *bounds*: for each priority, a key from which to read. Behind 200,000 such
+-- entries, that takes 0.6 ms instead of 27 ms.
+--   $13 bound_times timestamptz[]  the `created_at` of the keys: three per kind, for High, Normal
+--                                  and Low. An element that is NULL means from the beginning
+--   $14 bound_ids bigint[]         their ids. Both arrays are empty for a claim without bounds
 -- Trap: bounds miss the rows before them. So a claim that finds few rows or none proves nothing.
--- Without a key it begins at the end of the priority before. So it also finds rows with nonsense that was written by hand.
-SELECT h.*
-FROM generate_series($5::int, CASE WHEN $14::bigint[] = '{}' THEN $5::int ELSE 2 END) p (priority)
+SELECT head.*
+-- With bounds, one scan for each priority from the priority floor on. Without, one scan for all.
+FROM generate_series(
+  $5::int, CASE WHEN $14::bigint[] = '{}' THEN $5::int ELSE 2 END) scan (priority)
 CROSS JOIN LATERAL (
-  SELECT r.ctid AS tid, r.priority, r.created_at, r.id, r.losses FROM {schema}.live r
-  WHERE r.state = {state.ready} AND r.kind = k.kind AND r.priority <= CASE WHEN $14::bigint[] = '{}' OR p.priority = 2 THEN 32767 ELSE p.priority END
-    AND (r.priority, r.created_at, r.id) >= (
-      p.priority - num_nulls(($13::timestamptz[])[3 * k.nth - 2 + p.priority]),
-      coalesce(($13::timestamptz[])[3 * k.nth - 2 + p.priority], 'infinity'),
-      coalesce(($14::bigint[])[3 * k.nth - 2 + p.priority], 9223372036854775807))
-    AND r.id <> ALL ($9::bigint[]) AND ($10::bool OR r.losses < {losses.of_suspect}) AND
+  SELECT ready.ctid AS tid, ready.priority, ready.created_at, ready.id, ready.losses
+  FROM {schema}.live ready
+  WHERE ready.state = {state.ready}
+    AND ready.kind = asked.kind
+    -- The last scan goes on to the end of the kind, whatever priorities were written by hand.
+    AND ready.priority <= CASE
+      WHEN $14::bigint[] = '{}' OR scan.priority = 2 THEN 32767
+      ELSE scan.priority
+    END
+    -- Without a key, num_nulls is 1, and the scan begins at the end of the priority before: for
+    -- priority 1 at (0, infinity, highest id). So it also finds rows with nonsense written by hand.
+    AND (ready.priority, ready.created_at, ready.id) >= (
+      scan.priority - num_nulls(($13::timestamptz[])[3 * asked.nth - 2 + scan.priority]),
+      coalesce(($13::timestamptz[])[3 * asked.nth - 2 + scan.priority], 'infinity'),
+      coalesce(($14::bigint[])[3 * asked.nth - 2 + scan.priority], 9223372036854775807))
+    AND ready.id <> ALL ($9::bigint[])  -- skip
+    AND ($10::bool OR ready.losses < {losses.of_suspect})  -- suspect
+    AND
     {is_free}
-  ORDER BY r.kind, r.priority, r.created_at, r.id
-  LIMIT least(k.room, {depth}){lock}) h
-LIMIT least(k.room, {depth})
+  ORDER BY ready.kind, ready.priority, ready.created_at, ready.id
+  LIMIT least(asked.capacity, {depth}){lock}) head
+LIMIT least(asked.capacity, {depth})

@@ -1,10 +1,14 @@
--- No more kinds than rows are needed: those whose first rows come first. Each of them has a row that comes before all rows of the
--- others. For 16 jobs among 100 kinds of 100 rows each this takes 1.05 ms instead of 1.45 ms.
-SELECT k.*
+-- Narrows the kinds down if there are more of them than the claim reads rows (want + spare + past).
+-- For 16 jobs among 100 kinds, reading 16 rows of each would be 1,600 rows. So this reads only the
+-- first row of each kind, and keeps the 16 kinds whose first rows come first. That loses nothing,
+-- because these 16 rows come before all rows of the other kinds. With 100 rows in each kind, the
+-- claim takes 1.05 ms instead of 1.45 ms.
+SELECT asked.*
 FROM (
-  {kinds}) k
+  {kinds}) asked
 LEFT JOIN LATERAL (
-  {first}) f ON true
-WHERE f.id IS NOT NULL OR cardinality($3::text[]) <= {rows}
-ORDER BY f.priority, f.created_at, f.id
+  {first}) first_row ON true
+-- With few kinds, claim.rs gives the subquery a limit of 0. It reads nothing, and all kinds stay.
+WHERE first_row.id IS NOT NULL OR cardinality($3::text[]) <= {rows}
+ORDER BY first_row.priority, first_row.created_at, first_row.id
 LIMIT {rows}
