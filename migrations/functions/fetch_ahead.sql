@@ -1,6 +1,9 @@
--- A worker with `fetch_ahead` claims jobs before slots are free for them, and such a claim sets
--- `live.ahead_run`. If the worker is lost, nobody knows which of these jobs have begun. So recovery
--- treats all of them as if they had not: it counts no failure, and keeps their deadlines.
+-- What the claims of a worker with `fetch_ahead` also find out.
+--
+-- Such a worker claims jobs before slots are free for them, and the claim sets `live.ahead_run`. If
+-- it is lost with 8 running jobs and 200 waiting ones, nobody knows which 8 of the 208 have begun.
+-- So recovery treats all marked jobs as if they had not: it counts no failure, and keeps their
+-- deadlines.
 --
 -- That would be wrong for a job that has begun and has a deadline. And a job that ends each of its
 -- workers would never fail. So a job with a deadline, and one that was lost before, *needs a

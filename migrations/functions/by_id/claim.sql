@@ -1,5 +1,11 @@
--- Claims by ID. They read next to no rows of other jobs, so neither a backlog nor an old snapshot
--- slows them.
+-- Claims by ID.
+--
+-- A search begins at the start of an index, where an old snapshot may keep the entries of 200,000
+-- jobs that are gone. But a notification has usually announced the job. A claim for the IDs 4711
+-- and 4712 reads those two rows, and next to no rows of other jobs, so neither a backlog nor an old
+-- snapshot slows it. If 4712 may not simply start, the reply says why, so the worker can search.
+--
+-- In the names of these functions and types, "named" means announced with its ID.
 
 -- Those of the jobs that are ready and whose kinds are not paused, the most urgent first.
 CREATE OR REPLACE FUNCTION {schema}.named_jobs(ids bigint[], kinds text[])
@@ -9,9 +15,9 @@ AS $venturi_named_jobs$
   SELECT job.id, job.kind, job.priority,
     CASE WHEN job.state = {state.ready_in_lane} THEN job.lane END,
     job.created_at, job.visible_at,
-    (own.needs = {needs.limits}) IS TRUE,
-    -- Only a search knows about suspects, former names and the cooldown of a kind, and that a late
-    -- job needs no start.
+    (own.needs = {needs.limits}) IS TRUE,  -- is_limited
+    -- needs_search: only a search knows about suspected poison jobs, former names and the cooldown
+    -- of a kind, and that a late job needs no start.
     (job.losses >= {losses.of_suspect}
       OR own.names IS NOT NULL AND (own.needs = {needs.limits} OR job.lane > '')
       OR own.needs = {needs.limits} AND (
@@ -27,6 +33,7 @@ AS $venturi_named_jobs$
   WHERE job.id = ANY (ids)
     AND job.state {hint.no_index} IN ({state.ready}, {state.ready_in_lane})
     AND job.priority {hint.no_index} BETWEEN 0 AND 2
+    -- Unlike `= ANY`, this is no condition for an index.
     AND array_position(kinds, job.kind) > 0
     AND own.paused_at IS NULL
     AND coalesce(own.needs, 0) <= 1
@@ -47,6 +54,8 @@ BEGIN
       WHEN {state.ready_in_lane} THEN (stored.lane, stored.created_at) = (job.lane, job.created_at)
     END
   FOR NO KEY UPDATE SKIP LOCKED;
+
+  -- An enqueue that holds the row is asked to leave it alone next time.
   IF NOT FOUND THEN
     PERFORM lock_or_want(stored.id)
     FROM live stored
@@ -55,9 +64,9 @@ BEGIN
 END
 $venturi_lock_named$;
 
--- Chooses and locks the named jobs that may start, and counts them for their limits. The parameters
--- are those of claim_named. A slot stays free for a job that needs a search, so that no less urgent
--- one overtakes it.
+-- Chooses and locks the announced jobs that may start, and counts them for their limits. The
+-- parameters are those of claim_named. A slot stays free for a job that needs a search, so that no
+-- less urgent one overtakes it.
 --   tids, at   the jobs to start, and when they do
 --   counted    those of them whose kinds have limits
 --   kept       the jobs of which no other worker has to hear
@@ -96,8 +105,10 @@ BEGIN
       ELSE {left.needs_search}
     END;
 
+    -- The job has to get past the limits of its kind, the rules of its lane, and the row lock.
     IF left_as IS NULL AND job.is_limited THEN
-      kind    := coalesce(held[nth], room_for_named(job, job.kind = ANY (unblocked)));
+      kind    := coalesce(
+        held[nth], room_for_named(job, is_unblocked => job.kind = ANY (unblocked)));
       left_as := CASE
         WHEN least(kind.places, kind.starts) <= 0
           OR kind.key IS NOT NULL AND job.kind <> ALL (unblocked) THEN {left.needs_lanes}
@@ -129,6 +140,7 @@ BEGIN
       CONTINUE;
     END IF;
 
+    -- The job starts.
     tids := tids || tid;
     IF job.is_limited THEN
       kind.places := kind.places - 1;
@@ -151,8 +163,9 @@ $venturi_choose_named$;
 
 -- Claims jobs by their IDs, by priority and age.
 --   leases         seconds, one for each kind
---   is_beat        also empty the outbox, and take the jobs that it names. The other workers hear
---                  of those that this one has no slot for
+--   room           the worker's capacity for each kind, as place_of_room reads it
+--   is_beat        also empty the outbox, and take the jobs that it announces. The other workers
+--                  hear of those that this one has no slot for
 --   unblocked      the kinds with limits in which the worker knows of no waiting job
 --   first_changes  for each kind, as is_first_in_lane takes it. NULL: claim no job in a lane
 -- Rows:
@@ -180,7 +193,7 @@ DECLARE
   job     named_job;
 BEGIN
   IF is_beat THEN
-    taken        := take_news(false);
+    taken        := take_news(opens => false);
     relayed      := taken.jobs;
     outbox_state := coalesce(taken.state, 'open');
   END IF;
@@ -208,16 +221,19 @@ BEGIN
       claimed_by = worker,
       claimed_at = choice.at,
       claim_expires_at = choice.at + make_interval(secs => leases[array_position(kinds, run.kind)]),
+      -- A count that was written by hand must not overflow, and so fail the whole claim.
       run_count = least(run.run_count, 2147483646) + 1,
       -- An empty lane lets `in_all` count it.
       lane = coalesce(run.lane, CASE WHEN run.id = ANY (choice.counted) THEN '' END)
     WHERE run.ctid = ANY (choice.tids)
     RETURNING run.id, run.run_count, run.kind, run.priority, run.created_at, run.visible_at,
-      run.claimed_at, (run.start_by < run.claimed_at) IS TRUE,
+      run.claimed_at,
+      (run.start_by < run.claimed_at) IS TRUE,  -- too_late
       CASE WHEN run.failure_count > 0 THEN run.batch_limit END,
-      run.failure_count, run.carry, run.trace, run.lane, run.parent, false,
+      run.failure_count, run.carry, run.trace, run.lane, run.parent,
+      false,  -- suspect
       coalesce(run.payload, (SELECT large.body FROM payload large WHERE large.job_id = run.id)),
-      NULL::int, NULL::boolean, NULL::text;
+      NULL::int, NULL::boolean, NULL::text;  -- left_as, is_untold, outbox_state
   END IF;
 END
 $venturi_claim_named$;

@@ -1,5 +1,11 @@
--- The rules of a lane, in a claim by ID. A job starts if its lane has room, and no job is ahead of
--- it. As in a search, the claim locks the lane first, and counts in a later statement.
+-- The rules of a lane, in a claim by ID.
+--
+-- Most lanes are empty when a job arrives, and a search through all lanes would be wasted on it. So
+-- an announced job starts at once if its lane has capacity, and no job is ahead of it. Say the lane
+-- `acme` may run 2 jobs, and runs 1. The new job 4711 starts, unless job 4700 still waits there.
+--
+-- As in a search, the claim locks the lane first, and counts in a later statement. Otherwise two
+-- workers could each count 1 running job, and each start another.
 
 -- Tries to lock the lane of a job, and finds out if the job may start.
 --   starting  the jobs in lanes that this claim has chosen so far
@@ -52,13 +58,13 @@ CREATE OR REPLACE FUNCTION {schema}.check_lane(
 LANGUAGE plpgsql STABLE
 AS $venturi_check_lane$
 DECLARE
-  names     CONSTANT text[] := ARRAY[job.kind];
-  rule      record;
-  own       record;
-  claims    timestamptz[] := '{}';
-  has_room  boolean;
-  is_quiet  boolean := true;
-  is_queued boolean := false;
+  names        CONSTANT text[] := ARRAY[job.kind];
+  rule         record;
+  own          record;
+  claims       timestamptz[] := '{}';
+  has_capacity boolean;
+  is_quiet     boolean := true;
+  is_queued    boolean := false;
 BEGIN
   SELECT limited.*, cooldown.cools_until INTO rule
   FROM rules_of_lane(names, job.lane) limited
@@ -83,20 +89,22 @@ BEGIN
     END IF;
   END LOOP;
 
-  has_room := (rule.cools_until > at) IS NOT TRUE;
-  IF has_room AND rule.most IS NOT NULL THEN
+  has_capacity := (rule.cools_until > at) IS NOT TRUE;
+  IF has_capacity AND rule.most IS NOT NULL THEN
     SELECT runs.claims INTO claims FROM runs_in_lane(names, job.lane, running_since) runs;
-    has_room  := cardinality(claims) + cardinality(beside) < rule.most;
-    rows_read := rows_read + cardinality(claims);
+    has_capacity := cardinality(claims) + cardinality(beside) < rule.most;
+    rows_read    := rows_read + cardinality(claims);
   END IF;
-  IF has_room AND rate.starts IS NOT NULL THEN
-    has_room := cardinality(beside) < (room_in_rate(names, job.lane, rate, job.created_at, at)).room;
+  IF has_capacity AND rate.starts IS NOT NULL THEN
+    has_capacity :=
+      cardinality(beside) < (room_in_rate(names, job.lane, rate, job.created_at, at)).room;
   END IF;
 
   left_as := CASE
-    WHEN NOT has_room AND is_queued THEN {left.queued_in_lane}
-    WHEN NOT has_room OR NOT is_quiet THEN {left.needs_lanes}
-    WHEN rule.ordered AND is_next_in_order(job, rule.stops, first_change, running_since, at) THEN NULL
+    WHEN NOT has_capacity AND is_queued THEN {left.queued_in_lane}
+    WHEN NOT has_capacity OR NOT is_quiet THEN {left.needs_lanes}
+    WHEN rule.ordered AND is_next_in_order(job, rule.stops, first_change, running_since, at)
+      THEN NULL
     WHEN rule.ordered OR NOT is_first_in_lane(job, beside, first_change) THEN {left.needs_lanes}
   END;
   IF rule.most IS NOT NULL THEN
@@ -125,7 +133,9 @@ BEGIN
     AND other.lane = job.lane
     AND other.created_at >= since
     AND other.id <> ALL (beside)
-    AND ((other.priority, other.created_at, other.id) < (job.priority, job.created_at, job.id)) IS TRUE
+    -- IS TRUE hides this condition from the indexes.
+    AND ((other.priority, other.created_at, other.id)
+      < (job.priority, job.created_at, job.id)) IS TRUE
   LIMIT 1;
   RETURN NOT FOUND;
 END
@@ -157,7 +167,8 @@ BEGIN
   END IF;
   -- A delayed job may be due before its transaction commits, as in visit_lanes.
   RETURN (next_in_order(names, job.lane, stops, oldest)).id IS NOT DISTINCT FROM job.id
-    AND (overdue_in_lane(names, job.lane, running_since - interval '10 s', at, most => 1)).id IS NULL;
+    AND (overdue_in_lane(names, job.lane, running_since - interval '10 s', at, most => 1)).id
+      IS NULL;
 END
 $venturi_is_next_in_order$;
 
@@ -214,7 +225,8 @@ BEGIN
   FOR nth IN 1 .. cardinality(jobs) LOOP
     CONTINUE WHEN (rates[nth]).starts IS NULL;
     job     := jobs[nth];
-    ignored := count_starts(ARRAY[job.kind], job.lane, rates[nth], 1, job.created_at, at);
+    ignored := count_starts(
+      ARRAY[job.kind], job.lane, rates[nth], jobs => 1, since => job.created_at, at => at);
   END LOOP;
 
   DELETE FROM lane_change taken
