@@ -1,78 +1,197 @@
--- find_of_lane: the newest jobs that belong to a lane, among the next rows of each table. migrations/functions/lanes/origins.sql has the rule.
---   $1 lane text  $2 kinds text[] (empty: all)  $3 from bigint  $4 below bigint   the ids that are left to read
---   $5 with_history bool   also finished jobs, and deleted ones that have left a once key or output. Without it, it leaves out the
---     children of the lane's unfinished jobs: a cancel reaches them, and a parent that saw them end first could die of that.
---   $6 look int   how many rows of each table to read   $7 most int   how many jobs to return
--- Rows: id bigint, highest first; kind text (NULL: the job is deleted), is_unfinished bool, once_keys bigint,
---   needed_by bigint        as the function family_in_lane has it
---   floor bigint            jobs below this id were not read (NULL: there are none). Without a job, one row has only this and the next three.
---   lowest, highest bigint  among the ids of all jobs
---   namesakes text[]        the shared lanes of other jobs that end in the lane's name
--- Locks: none.  Index: live_pkey, finished_pkey, once_job, output_pkey, payload_pkey, policy_pkey.
--- All tables are read over the same range of ids, so no job is missed that moves between them.
-WITH asked AS MATERIALIZED (
-  SELECT {erased_kinds} AS kinds, greatest(
-    (SELECT l.id FROM {schema}.live l WHERE l.id < $4::bigint ORDER BY l.id DESC OFFSET $6::int LIMIT 1),
-    (SELECT f.id FROM {schema}.finished f WHERE $5::bool AND f.id < $4::bigint ORDER BY f.id DESC OFFSET $6::int LIMIT 1),
-    (SELECT o.job_id FROM {schema}.once o WHERE $5::bool AND o.job_id < $4::bigint AND o.job_id > 0 ORDER BY o.job_id DESC OFFSET $6::int LIMIT 1),
-    (SELECT o.job_id FROM {schema}.output o WHERE $5::bool AND o.job_id < $4::bigint ORDER BY o.job_id DESC OFFSET $6::int LIMIT 1),
-    $3::bigint, 1) AS floor),
-look AS MATERIALIZED (
-  SELECT l.id, l.kind, l.lane, l.origins, l.parent, l.follows, true AS is_unfinished
-  FROM {schema}.live l WHERE l.id >= (SELECT a.floor FROM asked a) AND l.id < $4::bigint
+-- find_of_lane: the newest jobs that belong to a lane, among the next rows of each table.
+--
+-- No index has the lanes of the history, so an erasure reads all jobs, newest first, in steps of a
+-- bounded size. With `below` 9001 and `look` 1000, a step may read the IDs from 8000 to 9000, and
+-- return the lane's jobs among them. The next step goes on below 8000. All tables are read over the
+-- same range of IDs, so no job is missed that moves between them.
+-- migrations/functions/lanes/origins.sql says which jobs belong to a lane.
+--
+--   $1 lane text
+--   $2 kinds text[]        empty: all
+--   $3 from bigint         the IDs that are left to read begin with this one,
+--   $4 below bigint        and end before this one
+--   $5 with_history bool   also finished jobs, and deleted ones that have left a once key or output
+--   $6 look int            how many rows of each table to read
+--   $7 most int            how many jobs to return
+-- Rows: one for each job, the highest ID first:
+--   id bigint, is_unfinished bool, once_keys bigint
+--   kind text                NULL: the job is deleted
+--   needed_by bigint         as the function family_in_lane has it
+--   Each row also has these. Without a job, there is one row that has only these:
+--   floor bigint             jobs below this ID were not read. NULL: there are none
+--   lowest, highest bigint   among the IDs of all jobs
+--   namesakes text[]         the shared lanes of other jobs that end in the lane's name
+-- Locks: none.
+-- Index: live_pkey, finished_pkey, once_job, output_pkey, payload_pkey, policy_pkey.
+WITH
+-- The kinds, and the lowest ID of this step. The table with the densest IDs decides, so that the
+-- step reads about `look` rows of each table at most.
+asked AS MATERIALIZED (
+  SELECT
+    {erased_kinds} AS kinds,
+    greatest(
+      (SELECT job.id
+       FROM {schema}.live job
+       WHERE job.id < $4::bigint
+       ORDER BY job.id DESC
+       OFFSET $6::int LIMIT 1),
+      (SELECT job.id
+       FROM {schema}.finished job
+       WHERE $5::bool AND job.id < $4::bigint
+       ORDER BY job.id DESC
+       OFFSET $6::int LIMIT 1),
+      (SELECT call.job_id
+       FROM {schema}.once call
+       WHERE $5::bool AND call.job_id < $4::bigint AND call.job_id > 0
+       ORDER BY call.job_id DESC
+       OFFSET $6::int LIMIT 1),
+      (SELECT written.job_id
+       FROM {schema}.output written
+       WHERE $5::bool AND written.job_id < $4::bigint
+       ORDER BY written.job_id DESC
+       OFFSET $6::int LIMIT 1),
+      $3::bigint,
+      1) AS lower_bound),
+
+-- All jobs of this step, whatever their lanes are.
+jobs_in_range AS MATERIALIZED (
+  SELECT job.id, job.kind, job.lane, job.origins, job.parent, job.follows, true AS is_unfinished
+  FROM {schema}.live job
+  WHERE job.id >= (SELECT asked.lower_bound FROM asked)
+    AND job.id < $4::bigint
   UNION ALL
-  SELECT f.id, f.kind, f.lane, f.origins, f.parent, f.follows, false
-  FROM {schema}.finished f WHERE $5::bool AND f.id >= (SELECT a.floor FROM asked a) AND f.id < $4::bigint),
+  SELECT job.id, job.kind, job.lane, job.origins, job.parent, job.follows, false
+  FROM {schema}.finished job
+  WHERE $5::bool  -- with_history
+    AND job.id >= (SELECT asked.lower_bound FROM asked)
+    AND job.id < $4::bigint),
+
+-- For each kind, the oldest of the jobs that show no sign of any lane.
+unmarked_kinds AS (
+  SELECT job.kind, min(job.id) AS oldest, bool_or(job.follows IS NOT NULL) AS has_follow_ups
+  FROM jobs_in_range job
+  WHERE job.parent IS NULL AND job.origins IS NULL AND coalesce(job.lane, '') = ''
+  GROUP BY job.kind
+  {hint.keep_subquery}),
+
 -- The kinds that may have follow-ups without origins. Those of older releases have no `follows`.
 follow_up_kinds AS MATERIALIZED (
-  SELECT oldest.kind
-  FROM (
-    SELECT job.kind, min(job.id) AS id, bool_or(job.follows IS NOT NULL) AS has_follow_ups
-    FROM look job
-    WHERE job.parent IS NULL AND job.origins IS NULL AND coalesce(job.lane, '') = ''
-    GROUP BY job.kind
-    {hint.keep_subquery}) oldest
-  WHERE oldest.has_follow_ups
-    OR oldest.kind = ANY (ARRAY(SELECT rule.follow_up FROM {schema}.policy rule ORDER BY rule.kind))
-    OR {schema}.followed_job(oldest.id) IS NOT NULL),
-parents AS MATERIALIZED (
-  SELECT p.id, EXISTS (SELECT FROM {schema}.live l WHERE l.id = p.id {hint.keep_subquery}) AS is_unfinished
-  FROM asked a, (SELECT DISTINCT j.parent FROM look j WHERE j.parent IS NOT NULL {hint.keep_subquery}) p (id)
-  WHERE ({schema}.family_in_lane(p.id, $1::text, a.kinds)).belongs),
+  SELECT unmarked.kind
+  FROM unmarked_kinds unmarked
+  WHERE unmarked.has_follow_ups
+    OR unmarked.kind = ANY (ARRAY(
+      SELECT rule.follow_up FROM {schema}.policy rule ORDER BY rule.kind))
+    OR {schema}.followed_job(unmarked.oldest) IS NOT NULL),
+
+-- Each parent once, so that 1,000 children of one job need one call of family_in_lane.
+all_parents AS (
+  SELECT DISTINCT job.parent AS id
+  FROM jobs_in_range job
+  WHERE job.parent IS NOT NULL
+  {hint.keep_subquery}),
+
+-- Those that belong to the lane.
+parents_in_lane AS MATERIALIZED (
+  SELECT parent.id,
+    EXISTS (
+      SELECT FROM {schema}.live job WHERE job.id = parent.id {hint.keep_subquery}) AS is_unfinished
+  FROM asked, all_parents parent
+  WHERE ({schema}.family_in_lane(parent.id, $1::text, asked.kinds)).belongs),
+
+-- The stored jobs that belong to the lane.
+jobs_in_lane AS (
+  SELECT job.id, job.kind, job.parent, job.is_unfinished
+  FROM jobs_in_range job, asked
+  WHERE CASE
+    -- Through its parent. Without the history, it leaves out the children of unfinished jobs: a
+    -- cancel of the parent reaches them, and a parent that saw them end first could die of that.
+    WHEN job.parent IN (SELECT parent.id FROM parents_in_lane parent)
+      THEN $5::bool
+        OR job.parent NOT IN (
+          SELECT parent.id FROM parents_in_lane parent WHERE parent.is_unfinished)
+    -- By its own lane.
+    WHEN job.lane = $1::text AND (asked.kinds IS NULL OR job.kind = ANY (asked.kinds))
+      THEN true
+    -- By the lanes of the jobs that have caused it.
+    WHEN $1::text = ANY (job.origins)
+      THEN {schema}.has_origin(job.origins, $1::text, asked.kinds)
+    -- Through the job that it follows.
+    WHEN job.parent IS NULL
+        AND job.origins IS NULL
+        AND job.kind IN (SELECT follow_up.kind FROM follow_up_kinds follow_up)
+      THEN ({schema}.family_in_lane(job.id, $1::text, asked.kinds)).belongs
+  END),
+
+-- The lane's once keys and output. They may outlast their jobs, so they name the lane themselves.
 traces AS (
-  SELECT o.job_id FROM {schema}.once o, asked a
-  WHERE $5::bool AND o.job_id >= (SELECT a.floor FROM asked a) AND o.job_id < $4::bigint
-    AND o.lane = $1::text AND (a.kinds IS NULL OR o.kind = ANY (a.kinds))
+  SELECT call.job_id
+  FROM {schema}.once call, asked
+  WHERE $5::bool  -- with_history
+    AND call.job_id >= (SELECT asked.lower_bound FROM asked)
+    AND call.job_id < $4::bigint
+    AND call.lane = $1::text
+    AND (asked.kinds IS NULL OR call.kind = ANY (asked.kinds))
   UNION ALL
-  SELECT o.job_id FROM {schema}.output o, asked a
-  WHERE $5::bool AND o.job_id >= (SELECT a.floor FROM asked a) AND o.job_id < $4::bigint
-    AND CASE WHEN $1::text = ANY (o.origins) THEN {schema}.has_origin(o.origins, $1::text, a.kinds) END),
+  SELECT written.job_id
+  FROM {schema}.output written, asked
+  WHERE $5::bool
+    AND written.job_id >= (SELECT asked.lower_bound FROM asked)
+    AND written.job_id < $4::bigint
+    AND CASE
+      WHEN $1::text = ANY (written.origins)
+        THEN {schema}.has_origin(written.origins, $1::text, asked.kinds)
+    END),
+
+-- The jobs of which only such traces are left.
+deleted_jobs AS (
+  SELECT trace.job_id AS id
+  FROM traces trace
+  WHERE trace.job_id NOT IN (SELECT job.id FROM jobs_in_range job)),
+
+-- The jobs to return: the newest `most` of both sorts, each once.
 page AS MATERIALIZED (
-  SELECT DISTINCT ON (m.id) m.* FROM (
-    SELECT j.id, j.kind, j.parent, j.is_unfinished FROM look j, asked a
-    WHERE CASE WHEN j.parent IN (SELECT p.id FROM parents p) THEN $5::bool OR j.parent NOT IN (SELECT p.id FROM parents p WHERE p.is_unfinished)
-               WHEN j.lane = $1::text AND (a.kinds IS NULL OR j.kind = ANY (a.kinds)) THEN true
-               WHEN $1::text = ANY (j.origins) THEN {schema}.has_origin(j.origins, $1::text, a.kinds)
-               WHEN j.parent IS NULL AND j.origins IS NULL AND j.kind IN (SELECT k.kind FROM follow_up_kinds k)
-                 THEN ({schema}.family_in_lane(j.id, $1::text, a.kinds)).belongs END
+  SELECT DISTINCT ON (found.id) found.*
+  FROM (
+    SELECT job.id, job.kind, job.parent, job.is_unfinished FROM jobs_in_lane job
     UNION ALL
-    SELECT t.job_id, NULL, NULL, false FROM traces t WHERE t.job_id NOT IN (SELECT j.id FROM look j)) m
-  ORDER BY m.id DESC, m.is_unfinished DESC LIMIT $7::int),
+    SELECT job.id, NULL, NULL, false FROM deleted_jobs job) found
+  ORDER BY found.id DESC, found.is_unfinished DESC
+  LIMIT $7::int),
+
+-- The lowest ID of a full page, where the step then ends. No row if the page is not full.
+end_of_full_page AS NOT MATERIALIZED (
+  SELECT min(page.id) AS id
+  FROM page
+  HAVING count(*) >= $7::int),
+
+-- Shared lanes such as `/customer/acme`, if the lane is `acme`.
 namesakes AS (
-  SELECT DISTINCT j.lane
-  FROM look j, asked a
-  WHERE $5::bool AND j.lane ^@ '/' AND right(j.lane, length($1::text) + 1) = '/' || $1::text
-    AND (a.kinds IS NULL OR j.kind = ANY (a.kinds))
-    AND j.id NOT IN (SELECT e.id FROM page e)
+  SELECT DISTINCT job.lane
+  FROM jobs_in_range job, asked
+  WHERE $5::bool  -- with_history
+    AND job.lane ^@ '/'
+    AND right(job.lane, length($1::text) + 1) = '/' || $1::text
+    AND (asked.kinds IS NULL OR job.kind = ANY (asked.kinds))
+    AND job.id NOT IN (SELECT page.id FROM page)
     -- Below a full page, a job may still turn out to belong to the lane.
-    AND j.id > coalesce((SELECT min(e.id) FROM page e HAVING count(*) >= $7::int), 0))
-SELECT p.id, p.kind, p.is_unfinished,
-  CASE WHEN p.parent IS NOT NULL THEN ({schema}.family_in_lane(p.parent, $1::text, a.kinds)).needed_by END AS needed_by,
-  (SELECT count(*) FROM {schema}.once o WHERE o.job_id = p.id AND {schema}.is_once_key(o.key)) AS once_keys,
-  coalesce((SELECT min(e.id) FROM page e HAVING count(*) >= $7::int), nullif(a.floor, greatest($3::bigint, 1))) AS floor,
-  least((SELECT l.id FROM {schema}.live l ORDER BY l.id LIMIT 1), (SELECT f.id FROM {schema}.finished f ORDER BY f.id LIMIT 1)) AS lowest,
-  greatest((SELECT l.id FROM {schema}.live l ORDER BY l.id DESC LIMIT 1),
-           (SELECT f.id FROM {schema}.finished f ORDER BY f.id DESC LIMIT 1)) AS highest,
-  ARRAY(SELECT n.lane FROM namesakes n ORDER BY n.lane) AS namesakes
-FROM asked a LEFT JOIN page p ON true
-ORDER BY p.id DESC
+    AND job.id > coalesce((TABLE end_of_full_page), 0))
+
+SELECT page.id, page.kind, page.is_unfinished,
+  CASE WHEN page.parent IS NOT NULL
+    THEN ({schema}.family_in_lane(page.parent, $1::text, asked.kinds)).needed_by
+  END AS needed_by,
+  (SELECT count(*)
+   FROM {schema}.once call
+   WHERE call.job_id = page.id AND {schema}.is_once_key(call.key)) AS once_keys,
+  -- NULL if the step has reached `from`, and has returned all that it has found.
+  coalesce((TABLE end_of_full_page), nullif(asked.lower_bound, greatest($3::bigint, 1))) AS floor,
+  least(
+    (SELECT job.id FROM {schema}.live job ORDER BY job.id LIMIT 1),
+    (SELECT job.id FROM {schema}.finished job ORDER BY job.id LIMIT 1)) AS lowest,
+  greatest(
+    (SELECT job.id FROM {schema}.live job ORDER BY job.id DESC LIMIT 1),
+    (SELECT job.id FROM {schema}.finished job ORDER BY job.id DESC LIMIT 1)) AS highest,
+  ARRAY(SELECT namesake.lane FROM namesakes namesake ORDER BY namesake.lane) AS namesakes
+FROM asked
+LEFT JOIN page ON true
+ORDER BY page.id DESC

@@ -1,24 +1,41 @@
 -- hold_lane: let a lane cool down for the next minute, so that none of its jobs starts.
---   $1 lane text  $2 kinds text[] (empty: all that have workers or pending jobs)
--- Rows: none.  Locks: the lane's rows, in the order of their kinds, once in ten seconds.
--- Index: lane_pkey, live_ready, live_lanes, live_scheduled; declaration_pkey, all of it.
--- Unlike cool_down, it does not move next_start into the future. So that column still has the end
+--
+-- Unlike cool_down, it does not move `next_start` into the future. So that column still has the end
 -- of a handler's cooldown, for release_lane. Retention keeps a row for a minute beyond it.
+--
+--   $1 lane text
+--   $2 kinds text[]   empty: all that have workers or pending jobs
+-- Rows: none.
+-- Locks: the lane's rows, in the order of their kinds, once in ten seconds.
+-- Index: lane_pkey, live_ready, live_lanes, live_scheduled; declaration_pkey, all of it.
 WITH RECURSIVE
 {pending_kinds},
-asked AS MATERIALIZED (SELECT {erased_kinds} AS kinds),
+
+asked AS MATERIALIZED (
+  SELECT
+    {erased_kinds} AS kinds),
+
+-- The kinds in which to hold the lane. A shared lane begins with a slash, and has an empty kind.
 held AS (
-  SELECT DISTINCT CASE WHEN $1::text ^@ '/' THEN '' ELSE k.kind END COLLATE "C" AS kind
-  FROM asked a, unnest(coalesce(a.kinds, ARRAY(
-    (SELECT d.kind FROM {schema}.declaration d ORDER BY d.kind)
-    UNION TABLE ready UNION TABLE in_lanes UNION TABLE scheduled))) k (kind)
-  WHERE k.kind IS NOT NULL)
-INSERT INTO {schema}.lane AS s (kind, lane, cools_until, next_start)
-SELECT h.kind, $1::text, now() + interval '1 minute', now()
-FROM held h
-WHERE ((SELECT c.cools_until FROM {schema}.lane c WHERE c.kind = h.kind AND c.lane = $1::text)
+  SELECT DISTINCT CASE WHEN $1::text ^@ '/' THEN '' ELSE known.kind END COLLATE "C" AS kind
+  FROM asked,
+    unnest(coalesce(asked.kinds, ARRAY(
+      (SELECT declared.kind FROM {schema}.declaration declared ORDER BY declared.kind)
+      UNION TABLE ready
+      UNION TABLE in_lanes
+      UNION TABLE scheduled))) known (kind)
+  WHERE known.kind IS NOT NULL)
+
+INSERT INTO {schema}.lane AS stored (kind, lane, cools_until, next_start)
+SELECT held.kind, $1::text, now() + interval '1 minute', now()
+FROM held
+-- A cooldown with more than 50 seconds left needs no write.
+WHERE (
+  (SELECT cooldown.cools_until
+   FROM {schema}.lane cooldown
+   WHERE cooldown.kind = held.kind AND cooldown.lane = $1::text)
   > now() + interval '50 seconds') IS NOT TRUE
-ORDER BY h.kind
+ORDER BY held.kind
 ON CONFLICT (kind, lane) DO UPDATE
-SET cools_until = greatest(s.cools_until, excluded.cools_until),
-  next_start = greatest(coalesce(s.next_start, s.cools_until), excluded.next_start)
+SET cools_until = greatest(stored.cools_until, excluded.cools_until),
+  next_start = greatest(coalesce(stored.next_start, stored.cools_until), excluded.next_start)

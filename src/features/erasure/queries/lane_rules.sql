@@ -1,13 +1,30 @@
--- lane_rules: how many schedules, limits and cooldowns has a lane?
---   $1 lane text  $2 kinds text[] (empty: all)
--- Rows: one: schedules, limits, cooldowns bigint, declared text[] (the schedules that code declares).
--- Locks: none.  Index: schedule_pkey, limits_pkey and lane_cooling, all of them.
-WITH asked AS MATERIALIZED (SELECT {erased_kinds} AS kinds)
-SELECT count(*) AS schedules, coalesce(array_agg(s.name) FILTER (WHERE s.declared IS NOT NULL), '{}') AS declared,
-  (SELECT count(*) FROM {schema}.limits l, asked a WHERE l.lane = $1::text AND (a.kinds IS NULL OR l.kind = ANY (a.kinds))) AS limits,
-  (SELECT count(*) FROM {schema}.lane l, asked a
-   -- A cooldown of hold_lane does not count.
-   WHERE l.cools_until > now() AND coalesce(l.next_start > now(), true)
-     AND l.lane = $1::text AND (a.kinds IS NULL OR l.kind = ANY (a.kinds))) AS cooldowns
-FROM (SELECT s.* FROM {schema}.schedule s ORDER BY s.name) s, asked a
-WHERE s.lane = $1::text AND (a.kinds IS NULL OR s.kind = ANY (a.kinds))
+-- lane_rules: how many schedules, limits and cooldowns does a lane have?
+--   $1 lane text
+--   $2 kinds text[]   empty: all
+-- Rows: one: schedules, limits, cooldowns bigint,
+--   declared text[]   the schedules that code declares
+-- Locks: none.
+-- Index: schedule_pkey, limits_pkey and lane_cooling, all of them.
+WITH asked AS MATERIALIZED (
+  SELECT
+    {erased_kinds} AS kinds)
+
+SELECT count(*) AS schedules,
+  coalesce(array_agg(own.name) FILTER (WHERE own.declared IS NOT NULL), '{}') AS declared,
+
+  (SELECT count(*)
+   FROM {schema}.limits rule, asked
+   WHERE rule.lane = $1::text
+     AND (asked.kinds IS NULL OR rule.kind = ANY (asked.kinds))) AS limits,
+
+  (SELECT count(*)
+   FROM {schema}.lane cooldown, asked
+   WHERE cooldown.cools_until > now()
+     -- A cooldown of hold_lane does not count.
+     AND coalesce(cooldown.next_start > now(), true)
+     AND cooldown.lane = $1::text
+     AND (asked.kinds IS NULL OR cooldown.kind = ANY (asked.kinds))) AS cooldowns
+
+FROM (SELECT stored.* FROM {schema}.schedule stored ORDER BY stored.name) own, asked
+WHERE own.lane = $1::text
+  AND (asked.kinds IS NULL OR own.kind = ANY (asked.kinds))
