@@ -15,6 +15,7 @@ BEGIN
       PERFORM give_way(job => NULL, key_lock => key_lock_id(key));
     END LOOP;
   END IF;
+
   FOREACH key IN ARRAY keys LOOP
     lock_id := key_lock_id(key);
     IF NOT pg_try_advisory_xact_lock(lock_id) THEN
@@ -41,15 +42,19 @@ DECLARE
   pending merge_candidate;
 BEGIN
   IF task.debounce_at_most IS NOT NULL OR task.until_ended THEN
-    skip := passed_over(task.kind, task.dedup_key, skip, task.debounce_at_most IS NOT NULL, task.until_ended);
+    skip := passed_over(
+      task.kind, task.dedup_key, skip,
+      debounces => task.debounce_at_most IS NOT NULL, until_ended => task.until_ended);
   END IF;
+
   SELECT job.id,
-    -- One transaction never puts two versions of a row at the same place.
+    -- The version. One transaction never gives two versions of a row the same ctid.
     format('%s.%s.%s.%s', job.id, job.run_count, job.xmin, job.ctid),
     job.state, job.priority, job.lane,
     coalesce(job.payload, (SELECT large.body FROM payload large WHERE large.job_id = job.id)),
-    job.payload IS NULL, job.carry, job.created_at, job.visible_at, job.start_by, job.run_count,
-    job.failure_count, job.deferred_run = job.run_count
+    job.payload IS NULL,  -- is_large
+    job.carry, job.created_at, job.visible_at, job.start_by, job.run_count, job.failure_count,
+    job.deferred_run = job.run_count  -- is_deferred
   INTO pending
   FROM live job
   WHERE job.kind = task.kind
@@ -72,7 +77,9 @@ LANGUAGE plpgsql STABLE
 AS $venturi_takes_tasks$
 BEGIN
   RETURN NOT has_begun_work(job, run_count)
-    AND NOT EXISTS (SELECT FROM wanted_job wanted WHERE wanted.job_id = job AND wanted.run_no = run_count);
+    AND NOT EXISTS (
+      SELECT FROM wanted_job wanted
+      WHERE wanted.job_id = job AND wanted.run_no = run_count);
 END
 $venturi_takes_tasks$;
 
@@ -97,11 +104,13 @@ BEGIN
     -- FOR UPDATE also waits for a signal that is on its way.
     IF wait THEN
       PERFORM give_way(pending.id, key_lock => NULL);
-      SELECT job.id INTO held FROM live job
+      SELECT job.id INTO held
+      FROM live job
       WHERE job.id = pending.id AND job.state {hint.no_index} < {state.claimed}
       FOR UPDATE;
     ELSE
-      SELECT job.id INTO held FROM live job
+      SELECT job.id INTO held
+      FROM live job
       WHERE job.id = pending.id AND job.state {hint.no_index} < {state.claimed}
       FOR UPDATE SKIP LOCKED;
       IF held IS NULL THEN
@@ -114,7 +123,9 @@ BEGIN
 END
 $venturi_hold_candidate$;
 
--- Locks the keys of a task, and looks for their jobs. `names` are those under which its once key counts.
+-- Locks the keys of a task, and looks for their jobs.
+--   names        those under which its once key counts
+-- Returns
 --   answer       as store_keyed gives it. NULL: the task is to be stored
 --   earlier_job  the job that has the once key, or had it last
 --   pending      the candidate. It is locked if there is no answer
@@ -130,11 +141,14 @@ DECLARE
   ignored     text;
 BEGIN
   IF NOT sees_new_commits() THEN
-    RAISE EXCEPTION 'venturi: a job with a dedup key or a once key cannot be enqueued in a transaction that is %',
-      current_setting('transaction_isolation') USING ERRCODE = 'VT001',
+    RAISE EXCEPTION
+      'venturi: a job with a dedup key or a once key cannot be enqueued in a transaction that is %',
+      current_setting('transaction_isolation')
+    USING ERRCODE = 'VT001',
       DETAIL = 'Its snapshot does not show what others have enqueued while it waited for the key.',
       HINT = 'Use a transaction that is READ COMMITTED.';
   END IF;
+
   IF limits_wait THEN
     ignored := set_config('lock_timeout', '5s', true);
   END IF;
@@ -142,14 +156,17 @@ BEGIN
     keys := ARRAY(SELECT name || ' once ' || task.once_key FROM unnest(names) name);
   END IF;
 
-  -- The statements after the locks have later snapshots, which show what the last holder has committed.
+  -- The statements after the locks have later snapshots, which show what the last holder has
+  -- committed.
   IF NOT lock_task_keys(array_remove(keys || (task.kind || ' ' || task.dedup_key), NULL), wait) THEN
     answer := 'busy';
   ELSIF task.once_key IS NOT NULL THEN
     -- One statement, so that key and job are seen on the same side of a handover.
     SELECT call.job_id,
-      CASE WHEN call.expires_at > clock_timestamp() AND call.is_over IS NULL
-             OR holds_key(call.job_id, task.once_key, task.until_ended) THEN 'repeated' END
+      CASE
+        WHEN call.expires_at > clock_timestamp() AND call.is_over IS NULL
+          OR holds_key(call.job_id, task.once_key, task.until_ended) THEN 'repeated'
+      END
     INTO earlier_job, answer
     FROM once call
     WHERE call.kind = ANY (names COLLATE "C") AND call.key = task.once_key

@@ -1,7 +1,8 @@
 -- The checks of store_keyed for its arguments.
 
 -- Why this name, key or lane can't be stored. NULL means that it can, or that there is none.
-CREATE OR REPLACE FUNCTION {schema}.problem_of_text(what text, given text, most int) RETURNS text
+CREATE OR REPLACE FUNCTION {schema}.problem_of_text(what text, given text, most int)
+RETURNS text
 LANGUAGE plpgsql STABLE STRICT
 AS $venturi_problem_of_text$
 BEGIN
@@ -15,7 +16,8 @@ END
 $venturi_problem_of_text$;
 
 -- Fails if an argument makes no sense, and says which and why.
-CREATE OR REPLACE FUNCTION {schema}.check_task(task {schema}.new_task, decision text, expected text)
+CREATE OR REPLACE FUNCTION {schema}.check_task(
+  task {schema}.new_task, decision text, expected text)
 RETURNS void
 LANGUAGE plpgsql STABLE
 AS $venturi_check_task$
@@ -26,7 +28,8 @@ DECLARE
     WHEN task.payload IS NULL THEN
       'the payload is NULL; a task without data has the payload ''null'''
     WHEN task.priority IS NULL OR task.priority NOT BETWEEN 0 AND 2 THEN
-      format('the priority is %s, not 0 (high), 1 (normal) or 2 (low)', coalesce(task.priority::text, '<NULL>'))
+      format('the priority is %s, not 0 (high), 1 (normal) or 2 (low)',
+        coalesce(task.priority::text, '<NULL>'))
     WHEN task.delay = 'NaN' THEN
       'the delay is not a number'
     WHEN task.dedup_key = '' THEN
@@ -38,17 +41,20 @@ DECLARE
     WHEN task.once_for = 'NaN' OR (task.once_key IS NULL) <> (task.once_for IS NULL) THEN
       'once_key needs once_for, a number of seconds, and the other way round'
     WHEN decision NOT IN ('keep', 'replace', 'with', 'independent', 'coalesce') THEN
-      format('the decision about a duplicate is %L, not keep, replace, independent or coalesce', decision)
+      format(
+        'the decision about a duplicate is %L, not keep, replace, independent or coalesce',
+        decision)
     WHEN decision = 'coalesce' AND task.dedup_key IS NOT NULL THEN
       'a job that coalesces has its payload as its key; leave out dedup_key'
-    WHEN decision IS NULL AND expected IS NOT NULL OR decision = 'with' AND coalesce(expected, '*') = '*' THEN
+    WHEN decision IS NULL AND expected IS NOT NULL
+      OR decision = 'with' AND coalesce(expected, '*') = '*' THEN
       'the decision and what it is about do not fit together'
     ELSE coalesce(
-      problem_of_text('kind', task.kind, 100),
-      problem_of_text('dedup key', task.dedup_key, 200),
-      problem_of_text('once key', task.once_key, 200),
-      problem_of_text('trace context', task.trace, 512),
-      problem_of_text('lane', task.lane, 200))
+      problem_of_text(what => 'kind', given => task.kind, most => 100),
+      problem_of_text(what => 'dedup key', given => task.dedup_key, most => 200),
+      problem_of_text(what => 'once key', given => task.once_key, most => 200),
+      problem_of_text(what => 'trace context', given => task.trace, most => 512),
+      problem_of_text(what => 'lane', given => task.lane, most => 200))
   END;
 BEGIN
   IF problem IS NOT NULL THEN

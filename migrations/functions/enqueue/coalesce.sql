@@ -3,7 +3,8 @@
 -- before the caller's commit.
 
 -- The dedup key of such a task: a hash of its payload, its lane, and its delay or due time.
-CREATE OR REPLACE FUNCTION {schema}.coalescing_key(task {schema}.new_task, at timestamptz) RETURNS text
+CREATE OR REPLACE FUNCTION {schema}.coalescing_key(task {schema}.new_task, at timestamptz)
+RETURNS text
 LANGUAGE plpgsql STABLE
 AS $venturi_coalescing_key$
 DECLARE
@@ -19,6 +20,7 @@ BEGIN
     -- As in is_same_json.
     content := task.payload;
   END;
+
   content := concat(task.lane, chr(10), timing, chr(10), content);
   RETURN 'equal:' || left(encode(sha256(convert_to(content, getdatabaseencoding())), 'hex'), 32);
 END
@@ -42,8 +44,11 @@ BEGIN
     AND job.dedup_key = task.dedup_key
     AND job.state < {state.claimed}
     AND job.created_at >= lately;
+
   RETURN CASE
-    WHEN pg_stat_get_xact_tuples_returned(to_regclass('live_dedup')) - entries - pending > 8 THEN lately
+    -- The count has read more than 8 entries of jobs that are no longer pending.
+    WHEN pg_stat_get_xact_tuples_returned(to_regclass('live_dedup')) - entries - pending > 8
+      THEN lately
     ELSE '-infinity'
   END;
 END
@@ -67,6 +72,7 @@ BEGIN
   IF NOT is_ordered_lane(own.kind, own.lane) THEN
     RETURN false;
   END IF;
+
   RETURN EXISTS (
     SELECT FROM unnest(names_of(own.kind)) known (name)
     CROSS JOIN LATERAL (
@@ -118,7 +124,8 @@ BEGIN
       AND job.created_at >= since
       AND job.cancel_requested_at IS NULL
       -- An operator may have postponed it.
-      AND (job.run_count > 0 OR job.visible_at <= due_time(task, clock_timestamp(), NULL, false))
+      AND (job.run_count > 0
+        OR job.visible_at <= due_time(task, clock_timestamp(), job => NULL, keeps => false))
       AND (job.unique_key IS NULL OR task.until_ended IS NOT TRUE)
       -- With a carry, it would skip a part of the work.
       AND coalesce(job.carry::text, 'null') = 'null'
@@ -134,8 +141,9 @@ BEGIN
     LIMIT 1
     FOR UPDATE OF job SKIP LOCKED;
   END IF;
+
   -- A run may have come and stored a step between the snapshot and the lock.
-  IF pending.id IS NULL OR NOT takes_tasks(pending.id, NULL) THEN
+  IF pending.id IS NULL OR NOT takes_tasks(pending.id, run_count => NULL) THEN
     RETURN insert_task(task, at);
   END IF;
 

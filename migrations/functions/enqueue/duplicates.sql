@@ -1,28 +1,39 @@
 -- The parts of store_keyed that only debounced, unique and failed jobs need.
 
 -- The pending jobs with this dedup key that the call must not meet, with those of `skip`.
--- A job has only one unique key. A burst of debounced calls belongs to the newest job, because an older one may wait for its retry.
-CREATE OR REPLACE FUNCTION {schema}.passed_over(kind text, dedup_key text, skip bigint[], debounces boolean, until_ended boolean) RETURNS bigint[]
+-- A job has only one unique key. A burst of debounced calls belongs to the newest job, because an
+-- older one may wait for its retry.
+CREATE OR REPLACE FUNCTION {schema}.passed_over(
+  kind text, dedup_key text, skip bigint[], debounces boolean, until_ended boolean)
+RETURNS bigint[]
 LANGUAGE plpgsql STABLE
 AS $venturi_passed_over$
 #variable_conflict use_variable
 BEGIN
   RETURN skip || ARRAY(
-    SELECT c.id FROM (
-      SELECT j.id, u.is_taken, row_number() OVER (PARTITION BY u.is_taken ORDER BY j.id DESC) AS nth
-      FROM live j, LATERAL (SELECT until_ended IS TRUE AND j.unique_key IS NOT NULL) u (is_taken)
-      WHERE j.kind = (kind COLLATE "C") AND j.dedup_key = (dedup_key COLLATE "C") AND j.state < {state.claimed} AND j.id <> ALL (coalesce(skip, '{}'))
-        AND takes_tasks(j.id, j.run_count)) c
-    WHERE c.is_taken OR debounces AND c.nth > 1);
+    SELECT ranked.id
+    FROM (
+      SELECT job.id, unique_key.is_taken,
+        row_number() OVER (PARTITION BY unique_key.is_taken ORDER BY job.id DESC) AS nth
+      FROM live job,
+        LATERAL (SELECT until_ended IS TRUE AND job.unique_key IS NOT NULL) unique_key (is_taken)
+      WHERE job.kind = (kind COLLATE "C")
+        AND job.dedup_key = (dedup_key COLLATE "C")
+        AND job.state < {state.claimed}
+        AND job.id <> ALL (coalesce(skip, '{}'))
+        AND takes_tasks(job.id, job.run_count)) ranked
+    WHERE ranked.is_taken OR debounces AND ranked.nth > 1);
 END
 $venturi_passed_over$;
 
 -- The due time of a debounced job.
---   job      the pending job that takes the call, which the caller has locked. NULL: the call stores a new one
+--   job      the pending job that takes the call, which the caller has locked.
+--            NULL: the call stores a new job
 --   keeps    that job keeps its task, so it must not run earlier than before
 --   quiet    seconds from `at`, if no other call comes
 --   at_most  seconds from the first call that the job has not run for
-CREATE OR REPLACE FUNCTION {schema}.debounced_due(job bigint, keeps boolean, quiet double precision, at_most double precision, at timestamptz)
+CREATE OR REPLACE FUNCTION {schema}.debounced_due(
+  job bigint, keeps boolean, quiet double precision, at_most double precision, at timestamptz)
 RETURNS timestamptz
 LANGUAGE plpgsql STABLE
 AS $venturi_debounced_due$
@@ -32,17 +43,33 @@ DECLARE
   pending record;
   first   timestamptz;
 BEGIN
-  SELECT j.created_at, j.visible_at, j.run_count INTO pending FROM live j WHERE j.id = job;
+  SELECT own.created_at, own.visible_at, own.run_count INTO pending
+  FROM live own
+  WHERE own.id = job;
+
   IF pending.run_count = 0 THEN
     first := pending.created_at;
   ELSIF pending.run_count > 0 THEN
-    SELECT e.at INTO first FROM journal e
-    WHERE e.job_id = job AND e.event = {event.merged}
-      AND e.id > coalesce((SELECT r.id FROM journal r WHERE r.job_id = job AND r.claimed_by IS NOT NULL ORDER BY r.run_no DESC LIMIT 1), 0)
-    ORDER BY e.id LIMIT 1;
+    -- The first call that was merged into the job after its last run.
+    SELECT entry.at INTO first
+    FROM journal entry
+    WHERE entry.job_id = job
+      AND entry.event = {event.merged}
+      AND entry.id > coalesce(
+        (SELECT run.id
+         FROM journal run
+         WHERE run.job_id = job AND run.claimed_by IS NOT NULL
+         ORDER BY run.run_no DESC
+         LIMIT 1),
+        0)
+    ORDER BY entry.id
+    LIMIT 1;
   END IF;
+
   RETURN greatest(
-    least(at + make_interval(secs => least(quiet, century)), coalesce(first, at) + make_interval(secs => least(at_most, century))),
+    least(
+      at + make_interval(secs => least(quiet, century)),
+      coalesce(first, at) + make_interval(secs => least(at_most, century))),
     CASE WHEN keeps OR pending.visible_at <= at THEN pending.visible_at ELSE at END);
 END
 $venturi_debounced_due$;
@@ -54,7 +81,8 @@ AS $venturi_is_same_json$
 BEGIN
   RETURN one::text = other::text OR one::jsonb = other::jsonb;
 EXCEPTION WHEN data_exception OR feature_not_supported THEN
-  -- The type jsonb takes no NUL, no huge number, and no character that the encoding of the database lacks.
+  -- The type jsonb takes no NUL, no huge number, and no character that the encoding of the database
+  -- lacks.
   RETURN false;
 END
 $venturi_is_same_json$;
@@ -65,7 +93,10 @@ LANGUAGE plpgsql STABLE
 AS $venturi_last_run_has_failed$
 BEGIN
   RETURN (
-    SELECT e.event IN ({event.retried}, {event.stale_recovered}) FROM journal e, {hint.in_index_order}
-    WHERE e.job_id = job AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT 1);
+    SELECT run.event IN ({event.retried}, {event.stale_recovered})
+    FROM journal run, {hint.in_index_order}
+    WHERE run.job_id = job AND run.claimed_by IS NOT NULL
+    ORDER BY run.run_no DESC
+    LIMIT 1);
 END
 $venturi_last_run_has_failed$;

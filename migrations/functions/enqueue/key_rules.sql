@@ -59,6 +59,7 @@ BEGIN
   ELSIF run_count = 0 THEN
     RETURN false;
   END IF;
+
   -- A wait stores its step only when it is over.
   RETURN (
     SELECT run.waits <> '[]'
@@ -185,7 +186,7 @@ $venturi_mark_newest_tasks$;
 -- `rival` has the key of a dead job, and would keep that one from coming back. Returns NULL instead
 -- if the rival is in an ordered lane that the dead job stops, because each would wait for the
 -- other.
--- `died_at` is -infinity for a job that stops no lane, because it was cancelled or has completed.
+--   died_at   -infinity for a job that stops no lane, because it was cancelled or has completed
 CREATE OR REPLACE FUNCTION {schema}.unless_held_up(
   rival bigint, kind text, lane text, died_at timestamptz)
 RETURNS bigint

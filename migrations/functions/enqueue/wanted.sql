@@ -17,7 +17,9 @@ CREATE OR REPLACE FUNCTION {schema}.is_wanted(job bigint, run_count int) RETURNS
 LANGUAGE plpgsql STABLE
 AS $venturi_is_wanted$
 BEGIN
-  RETURN EXISTS (SELECT FROM wanted_job wanted WHERE wanted.job_id = job AND wanted.run_no = run_count);
+  RETURN EXISTS (
+    SELECT FROM wanted_job wanted
+    WHERE wanted.job_id = job AND wanted.run_no = run_count);
 END
 $venturi_is_wanted$;
 
@@ -53,7 +55,7 @@ BEGIN
   FROM live own
   WHERE own.id = job
     AND own.state {hint.no_index} < {state.claimed}
-    -- A key that is not busy is free at the next try.
+    -- A key that is not busy is free at the next try. IS TRUE hides this from the indexes.
     AND (own.visible_at < clock_timestamp() - interval '0.5 s') IS TRUE
     -- One job at a time, or a key would get more and more of them while workers prefer other work.
     AND NOT EXISTS (
@@ -80,7 +82,8 @@ BEGIN
   IF (SELECT max(wanted.job_id) FROM wanted_job wanted) IS NULL THEN
     RETURN;
   END IF;
-  PERFORM announce_ids(news_of_kind(task.kind, 0, NULL), NULL)
+
+  PERFORM announce_ids(news_of_kind(task.kind, due_in => 0, due => NULL), jobs => NULL)
   FROM live job
   WHERE job.kind = task.kind
     AND job.dedup_key = task.dedup_key

@@ -8,8 +8,10 @@ AS $venturi_seconds_after$
   SELECT at + make_interval(secs => float8smaller(float8larger(seconds, 0), 3153600000))
 $venturi_seconds_after$;
 
--- When a task is due, at the end of the year 9999 at the latest. `job` and `keeps` are for debounced_due.
-CREATE OR REPLACE FUNCTION {schema}.due_time(task {schema}.new_task, at timestamptz, job bigint, keeps boolean)
+-- When a task is due, at the end of the year 9999 at the latest.
+--   job, keeps   as in debounced_due
+CREATE OR REPLACE FUNCTION {schema}.due_time(
+  task {schema}.new_task, at timestamptz, job bigint, keeps boolean)
 RETURNS timestamptz
 LANGUAGE plpgsql STABLE
 AS $venturi_due_time$
@@ -29,34 +31,42 @@ RETURNS {schema}.stored_task
 LANGUAGE plpgsql VOLATILE
 AS $venturi_insert_task$
 DECLARE
-  due      CONSTANT timestamptz := due_time(task, at, NULL, false);
+  due      CONSTANT timestamptz := due_time(task, at, job => NULL, keeps => false);
   is_large CONSTANT boolean := octet_length(task.payload::text) > 1024;
   job      bigint;
 BEGIN
   INSERT INTO live (
-    created_at, visible_at, state, lane, kind, priority, dedup_key, payload, trace, start_by, unique_key)
+    created_at, visible_at, state, lane, kind, priority, dedup_key, payload, trace, start_by,
+    unique_key)
   VALUES (
     at, due,
-    CASE WHEN due > at THEN {state.scheduled}
-         WHEN task.lane IS NOT NULL THEN {state.ready_in_lane}
-         ELSE {state.ready} END,
-    task.lane, task.kind, task.priority, task.dedup_key, CASE WHEN NOT is_large THEN task.payload END,
-    task.trace, seconds_after(due, task.start_within), CASE WHEN task.until_ended THEN task.once_key END)
+    CASE
+      WHEN due > at THEN {state.scheduled}
+      WHEN task.lane IS NOT NULL THEN {state.ready_in_lane}
+      ELSE {state.ready}
+    END,
+    task.lane, task.kind, task.priority, task.dedup_key,
+    CASE WHEN NOT is_large THEN task.payload END,
+    task.trace,
+    seconds_after(due, task.start_within),
+    CASE WHEN task.until_ended THEN task.once_key END)
   RETURNING id INTO job;
   IF is_large THEN
     INSERT INTO payload (job_id, body) VALUES (job, task.payload);
   END IF;
-  RETURN ('inserted'::text, job, due, true);
+
+  RETURN ('inserted'::text, job, due, true);  -- answer, id, due, wakes
 END
 $venturi_insert_task$;
 
 -- Drops a task for the locked job. That gets the later deadline, and debounce postpones it.
-CREATE OR REPLACE FUNCTION {schema}.keep_job(task {schema}.new_task, pending {schema}.merge_candidate, at timestamptz)
+CREATE OR REPLACE FUNCTION {schema}.keep_job(
+  task {schema}.new_task, pending {schema}.merge_candidate, at timestamptz)
 RETURNS {schema}.stored_task
 LANGUAGE plpgsql VOLATILE
 AS $venturi_keep_job$
 DECLARE
-  due      CONSTANT timestamptz := due_time(task, at, pending.id, true);
+  due      CONSTANT timestamptz := due_time(task, at, pending.id, keeps => true);
   deadline CONSTANT timestamptz := seconds_after(greatest(due, at), task.start_within);
 BEGIN
   IF pending.start_by < coalesce(deadline, 'infinity') THEN
@@ -68,15 +78,18 @@ BEGIN
       AND (age(job.xmin) > 0
         OR (deadline < seconds_after(job.start_by, least(task.start_within / 100, 1))) IS NOT TRUE);
   END IF;
+
   IF task.debounce_at_most IS NULL OR due <= greatest(pending.visible_at, at) THEN
-    RETURN ('kept'::text, pending.id, pending.visible_at, false);
+    RETURN ('kept'::text, pending.id, pending.visible_at, false);  -- answer, id, due, wakes
   END IF;
+
   UPDATE live job SET visible_at = due, state = {state.scheduled} WHERE job.id = pending.id;
   RETURN ('kept'::text, pending.id, due, pending.state <> {state.scheduled});
 END
 $venturi_keep_job$;
 
--- Gives the locked job the payload of a task. `is_of_both` is the decision 'with', and false 'replace'.
+-- Gives the locked job the payload of a task.
+--   is_of_both   true for the decision 'with', and false for 'replace'
 CREATE OR REPLACE FUNCTION {schema}.rewrite_job(
   task {schema}.new_task, pending {schema}.merge_candidate, is_of_both boolean, at timestamptz)
 RETURNS {schema}.stored_task
@@ -84,7 +97,7 @@ LANGUAGE plpgsql VOLATILE
 AS $venturi_rewrite_job$
 DECLARE
   is_large CONSTANT boolean := octet_length(task.payload::text) > 1024;
-  due      timestamptz := due_time(task, at, pending.id, false);
+  due      timestamptz := due_time(task, at, pending.id, keeps => false);
   deadline timestamptz;
   failures int := 0;
 BEGIN
@@ -108,9 +121,11 @@ BEGIN
 
   UPDATE live job
   SET visible_at = due,
-    state = CASE WHEN due > at THEN {state.scheduled}
-                 WHEN task.lane IS NOT NULL THEN {state.ready_in_lane}
-                 ELSE {state.ready} END,
+    state = CASE
+      WHEN due > at THEN {state.scheduled}
+      WHEN task.lane IS NOT NULL THEN {state.ready_in_lane}
+      ELSE {state.ready}
+    END,
     lane = task.lane,
     payload = CASE WHEN NOT is_large THEN task.payload END,
     priority = task.priority,
@@ -126,11 +141,16 @@ BEGIN
     DELETE FROM payload large WHERE large.job_id = pending.id;
   END IF;
 
-  RETURN (CASE WHEN is_of_both THEN 'merged' ELSE 'replaced' END, pending.id, due,
+  RETURN (
+    CASE WHEN is_of_both THEN 'merged' ELSE 'replaced' END,
+    pending.id,
+    due,
+    -- Whether to wake the workers.
     due < pending.visible_at
       OR task.priority < pending.priority
       OR coalesce(task.lane, '') <> coalesce(pending.lane, '')
-      -- Workers claim only after their own promotion, so they must hear of another change of the state.
+      -- Workers claim only after their own promotion, so they must hear of another change of the
+      -- state.
       OR (pending.state = {state.scheduled}) <> (due > at));
 END
 $venturi_rewrite_job$;
@@ -145,7 +165,7 @@ AS $venturi_merge_task$
 DECLARE
   stored CONSTANT stored_task := CASE decision
     WHEN 'keep' THEN keep_job(task, pending, at)
-    ELSE rewrite_job(task, pending, decision = 'with', at)
+    ELSE rewrite_job(task, pending, is_of_both => decision = 'with', at => at)
   END;
 BEGIN
   INSERT INTO journal (job_id, run_no, event, at, note)
@@ -154,7 +174,8 @@ BEGIN
 END
 $venturi_merge_task$;
 
--- Gives a job the once key of its task. An earlier job had the key under one of `used_names`, if any.
+-- Gives a job the once key of its task.
+--   used_names   an earlier job had the key under one of these. NULL: there was none
 CREATE OR REPLACE FUNCTION {schema}.store_once_key(
   task {schema}.new_task, job bigint, at timestamptz, used_names text[])
 RETURNS void
@@ -165,10 +186,15 @@ BEGIN
     PERFORM keep_former_jobs(used_names, task.once_key);
     PERFORM take_key(used_names, task.once_key, job, task.lane);
   END IF;
+
   INSERT INTO once (kind, key, job_id, lane, expires_at)
   VALUES (task.kind, task.once_key, job, task.lane, seconds_after(at, task.once_for))
   ON CONFLICT (kind, key) DO UPDATE
-  SET job_id = excluded.job_id, lane = excluded.lane, expires_at = excluded.expires_at, is_over = NULL;
+  SET job_id = excluded.job_id,
+    lane = excluded.lane,
+    expires_at = excluded.expires_at,
+    is_over = NULL;
+
   IF task.until_ended THEN
     UPDATE live own SET unique_key = task.once_key WHERE own.id = job AND own.unique_key IS NULL;
   END IF;
