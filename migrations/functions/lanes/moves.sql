@@ -1,57 +1,101 @@
--- Withdraws names. Their rules, which are the limits of operators and the cooldowns, first move to a name that stays.
--- A million lanes may have rules of their own, so each heartbeat moves some. The names stay joined until none is left.
+-- Withdraws a former name from a renamed kind, without losing the rules that are stored under it.
+--
+-- Rules are the limits that operators have set, and cooldowns. They apply to all joined names of a
+-- kind (names.sql), whichever name stores them. So before the names part, the rules have to move to
+-- a name that stays. A million lanes may have rules of their own, so each heartbeat moves some.
+--
+-- Example: `send_email` drops its former name `mail`, under which 1,200 lanes have limits. Three
+-- heartbeats move 500, 500 and 200 of them, and the third also parts the names. Until then the
+-- names are joined, so claims see no difference.
 
--- Moves some rules of a withdrawn name to `heir`. Returns true if none is left.
--- The names are still joined, so the same rules apply afterwards, and the triggers do nothing.
+-- Moves up to 500 rules from the withdrawn name `former` to `heir`, the name that stays. Returns
+-- true if none is left.
 CREATE OR REPLACE FUNCTION {schema}.move_rules(former text, heir text) RETURNS boolean
 LANGUAGE plpgsql
 SET plan_cache_mode = force_generic_plan
 SET enable_bitmapscan = off
 AS $venturi_move_rules$
 DECLARE
-  -- Operators wait for the lock on the names meanwhile.
+  -- Only so many, because operators wait for the lock on the names meanwhile.
   most  CONSTANT int := 500;
   moved int := 0;
   rule  record;
   loser text;
 BEGIN
+  -- This tells the triggers to do nothing. The names are still joined, so the same rules apply.
   PERFORM set_config('venturi.declaring', 'inherited', true);
-  FOR rule IN SELECT l.lane FROM limits l WHERE l.kind = former AND NOT l.declared ORDER BY l.lane LIMIT most LOOP
-    loser := CASE ruling_name(ARRAY[heir, former], rule.lane) WHEN heir THEN former ELSE heir END;
-    DELETE FROM limits l WHERE l.kind = loser AND l.lane = rule.lane AND NOT l.declared;
-    UPDATE limits l SET kind = heir WHERE l.kind = former AND l.lane = rule.lane AND NOT l.declared;
-    moved := moved + 1;
-  END LOOP;
-  -- A worker extends the cooldown of a lane without the lock on the names. FOR UPDATE returns the later end.
+
+  -- The limits of operators. Declared limits don't move, because they are derived for each name.
   FOR rule IN
-    SELECT s.lane, s.cools_until FROM lane s WHERE s.kind = former AND s.cools_until > now() ORDER BY s.cools_until LIMIT most - moved FOR UPDATE
+    SELECT own.lane
+    FROM limits own
+    WHERE own.kind = former AND NOT own.declared
+    ORDER BY own.lane
+    LIMIT most
   LOOP
-    INSERT INTO lane AS s (kind, lane, cools_until, next_start) VALUES (heir, rule.lane, rule.cools_until, rule.cools_until)
-    ON CONFLICT (kind, lane) DO UPDATE
-    SET cools_until = greatest(s.cools_until, rule.cools_until), next_start = greatest(s.next_start, rule.cools_until);
-    -- Only a rate may still need the row.
-    UPDATE lane s SET cools_until = NULL, next_start = s.times[1] + make_interval(secs => s.memory) WHERE s.kind = former AND s.lane = rule.lane;
+    -- If both names have a row for the lane, only the row that applies is kept.
+    loser := CASE ruling_name(ARRAY[heir, former], rule.lane) WHEN heir THEN former ELSE heir END;
+    DELETE FROM limits own
+    WHERE own.kind = loser AND own.lane = rule.lane AND NOT own.declared;
+    UPDATE limits own
+    SET kind = heir
+    WHERE own.kind = former AND own.lane = rule.lane AND NOT own.declared;
     moved := moved + 1;
   END LOOP;
+
+  -- The cooldowns of lanes. A worker may extend one without the lock on the names. FOR UPDATE then
+  -- returns the later end.
+  FOR rule IN
+    SELECT cooldown.lane, cooldown.cools_until
+    FROM lane cooldown
+    WHERE cooldown.kind = former AND cooldown.cools_until > now()
+    ORDER BY cooldown.cools_until
+    LIMIT most - moved
+    FOR UPDATE
+  LOOP
+    INSERT INTO lane AS cooldown (kind, lane, cools_until, next_start)
+    VALUES (heir, rule.lane, rule.cools_until, rule.cools_until)
+    ON CONFLICT (kind, lane) DO UPDATE
+    SET cools_until = greatest(cooldown.cools_until, rule.cools_until),
+      next_start = greatest(cooldown.next_start, rule.cools_until);
+    -- Retention may delete the old row at `next_start`. Only a rate may still need it, for the
+    -- starts that an older release has stored there.
+    UPDATE lane cooldown
+    SET cools_until = NULL,
+      next_start = cooldown.times[1] + make_interval(secs => cooldown.memory)
+    WHERE cooldown.kind = former AND cooldown.lane = rule.lane;
+    moved := moved + 1;
+  END LOOP;
+
   PERFORM set_config('venturi.declaring', '', true);
   RETURN moved < most;
 END
 $venturi_move_rules$;
 
--- True while a worker of another version runs under a withdrawn name, because that worker needs the rules, too.
--- It is another kind instead if the worker also has a name that stays. And a name that waits to join must not wait for such a worker.
+-- True if the names must stay joined, because a worker of another version of the code runs under a
+-- withdrawn name. That worker needs the rules, too.
+--   kept  those of the joined names that stay
 CREATE OR REPLACE FUNCTION {schema}.has_other_version(joined text[], kept text[]) RETURNS boolean
 LANGUAGE plpgsql
 AS $venturi_has_other_version$
 BEGIN
-  RETURN NOT EXISTS (SELECT FROM unnest(joined) n (name) WHERE NOT declared_names(n.name) <@ joined)
-    AND EXISTS (SELECT FROM worker w WHERE w.expires_at > now() AND w.kinds && joined AND NOT w.kinds && kept);
+  RETURN
+    -- No new name waits to join one of these. Such a name must not have to wait for that worker.
+    NOT EXISTS (SELECT FROM unnest(joined) own (name) WHERE NOT declared_names(own.name) <@ joined)
+    AND EXISTS (
+      SELECT FROM worker other
+      WHERE other.expires_at > now()
+        AND other.kinds && joined
+        -- A worker that also has a name that stays uses the withdrawn name for another kind.
+        AND NOT other.kinds && kept);
 END
 $venturi_has_other_version$;
 
--- Moves the next rules of the withdrawn names among `joined`, and parts the names if no rule is left.
--- Only a worker of a name that stays may do that, because other workers that are listed may be dead. After a rollback,
--- a killed worker of the newer name would otherwise take the rules away from the workers that run.
+-- Moves the next rules of the withdrawn names among `joined`, and parts the names if none is left.
+--   kinds_of_worker  the names that the calling worker has
+-- Only a worker of a name that stays may do this, because other workers that are listed may be
+-- dead. After a rollback, a killed worker of the newer name would otherwise cause the rules to be
+-- taken away from the workers that run.
 CREATE OR REPLACE FUNCTION {schema}.part_names(joined text[], kinds_of_worker text[]) RETURNS void
 LANGUAGE plpgsql
 AS $venturi_part_names$
@@ -60,24 +104,37 @@ DECLARE
 BEGIN
   PERFORM lock_names(joined);
   kept := kept_names(joined);
-  IF names_of(joined[1]) <> joined OR NOT kept && kinds_of_worker OR has_other_version(joined, kept) THEN
+  IF names_of(joined[1]) <> joined  -- the names have changed before this call got the lock
+    OR NOT kept && kinds_of_worker
+    OR has_other_version(joined, kept)
+  THEN
     RETURN;
   END IF;
-  IF NOT (SELECT bool_and(move_rules(n.name, kept[1])) FROM unnest(joined) n (name) WHERE n.name <> ALL (kept)) THEN
+
+  -- If any name has rules left, the next heartbeat continues.
+  IF NOT (
+    SELECT bool_and(move_rules(former => withdrawn.name, heir => kept[1]))
+    FROM unnest(joined) withdrawn (name)
+    WHERE withdrawn.name <> ALL (kept))
+  THEN
     RETURN;
   END IF;
-  -- Each name has the cooldown of the whole kind already.
-  UPDATE kind_state s
-  SET is_parting = false, names = CASE WHEN s.kind = ANY (kept) AND cardinality(kept) > 1 THEN kept END,
-    cools_until = CASE WHEN s.kind = ANY (kept) THEN s.cools_until END
-  WHERE s.kind = ANY (joined);
-  -- This joins the names that have waited, and those that leave together.
+
+  -- Part the names. The cooldown of the whole kind needs no move, because each name has it already.
+  UPDATE kind_state state
+  SET is_parting = false,
+    names = CASE WHEN state.kind = ANY (kept) AND cardinality(kept) > 1 THEN kept END,
+    cools_until = CASE WHEN state.kind = ANY (kept) THEN state.cools_until END
+  WHERE state.kind = ANY (joined);
+
+  -- This joins the new names that have waited, and the withdrawn names that leave together.
   PERFORM apply_declarations(joined);
 END
 $venturi_part_names$;
 
--- Continues to part the names of a worker's kinds. Returns true if some are left for its next heartbeat.
--- Locks: it gives up on a kind before the server looks for a deadlock.
+-- The part of a heartbeat that calls part_names for each parting kind of the worker. Returns true
+-- if work is left, so that the next heartbeat comes soon.
+-- Locks: it gives up on a kind after 25 ms, which is before the server looks for a deadlock.
 CREATE OR REPLACE FUNCTION {schema}.continue_moves(kinds text[]) RETURNS boolean
 LANGUAGE plpgsql
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -88,16 +145,29 @@ DECLARE
   deadline CONSTANT timestamptz := clock_timestamp() + interval '500 ms';
   joined   text[];
 BEGIN
-  FOR joined IN SELECT DISTINCT s.names FROM kind_state s WHERE s.kind = ANY (kinds) AND s.is_parting ORDER BY 1 LOOP
+  FOR joined IN
+    SELECT DISTINCT state.names
+    FROM kind_state state
+    WHERE state.kind = ANY (kinds) AND state.is_parting
+    ORDER BY 1
+  LOOP
     BEGIN
-      PERFORM part_names(joined, kinds);
+      PERFORM part_names(joined, kinds_of_worker => kinds);
     EXCEPTION WHEN lock_not_available THEN
+      -- The heartbeat itself must not fail. The next one tries again.
       NULL;
     END;
     EXIT WHEN clock_timestamp() > deadline;
   END LOOP;
+
+  -- FOUND: the loop has met a parting kind. One that waits for another version is no work for now.
   RETURN FOUND AND EXISTS (
-    SELECT FROM (SELECT s.names FROM kind_state s WHERE s.kind = ANY (kinds) AND s.is_parting {hint.keep_subquery}) s
-    WHERE NOT has_other_version(s.names, kept_names(s.names)));
+    SELECT
+    FROM (
+      SELECT state.names
+      FROM kind_state state
+      WHERE state.kind = ANY (kinds) AND state.is_parting
+      {hint.keep_subquery}) parting
+    WHERE NOT has_other_version(parting.names, kept_names(parting.names)));
 END
 $venturi_continue_moves$;

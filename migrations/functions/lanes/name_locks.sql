@@ -1,13 +1,23 @@
--- Keeps changes of limits and cooldowns apart from changes of names.
+-- Keeps changes of limits and cooldowns apart from changes of a kind's names (names.sql).
+--
+-- Example: `send_email` withdraws its former name `mail`, and a heartbeat has just moved the last
+-- limit away from `mail`. If an operator stored `in_all = 5` under `mail` before the two names
+-- part, the call would succeed, but the limit would be lost to the kind a moment later.
+--
+-- So each name has a readers-writer lock. Calls that change limits or cooldowns share it
+-- (hold_names). Joining names, moving their rules and parting them take it exclusively
+-- (lock_names). Only a new cooldown of a lane takes no such lock.
 
--- The advisory lock of a name. hold_names shares it, and lock_names takes it alone.
+-- The key of the advisory lock of a name. It includes the schema, which is second in the caller's
+-- `search_path`, because all schemas of a database share the advisory locks.
 CREATE OR REPLACE FUNCTION {schema}.name_key(kind text) RETURNS bigint
 LANGUAGE sql STABLE
 AS $venturi_name_key$
   SELECT hashtextextended(format('venturi name %L %L', (current_schemas(false))[2], kind), 0)
 $venturi_name_key$;
 
--- Waits until a change of the kind's names has committed, and returns them. They stay the same to the end of the transaction.
+-- Takes the shared lock, and so waits until a change of the kind's names has committed. Returns the
+-- names, which stay the same to the end of the transaction.
 CREATE OR REPLACE FUNCTION {schema}.hold_names(kind text) RETURNS text[]
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -18,7 +28,9 @@ BEGIN
 END
 $venturi_hold_names$;
 
--- The same for a call of an operator. Under a new name that waits for its join, it would miss the rules of the former one.
+-- The same for the call of an operator, but it fails under a new name that still waits to join its
+-- former name. Such a call would miss the limits and cooldowns of the former name.
+-- Example: `send_email` is renamed to `notify` while it is still parting from `mail`.
 CREATE OR REPLACE FUNCTION {schema}.hold_joined_names(kind text) RETURNS text[]
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -28,25 +40,42 @@ DECLARE
   own    CONSTANT text[] := hold_names(kind);
   former text;
 BEGIN
-  SELECT min(s.kind) INTO former FROM declaration d
-  LEFT JOIN LATERAL (SELECT s.kind FROM kind_state s WHERE s.kind = ANY (d.names) AND s.is_parting {hint.keep_subquery}) s ON true
-  WHERE d.kind = kind AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker AND w.expires_at > now() {hint.keep_subquery})
-  HAVING bool_and(coalesce(s.kind <> ALL (own), false));
+  SELECT min(parting.kind) INTO former
+  FROM declaration declared
+  LEFT JOIN LATERAL (
+    SELECT state.kind
+    FROM kind_state state
+    WHERE state.kind = ANY (declared.names) AND state.is_parting
+    {hint.keep_subquery}) parting ON true
+  WHERE declared.kind = kind
+    AND EXISTS (
+      SELECT FROM worker declarer
+      WHERE declarer.name = declared.worker AND declarer.expires_at > now()
+      {hint.keep_subquery})
+  -- The name waits if each of its live workers declares a parting name, and none of those names is
+  -- joined with it.
+  HAVING bool_and(coalesce(parting.kind <> ALL (own), false));
+
   IF former IS NOT NULL THEN
     -- The client must not retry by itself, because its values may come from the wrong limits.
-    RAISE invalid_parameter_value USING MESSAGE = format('the name "%s" has not joined "%s" yet; use that name, or try again later', kind, former);
+    RAISE invalid_parameter_value USING MESSAGE = format(
+      'the name "%s" has not joined "%s" yet; use that name, or try again later', kind, former);
   END IF;
   RETURN own;
 END
 $venturi_hold_joined_names$;
 
--- Waits for all that change the limits or the cooldown of these names, and keeps them out.
+-- Takes the exclusive locks of these names. It waits for all transactions that change their limits
+-- or cooldowns, and keeps out new ones.
 CREATE OR REPLACE FUNCTION {schema}.lock_names(all_names text[]) RETURNS void
 LANGUAGE plpgsql
 AS $venturi_lock_names$
 BEGIN
   PERFORM pg_advisory_xact_lock(name_key(unnest(all_names)));
-  -- A change by hand calls no hold_names, but its trigger locks these rows.
-  PERFORM FROM unnest(all_names) n (kind), LATERAL (SELECT FROM kind_state s WHERE s.kind = n.kind FOR NO KEY UPDATE) s;
+
+  -- A change by hand does not call hold_names, but its trigger locks these rows (mark_limited).
+  PERFORM
+  FROM unnest(all_names) own (kind),
+    LATERAL (SELECT FROM kind_state state WHERE state.kind = own.kind FOR NO KEY UPDATE) locked;
 END
 $venturi_lock_names$;

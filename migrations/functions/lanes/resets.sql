@@ -1,4 +1,11 @@
--- Resets and lifts under all names of a kind. They are functions because they need a snapshot from after hold_joined_names.
+-- How an operator removes limits or ends a cooldown, under all names of a renamed kind (names.sql).
+--
+-- Example: an operator has set `in_all = 5` under `mail`, which is now a former name of
+-- `send_email`. A reset under either name has to delete that row, or the limit would still apply.
+--
+-- These are functions, because they need a snapshot from after the lock of hold_joined_names. A
+-- single statement would take its snapshot first, and miss a row that moves to another name while
+-- it waits for the lock.
 
 -- Removes an operator's limits. Returns true if there were some. An empty lane means the kind.
 CREATE OR REPLACE FUNCTION {schema}.reset_limits(of_kind text, of_lane text) RETURNS boolean
@@ -9,7 +16,8 @@ AS $venturi_reset_limits$
 DECLARE
   own CONSTANT text[] := hold_joined_names(of_kind);
 BEGIN
-  DELETE FROM limits l WHERE l.kind = ANY (own) AND l.lane = of_lane AND NOT l.declared;
+  DELETE FROM limits rule
+  WHERE rule.kind = ANY (own) AND rule.lane = of_lane AND NOT rule.declared;
   RETURN FOUND;
 END
 $venturi_reset_limits$;
@@ -24,11 +32,18 @@ DECLARE
   own CONSTANT text[] := hold_joined_names(of_kind);
 BEGIN
   IF of_lane IS NULL THEN
-    UPDATE kind_state s SET cools_until = NULL WHERE s.kind = ANY (own) AND s.cools_until > now();
+    UPDATE kind_state state
+    SET cools_until = NULL
+    WHERE state.kind = ANY (own) AND state.cools_until > now();
   ELSE
-    -- Only a rate may still need the row.
-    UPDATE lane s SET cools_until = NULL, next_start = s.times[1] + make_interval(secs => s.memory)
-    WHERE s.kind = ANY (own) AND s.lane = of_lane AND coalesce(s.cools_until, '-infinity') > now();
+    -- Retention may delete the row at `next_start`. Only a rate may still need it, for the starts
+    -- that an older release has stored there.
+    UPDATE lane cooldown
+    SET cools_until = NULL,
+      next_start = cooldown.times[1] + make_interval(secs => cooldown.memory)
+    WHERE cooldown.kind = ANY (own) AND cooldown.lane = of_lane
+      -- coalesce hides the condition from `lane_cooling`, so that the primary key finds the row.
+      AND coalesce(cooldown.cools_until, '-infinity') > now();
   END IF;
   RETURN FOUND;
 END

@@ -1,0 +1,185 @@
+-- Which job of an ordered lane is next.
+--
+-- An ordered lane runs one job at a time, in the order of (`created_at`, `id`), whatever their
+-- priorities. To take the oldest ready job is not enough, because an earlier job may not be ready.
+--
+-- Example: a lane has the payments 1, 2 and 3. Payment 2 is ready, but has to wait in these cases:
+--
+--   * Payment 1 has failed and waits for its retry, or an operator has postponed it when it was
+--     due. next_in_order reports 'earlier job'.
+--   * Payment 1 is dead, and the kind has `stops`. next_in_order reports 'dead job', until somebody
+--     retries, cancels or deletes that job, or resumes the lane.
+--   * Payment 1 was delayed and is due, but no worker has made it ready yet. overdue_in_lane finds
+--     it. A delayed job that is not due holds up nothing.
+--
+-- While payment 1 runs, the lane's limit of 1 holds the others back (rules_of_lane).
+
+-- When an operator has last resumed a lane, under any name of its kind, or else '-infinity'.
+-- Only jobs that have died after this time stop the lane.
+CREATE OR REPLACE FUNCTION {schema}.resumed_at(names text[], lane text) RETURNS timestamptz
+LANGUAGE plpgsql STABLE
+AS $venturi_resumed_at$
+#variable_conflict use_variable
+BEGIN
+  RETURN (
+    SELECT coalesce(max(resumed.released_at), '-infinity')
+    FROM unnest(names) own (kind)
+    CROSS JOIN LATERAL (
+      SELECT resumed.released_at
+      FROM lane resumed
+      WHERE resumed.kind = own.kind AND resumed.lane = lane
+      {hint.keep_subquery}) resumed);
+END
+$venturi_resumed_at$;
+
+-- When the last dead job of a lane has ended, or NULL. Dead jobs that were cancelled don't count.
+CREATE OR REPLACE FUNCTION {schema}.last_death(names text[], lane text) RETURNS timestamptz
+LANGUAGE plpgsql STABLE STRICT
+AS $venturi_last_death$
+#variable_conflict use_variable
+BEGIN
+  RETURN (
+    SELECT max(dead.finished_at)
+    FROM unnest(names) own (kind)
+    CROSS JOIN LATERAL (
+      SELECT dead.finished_at
+      FROM finished dead, {hint.in_index_order}
+      WHERE dead.kind = own.kind
+        -- Unlike `=`, BETWEEN keeps the lane in the order, which only `finished_stops` has.
+        AND dead.lane BETWEEN lane AND lane
+        AND dead.status = {status.dead} AND dead.lane > ''  -- the condition of that index
+        AND dead.cancel_requested_at IS NULL
+      ORDER BY dead.lane DESC, dead.finished_at DESC
+      LIMIT 1) dead);
+END
+$venturi_last_death$;
+
+-- last_death and resumed_at of a lane, for statements. Those two set no `search_path`.
+CREATE OR REPLACE FUNCTION {schema}.deaths_in_lane(
+  kind text, lane text, OUT last timestamptz, OUT resumed timestamptz)
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_deaths_in_lane$
+BEGIN
+  last    := last_death(names_of(kind), lane);
+  resumed := resumed_at(names_of(kind), lane);
+END
+$venturi_deaths_in_lane$;
+
+-- True if the jobs of this lane run in their order.
+CREATE OR REPLACE FUNCTION {schema}.is_ordered_lane(kind text, lane text) RETURNS boolean
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_is_ordered_lane$
+DECLARE
+  names CONSTANT text[] := names_of(kind);
+BEGIN
+  RETURN EXISTS (SELECT FROM rules_of_lane(names, lane) rule WHERE rule.ordered);
+END
+$venturi_is_ordered_lane$;
+
+-- True if a job that has died at `finished_at` stops its lane: its kind has `stops`, and nobody has
+-- resumed the lane since then.
+CREATE OR REPLACE FUNCTION {schema}.stops_lane(kind text, lane text, finished_at timestamptz)
+RETURNS boolean
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_stops_lane$
+#variable_conflict use_variable
+DECLARE
+  names CONSTANT text[] := names_of(kind);
+BEGIN
+  RETURN EXISTS (SELECT FROM limits_of(names, of_lane => '') rule WHERE rule.stops)
+    AND finished_at > resumed_at(names, lane);
+END
+$venturi_stops_lane$;
+
+-- The ready job of an ordered lane that is next, or the reason why none is. It is STRICT, so a
+-- caller can skip it by passing a NULL.
+--   stops   a dead job stops the lane
+--   since   the caller knows that no ready job of the lane is older
+--   reason  'dead job' or 'earlier job'. The other results are then NULL
+CREATE OR REPLACE FUNCTION {schema}.next_in_order(
+  names text[], lane text, stops boolean, since timestamptz,
+  OUT reason text, OUT kind text, OUT priority smallint, OUT created_at timestamptz, OUT id bigint)
+LANGUAGE plpgsql STABLE STRICT
+AS $venturi_next_in_order$
+#variable_conflict use_variable
+DECLARE
+  name text;
+  next record;
+BEGIN
+  IF stops AND last_death(names, lane) > resumed_at(names, lane) THEN
+    reason := 'dead job';
+    RETURN;
+  END IF;
+
+  -- The index has the jobs of each name and priority apart. So take the oldest of their first jobs.
+  SELECT job.* INTO next
+  FROM (SELECT unnest(names)) own (kind),
+    (VALUES (0::smallint), (1::smallint), (2::smallint)) level (priority)
+  CROSS JOIN LATERAL (
+    SELECT job.kind, job.priority, job.created_at, job.id
+    FROM live job
+    WHERE job.state = {state.ready_in_lane}
+      AND job.kind = own.kind AND job.priority = level.priority AND job.lane = lane
+      AND job.created_at >= since
+    ORDER BY job.created_at, job.id
+    LIMIT 1) job
+  ORDER BY job.created_at, job.id
+  LIMIT 1;
+
+  -- A retry or a postponed job holds up only the jobs behind it. A ready job may be ahead of it, if
+  -- that job was delayed or requeued.
+  FOREACH name IN ARRAY names LOOP
+    PERFORM
+    FROM live waiting
+    WHERE waiting.kind = name
+      -- This selects the index `live_begun`. The subquery hides the state from `live_scheduled`.
+      AND waiting.state > {state.ready}
+      AND waiting.state = (SELECT {state.scheduled})
+      AND waiting.lane = lane
+      AND (waiting.run_count > 0 OR waiting.keeps_place)
+      -- The comparison is NULL if the lane has no ready job.
+      AND ((waiting.created_at, waiting.id) < (next.created_at, next.id)) IS NOT FALSE;
+    IF FOUND THEN
+      reason := 'earlier job';
+      RETURN;
+    END IF;
+  END LOOP;
+
+  kind       := next.kind;
+  priority   := next.priority;
+  created_at := next.created_at;
+  id         := next.id;
+END
+$venturi_next_in_order$;
+
+-- The oldest delayed job of a lane that is due, although no worker has made it ready yet. Workers
+-- make jobs ready in no particular order, so the lane has to wait for such a job.
+--   since, at  it reads the jobs that became due between these times,
+--   most       and of those only so many for each name, by their due times
+--   first_due  when the first of them became due
+--   is_cut     it has read `most` jobs. There may be more, and so an older one
+CREATE OR REPLACE FUNCTION {schema}.overdue_in_lane(
+  names text[], lane text, since timestamptz, at timestamptz, most int DEFAULT 1000,
+  OUT created_at timestamptz, OUT id bigint, OUT first_due timestamptz, OUT is_cut boolean)
+LANGUAGE plpgsql STABLE STRICT
+AS $venturi_overdue_in_lane$
+#variable_conflict use_variable
+BEGIN
+  SELECT job.created_at, job.id, min(job.visible_at) OVER (), count(*) OVER () >= most
+  INTO created_at, id, first_due, is_cut
+  FROM unnest(names) own (kind), LATERAL (
+    SELECT job.created_at, job.id, job.visible_at
+    FROM live job
+    WHERE job.kind = own.kind AND job.lane = lane
+      AND job.visible_at BETWEEN since AND at
+      -- Not ready, and has never run. This is the condition of the partial index `live_delayed`.
+      AND job.state > {state.ready} AND job.run_count = 0 AND job.lane > ''
+    ORDER BY job.visible_at, job.id
+    LIMIT most) job
+  ORDER BY job.created_at, job.id
+  LIMIT 1;
+END
+$venturi_overdue_in_lane$;

@@ -1,0 +1,122 @@
+-- Counts running jobs, for the concurrency limits `per_lane` and `in_all`.
+--
+-- Such a limit is a counting semaphore, and each running job holds one of its permits. But no table
+-- stores a counter, because a crash could leave that wrong. A claim locks the lane or the kind, and
+-- then counts the claimed rows in `live`. These functions only count; their callers hold the lock.
+--
+-- Example: with `per_lane = 3` and 2 claimed jobs in a lane, 1 more may start. If the worker of
+-- those 2 is killed, their permits come back when their leases have expired and they are recovered.
+--
+-- The functions for a lane return the times of the claims, the earliest first. The length of that
+-- array is the count. Its first element is the `since` of the next count: a time before which no
+-- running job was claimed. With it, the scan steps over the ended jobs that an old snapshot keeps.
+
+-- When the running jobs of one name in a lane were claimed, the earliest first.
+--   since  the caller knows that no running job was claimed before this time
+CREATE OR REPLACE FUNCTION {schema}.runs_in_own_lane(of_kind text, of_lane text, since timestamptz)
+RETURNS TABLE (claims timestamptz[])
+LANGUAGE sql STABLE
+AS $venturi_runs_in_own_lane$
+  SELECT ARRAY(
+    SELECT run.claimed_at
+    FROM live run
+    WHERE run.kind = of_kind
+      -- `state > ready` and `run_count > 0` select the partial index `live_begun`. The subquery
+      -- hides the exact state from the other partial indexes.
+      AND run.state > {state.ready}
+      AND run.state = (SELECT {state.claimed}::smallint)
+      AND run.lane = of_lane
+      AND run.run_count > 0
+      AND run.claimed_at >= since
+    ORDER BY run.claimed_at)
+$venturi_runs_in_own_lane$;
+
+-- The same for a shared lane. Its name begins with a slash, and the jobs of all kinds count.
+CREATE OR REPLACE FUNCTION {schema}.runs_in_shared_lane(lane text, since timestamptz)
+RETURNS timestamptz[]
+LANGUAGE plpgsql STABLE
+AS $venturi_runs_in_shared_lane$
+#variable_conflict use_variable
+BEGIN
+  RETURN ARRAY(
+    SELECT run.claimed_at
+    FROM live run, {hint.in_index_order}
+    WHERE run.lane = lane
+      AND run.state = {state.claimed}
+      AND run.lane >= '/' AND run.lane < '0'  -- the condition of the partial index `live_shared`
+      AND run.claimed_at >= since
+    ORDER BY run.claimed_at
+    LIMIT {hint.all_rows});
+END
+$venturi_runs_in_shared_lane$;
+
+-- The same for a lane of a renamed kind. The jobs of all its names count.
+CREATE OR REPLACE FUNCTION {schema}.runs_under_names(names text[], lane text, since timestamptz)
+RETURNS timestamptz[]
+LANGUAGE plpgsql STABLE
+AS $venturi_runs_under_names$
+#variable_conflict use_variable
+BEGIN
+  RETURN ARRAY(
+    SELECT unnest(runs.claims)
+    FROM unnest(names) own (kind), runs_in_own_lane(own.kind, lane, since) runs
+    ORDER BY 1);
+END
+$venturi_runs_under_names$;
+
+-- When the running jobs of any lane were claimed. It chooses among the three functions above.
+-- The server inlines the usual case, and plans the other two only if they occur.
+CREATE OR REPLACE FUNCTION {schema}.runs_in_lane(names text[], of_lane text, since timestamptz)
+RETURNS TABLE (claims timestamptz[])
+LANGUAGE sql STABLE
+AS $venturi_runs_in_lane$
+  SELECT CASE
+    WHEN of_lane ^@ '/' THEN runs_in_shared_lane(of_lane, since)
+    WHEN names[2] IS NOT NULL THEN runs_under_names(names, of_lane, since)
+    ELSE usual.claims
+  END
+  FROM runs_in_own_lane(names[1], of_lane, since) usual
+$venturi_runs_in_lane$;
+
+-- The free capacity of a whole kind. In `places` and `starts`, NULL means any number.
+--   rule     the limits of the kind
+--   since    since when the first of its jobs has waited, as in room_in_rate
+--   places   the free permits of `in_all`. Negative if more jobs run than it allows
+--   starts   how many jobs its rate lets start now. Not computed if there is no free permit
+--   free_at  if the rate allows no start now, when it allows the next one
+-- It adds the names that should have a run list to the setting `venturi.listed`, for list_runs.
+CREATE OR REPLACE FUNCTION {schema}.room_under_names(
+  names text[], rule {schema}.limits, since timestamptz, at timestamptz,
+  OUT places int, OUT starts int, OUT free_at timestamptz)
+LANGUAGE plpgsql STABLE
+AS $venturi_room_under_names$
+DECLARE
+  name text;
+  runs record;
+BEGIN
+  IF rule.in_all IS NOT NULL THEN
+    places := rule.in_all;
+    FOREACH name IN ARRAY names LOOP
+      -- Even without an old snapshot, the index returns the ended jobs of the last few claims. So
+      -- the threshold for a run list grows with the limit: it is 220 for an `in_all` of 40.
+      runs   := runs_of_kind(name, most_ended => 100 + 3 * least(rule.in_all, 1000));
+      places := places - cardinality(runs.ids);
+      IF runs.wants_list THEN
+        PERFORM set_config(
+          'venturi.listed', array_append(array_remove(listed.names, name), name)::text, true)
+        FROM (SELECT nullif(current_setting('venturi.listed', true), '')::text[]) listed (names);
+      END IF;
+    END LOOP;
+  END IF;
+
+  IF rule.kind_starts IS NOT NULL AND coalesce(places > 0, true) THEN
+    SELECT * INTO starts, free_at
+    FROM room_in_rate(
+      names,
+      lane => '',
+      rate => rate_of(rule.kind_starts, rule.kind_period, rule.kind_burst, rule.kind_windows),
+      since => since,
+      at => at);
+  END IF;
+END
+$venturi_room_under_names$;
