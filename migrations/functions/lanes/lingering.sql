@@ -1,87 +1,158 @@
--- When the next batch of a kind with a linger is due. Until then its jobs stay pending, and workers leave the kind out of their claims.
--- These functions only read. An answer that is too early costs a smaller batch, because the claim checks all rules itself.
+-- When a worker should claim the next batch of a kind with a linger.
+--
+-- A batch handler takes up to `size` jobs in one call. If workers claimed each job as it comes,
+-- most batches would have one job. So a kind may have a linger: the seconds for which a job waits
+-- for others. Lingering jobs stay pending. Workers leave the kind out of their claims, and call
+-- next_batch to learn when the batch is due. Read that function first; the others are its parts.
+--
+-- Example: `size` is 100, `linger` is 0.5 s, and the first job is ready at the time 0.
+--
+--   situation                                  the batch is due
+--   30 jobs wait                               at 0.5 s, when the first job has lingered
+--   the 100th job comes at 0.2 s               at 0.2 s, because it is full
+--   the first job must start within 0.4 s      at 0.2 s, when that job becomes urgent
+--   the kind has `in_all = 20`                 as soon as 20 jobs wait, because no more may run
+--   99 of 100 jobs are in a full lane          when the one other job has lingered
+--   a rate of 20 a second was just used up     0.5 s later, when it has saved 10 starts
+--
+-- The answer is an estimate, and these functions only read. The claim checks all limits itself, so
+-- an answer that is too early only costs a smaller batch. Where an exact answer would be costly,
+-- they therefore take jobs to be startable.
+--
+-- Three functions return the same summary, each of more jobs than the one before: lingering_jobs,
+-- lingering_in_lane and lingering_in_all_lanes.
+--
+--   jobs    how many jobs could join the batch
+--   due     when the first of them has lingered, or when a blocked lane opens
+--   urgent  when the first of them becomes urgent
 
--- The first ready jobs of one name and priority, at most `size`: of a lane, of all lanes (NULL), or without a lane ('').
-CREATE OR REPLACE FUNCTION {schema}.first_ready_jobs(of_kind text, of_priority int, of_lane text, size int)
-RETURNS TABLE (id bigint, state smallint, created_at timestamptz, visible_at timestamptz, start_by timestamptz, losses smallint)
+-- The first ready jobs of one name and priority, at most `size`.
+--   of_lane  a lane, or '' for the jobs without a lane, or NULL for the jobs of all lanes
+-- Only one of the three branches runs. Each reads an index in its order.
+CREATE OR REPLACE FUNCTION {schema}.first_ready_jobs(
+  of_kind text, of_priority int, of_lane text, size int)
+RETURNS TABLE (
+  id bigint, state smallint, created_at timestamptz, visible_at timestamptz, start_by timestamptz,
+  losses smallint)
 LANGUAGE sql STABLE
 AS $venturi_first_ready_jobs$
-  (SELECT j.id, j.state, j.created_at, j.visible_at, j.start_by, j.losses FROM live j, {hint.in_index_order}
-   WHERE of_lane = '' AND j.state = {state.ready} AND j.kind = of_kind AND j.priority = of_priority
-   ORDER BY j.created_at, j.id LIMIT size)
+  -- Without a lane.
+  (SELECT job.id, job.state, job.created_at, job.visible_at, job.start_by, job.losses
+   FROM live job, {hint.in_index_order}
+   WHERE of_lane = ''
+     AND job.state = {state.ready}
+     AND job.kind = of_kind AND job.priority = of_priority
+   ORDER BY job.created_at, job.id
+   LIMIT size)
   UNION ALL
-  (SELECT j.id, j.state, j.created_at, j.visible_at, j.start_by, j.losses FROM live j, {hint.in_index_order}
-   WHERE of_lane IS NULL AND j.state = {state.ready_in_lane} AND j.kind = of_kind AND j.priority = of_priority
-   ORDER BY j.lane, j.created_at, j.id LIMIT size)
+  -- All lanes. These are not the oldest jobs, but if any is left out, there are `size` jobs anyway.
+  (SELECT job.id, job.state, job.created_at, job.visible_at, job.start_by, job.losses
+   FROM live job, {hint.in_index_order}
+   WHERE of_lane IS NULL
+     AND job.state = {state.ready_in_lane}
+     AND job.kind = of_kind AND job.priority = of_priority
+   ORDER BY job.lane, job.created_at, job.id
+   LIMIT size)
   UNION ALL
-  (SELECT j.id, j.state, j.created_at, j.visible_at, j.start_by, j.losses FROM live j, {hint.in_index_order}
-   WHERE of_lane > '' AND j.state = {state.ready_in_lane} AND j.kind = of_kind AND j.priority = of_priority AND j.lane = of_lane
-   ORDER BY j.created_at, j.id LIMIT size)
+  -- One lane.
+  (SELECT job.id, job.state, job.created_at, job.visible_at, job.start_by, job.losses
+   FROM live job, {hint.in_index_order}
+   WHERE of_lane > ''
+     AND job.state = {state.ready_in_lane}
+     AND job.kind = of_kind AND job.priority = of_priority AND job.lane = of_lane
+   ORDER BY job.created_at, job.id
+   LIMIT size)
 $venturi_first_ready_jobs$;
 
--- When a job has lingered. A suspect runs alone, so it does not linger.
-CREATE OR REPLACE FUNCTION {schema}.lingered_at(visible_at timestamptz, losses smallint, linger double precision) RETURNS timestamptz
+-- When a job has lingered long enough, counted from its due time `visible_at`. A suspected poison
+-- job, whose `losses` show that it was lost with its workers, runs alone. So it does not linger.
+CREATE OR REPLACE FUNCTION {schema}.lingered_at(
+  visible_at timestamptz, losses smallint, linger double precision) RETURNS timestamptz
 LANGUAGE sql STABLE
 AS $venturi_lingered_at$
-  SELECT visible_at + make_interval(secs => CASE WHEN losses < {losses.of_suspect} THEN linger ELSE 0 END)
+  SELECT visible_at
+    + make_interval(secs => CASE WHEN losses < {losses.of_suspect} THEN linger ELSE 0 END)
 $venturi_lingered_at$;
 
--- When a job has used half of the time to its deadline.
-CREATE OR REPLACE FUNCTION {schema}.urgent_at(visible_at timestamptz, start_by timestamptz) RETURNS timestamptz
+-- When a job becomes urgent: it has used half of the time to its deadline `start_by`, and must not
+-- linger any longer. NULL: it has no deadline.
+CREATE OR REPLACE FUNCTION {schema}.urgent_at(visible_at timestamptz, start_by timestamptz)
+RETURNS timestamptz
 LANGUAGE sql STABLE
 AS $venturi_urgent_at$
-  SELECT CASE WHEN isfinite(visible_at) AND isfinite(start_by) THEN visible_at + (start_by - visible_at) / 2 END
+  SELECT CASE
+    WHEN isfinite(visible_at) AND isfinite(start_by) THEN visible_at + (start_by - visible_at) / 2
+  END
 $venturi_urgent_at$;
 
--- Counts the jobs of first_ready_jobs, and says when the first of them has lingered and when the first is urgent.
-CREATE OR REPLACE FUNCTION {schema}.lingering_jobs(of_kind text, of_priority int, of_lane text, size int, linger double precision)
+-- The summary of the jobs that first_ready_jobs returns. It checks no limits.
+CREATE OR REPLACE FUNCTION {schema}.lingering_jobs(
+  of_kind text, of_priority int, of_lane text, size int, linger double precision)
 RETURNS TABLE (jobs int, due timestamptz, urgent timestamptz)
 LANGUAGE sql STABLE
 AS $venturi_lingering_jobs$
-  SELECT count(*)::int, min(lingered_at(j.visible_at, j.losses, linger)), min(urgent_at(j.visible_at, j.start_by))
-  FROM first_ready_jobs(of_kind, of_priority, of_lane, size) j
+  SELECT
+    count(*)::int,
+    min(lingered_at(job.visible_at, job.losses, linger)),
+    min(urgent_at(job.visible_at, job.start_by))
+  FROM first_ready_jobs(of_kind, of_priority, of_lane, size) job
 $venturi_lingering_jobs$;
 
--- How many of so many waiting jobs a rate lets start now, and when it has saved enough starts for their batch.
+-- What the rate of a lane, or of the kind if `lane` is empty, means for a batch. A batch does not
+-- take each start as it comes, but waits until the rate has saved the starts of one linger, or
+-- enough for all waiting jobs. It looks only at the rate's pace (rates.sql), and not at its count.
+--   jobs  in: how many jobs wait. Out: how many of them the rate lets start now
+--   due   when the rate has saved enough. It is in the past if that has happened
 CREATE OR REPLACE FUNCTION {schema}.saved_starts(
-  names text[], lane text, rate {schema}.rate, size int, linger double precision, at timestamptz, INOUT jobs int, OUT due timestamptz)
+  names text[], lane text, rate {schema}.rate, size int, linger double precision, at timestamptz,
+  INOUT jobs int, OUT due timestamptz)
 LANGUAGE plpgsql STABLE
 AS $venturi_saved_starts$
 DECLARE
   wanted CONSTANT int := least(jobs, starts_in_linger(rate, size, linger));
   saved  double precision;
 BEGIN
+  -- The claim will use this burst, too (rate_in_claim).
   rate.burst := burst_of_batches(rate, size, linger);
-  saved      := rate.burst - debt_of(starts_of(names, lane), rate, at, at);
+  saved      := rate.burst - debt_of(starts_of(names, lane), rate, since => at, at => at);
   jobs       := least(jobs, floor(saved));
   due        := at + make_interval(secs => (wanted - saved) * rate.period / rate.starts);
 END
 $venturi_saved_starts$;
 
--- As lingering_jobs for one lane, as far as its rules let them start. For a blocked lane, `due` is when it opens, if that is known.
+-- The summary of one name and priority in one lane, as far as the lane's limits, order and cooldown
+-- let the jobs start. A blocked lane has 0 `jobs`, and `due` is when it opens, if that is known.
 CREATE OR REPLACE FUNCTION {schema}.lingering_in_lane(
-  kind text, priority int, lane text, names text[], size int, linger double precision, at timestamptz,
-  OUT jobs int, OUT due timestamptz, OUT urgent timestamptz)
+  kind text, priority int, lane text, names text[], size int, linger double precision,
+  at timestamptz, OUT jobs int, OUT due timestamptz, OUT urgent timestamptz)
 LANGUAGE plpgsql STABLE
 AS $venturi_lingering_in_lane$
 DECLARE
-  free  CONSTANT record := room_in_lane(names, lane, at);
-  rules record;
-  saved record;
+  capacity CONSTANT record := room_in_lane(names, lane, at);
+  rules    record;
+  saved    record;
 BEGIN
-  -- room_in_lane does not know that a rate saves starts for batches.
-  IF free.reason <> 'rate of lane' THEN
+  -- The lane is blocked. An open lane has NULL as its reason, and goes on below. So does a lane
+  -- that waits for its rate, because room_in_lane does not know that batches save up starts.
+  IF capacity.reason <> 'rate of lane' THEN
     jobs := 0;
-    due  := free.free_at;
-    -- The ends of other kinds only wake a job that has a turn, so it needs one claim to store that.
+    due  := capacity.free_at;
+
+    -- A shared lane may be full of the jobs of other kinds. Their ends wake this kind only if it
+    -- has a turn that waits in the lane, and only a claim stores a turn. So until it has one, the
+    -- batch becomes due as if the lane were open.
     IF due IS NULL AND lane ^@ '/' AND (kind = ANY (blocked_kinds(kind, lane))) IS NOT TRUE THEN
       SELECT waiting.due, waiting.urgent INTO due, urgent
       FROM lingering_jobs(kind, priority, lane, size, linger) waiting;
     END IF;
     RETURN;
   END IF;
+
+  -- The lane can add no more jobs to the batch than it may run at once.
   SELECT * INTO rules FROM rules_of_lane(names, lane);
-  SELECT * INTO jobs, due, urgent FROM lingering_jobs(kind, priority, lane, least(size, rules.most), linger);
+  SELECT * INTO jobs, due, urgent
+  FROM lingering_jobs(kind, priority, lane, size => least(size, rules.most), linger => linger);
+
   IF (rules.rate).starts IS NOT NULL THEN
     saved := saved_starts(names, lane, rules.rate, size, linger, at, jobs);
     jobs  := saved.jobs;
@@ -90,8 +161,14 @@ BEGIN
 END
 $venturi_lingering_in_lane$;
 
--- The same for all lanes of a kind, and its jobs without a lane. It stops when the batch is full, or is due and not `counts_all`.
--- A lane with neither a change nor a due turn is blocked, and is not read.
+-- The summary of all lanes of a kind, and of its jobs without a lane. It stops when the batch is
+-- full, or when it is due.
+--   kinds       the names that the worker has for the kind
+--   names       all names of the kind
+--   counts_all  don't stop when it is due, because the caller needs the number of jobs for a rate
+-- It reads only the lanes that a claim would read. Those have a change (a note that the lane may
+-- have a new job or more capacity), or a due turn (an entry in the round-robin). All other lanes
+-- are blocked or empty, and cost nothing, however many there are.
 CREATE OR REPLACE FUNCTION {schema}.lingering_in_all_lanes(
   kinds text[], names text[], size int, linger double precision, counts_all boolean, at timestamptz,
   OUT jobs int, OUT due timestamptz, OUT urgent timestamptz)
@@ -99,36 +176,72 @@ LANGUAGE plpgsql STABLE
 AS $venturi_lingering_in_all_lanes$
 DECLARE
   most_changes CONSTANT int := 500;
-  -- The rules of a lane are costly to check. Further lanes are taken to be open.
+  -- The limits of a lane are costly to check. After so many checks, lanes are taken to be open.
   checks_left  int := 32;
   changed      text[];
+  -- The summary of one name, priority and lane: without its limits, and as it counts.
+  unchecked    record;
   waiting      record;
-  queue        record;
 BEGIN
-  SELECT array_agg(DISTINCT c.lane), CASE WHEN count(*) >= most_changes OR bool_or(c.sweeps) THEN at END INTO changed, due
-  FROM (SELECT c.lane, c.sweeps FROM lane_change c WHERE c.kind = ANY (kinds || ''::text) LIMIT most_changes) c;
+  -- Step 1: find the lanes with changes. Those of shared lanes have the empty kind.
+  SELECT
+    array_agg(DISTINCT change.lane),
+    CASE WHEN count(*) >= most_changes OR bool_or(change.sweeps) THEN at END
+  INTO changed, due
+  FROM (
+    SELECT change.lane, change.sweeps
+    FROM lane_change change
+    WHERE change.kind = ANY (kinds || ''::text)
+    LIMIT most_changes) change;
   IF due IS NOT NULL THEN
-    -- Only a claim can find out what these changes mean.
+    -- There are too many changes, or a sweep, which stands for many lanes. Only a claim can find
+    -- out what they mean, so report a full batch.
     jobs := size;
     RETURN;
   END IF;
-  SELECT min(t.due) INTO due FROM unnest(kinds) k (kind), generate_series(0, 2) p (priority), LATERAL (
-    SELECT t.due FROM turn t WHERE t.kind = k.kind AND t.priority = p.priority AND t.due > at ORDER BY t.due LIMIT 1) t;
+
+  -- Step 2: a lane that waits for its rate or cooldown has its turn in the future. The worker has
+  -- to ask again when the first such lane opens.
+  SELECT min(future.due) INTO due
+  FROM unnest(kinds) own (kind), generate_series(0, 2) level (priority), LATERAL (
+    SELECT future.due
+    FROM turn future
+    WHERE future.kind = own.kind AND future.priority = level.priority AND future.due > at
+    ORDER BY future.due
+    LIMIT 1) future;
+
+  -- Step 3: add up the lanes with a due turn or a change. The empty lane stands for the jobs
+  -- without a lane.
   jobs := 0;
-  FOR queue IN
-    SELECT k.kind, p.priority, l.lane, w.* FROM unnest(kinds) k (kind), generate_series(0, 2) p (priority), LATERAL (
-      (SELECT t.lane FROM turn t WHERE t.kind = k.kind AND t.priority = p.priority AND t.due <= at ORDER BY t.due LIMIT size + most_changes)
-      UNION
-      SELECT unnest(changed || ''::text)) l,
-      lingering_jobs(k.kind, p.priority, l.lane, size, linger) w
-    WHERE w.jobs > 0
+  FOR unchecked IN
+    SELECT own.kind, level.priority, candidate.lane, summary.*
+    FROM unnest(kinds) own (kind),
+      generate_series(0, 2) level (priority),
+      LATERAL (
+        (SELECT due_turn.lane
+         FROM turn due_turn
+         WHERE due_turn.kind = own.kind AND due_turn.priority = level.priority
+           AND due_turn.due <= at
+         ORDER BY due_turn.due
+         LIMIT size + most_changes)
+        UNION
+        SELECT unnest(changed || ''::text)) candidate,
+      lingering_jobs(own.kind, level.priority, candidate.lane, size, linger) summary
+    WHERE summary.jobs > 0
   LOOP
-    SELECT queue.jobs, queue.due, queue.urgent INTO waiting;
-    -- A single young job hardly changes the answer.
-    IF queue.lane > '' AND checks_left > 0 AND (queue.jobs > 1 OR least(queue.due, queue.urgent) <= at) THEN
+    SELECT unchecked.jobs, unchecked.due, unchecked.urgent INTO waiting;
+
+    -- Spend a check only on a lane that has several jobs, or that would make the batch due now.
+    -- A single job that still lingers hardly changes the answer.
+    IF unchecked.lane > ''
+      AND checks_left > 0
+      AND (unchecked.jobs > 1 OR least(unchecked.due, unchecked.urgent) <= at)
+    THEN
       checks_left := checks_left - 1;
-      waiting     := lingering_in_lane(queue.kind, queue.priority, queue.lane, names, size, linger, at);
+      waiting     := lingering_in_lane(
+        unchecked.kind, unchecked.priority, unchecked.lane, names, size, linger, at);
     END IF;
+
     jobs   := jobs + waiting.jobs;
     due    := least(due, waiting.due);
     urgent := least(urgent, waiting.urgent);
@@ -137,13 +250,15 @@ BEGIN
 END
 $venturi_lingering_in_all_lanes$;
 
--- When a worker should claim the next batch of a kind, or ask again. NULL: no job of the kind may start until something changes.
+-- When a worker should claim the next batch of a kind, or ask again.
 --   kinds     the names that the worker has for the kind
---   ids       read only these jobs, and so none of the deleted rows that an old snapshot keeps. NULL: search the kind
--- Also returns
---   has_rate  a rate may hold back the next batch, even in a backlog
---   oldest    the age of the first ready job without a lane
---   ready     the ready jobs, for the next call. NULL: there are too many
+--   ids       the jobs that may be waiting, if the worker knows them all. It then reads only these,
+--             and none of the deleted rows that an old snapshot keeps. NULL: search the kind
+-- Returns
+--   due       that time. NULL: no job of the kind may start until something changes
+--   has_rate  a rate may hold back the next batch, so the worker has to ask even in a backlog
+--   oldest    `created_at` of the first ready job without a lane
+--   ready     the ready jobs, for `ids` in the next call. NULL: there are too many
 CREATE OR REPLACE FUNCTION {schema}.next_batch(
   kinds text[], size int, linger double precision, ids bigint[],
   OUT due timestamptz, OUT has_rate boolean, OUT oldest timestamptz, OUT ready bigint[])
@@ -152,53 +267,100 @@ SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_next_batch$
 #variable_conflict use_variable
 DECLARE
-  at       CONSTANT timestamptz := clock_timestamp();
-  names    CONSTANT text[] := names_of(kinds[1]);
-  rule     limits;
-  pace     rate;
-  enough   int;
-  waiting  int;
-  urgent   timestamptz;
-  in_lanes boolean;
+  at        CONSTANT timestamptz := clock_timestamp();
+  names     CONSTANT text[] := names_of(kinds[1]);
+  rule      limits;
+  kind_rate rate;
+  -- So many jobs make a full batch.
+  enough    int;
+  waiting   int;
+  urgent    timestamptz;
+  -- Some of the waiting jobs are in lanes.
+  in_lanes  boolean;
 BEGIN
-  SELECT * INTO rule FROM limits_of(names, '');
-  pace     := CASE WHEN rule.kind_starts IS NOT NULL THEN rate_of(rule.kind_starts, rule.kind_period, rule.kind_burst, NULL) END;
+  -- Step 1: a batch is also full when it has as many jobs as the kind's limits let start at once.
+  SELECT * INTO rule FROM limits_of(names, of_lane => '');
+  kind_rate := CASE
+    WHEN rule.kind_starts IS NOT NULL
+      THEN rate_of(rule.kind_starts, rule.kind_period, rule.kind_burst, windows => NULL)
+  END;
   has_rate := coalesce(rule.kind_starts, rule.lane_starts) IS NOT NULL;
-  enough   := least(size, rule.in_all, CASE WHEN pace.starts IS NOT NULL THEN burst_of_batches(pace, size, linger) END);
+  enough   := least(
+    size,
+    rule.in_all,
+    CASE WHEN kind_rate.starts IS NOT NULL THEN burst_of_batches(kind_rate, size, linger) END);
 
-  SELECT count(*), min(lingered_at(j.visible_at, j.losses, linger)), min(urgent_at(j.visible_at, j.start_by)),
-    bool_or(j.state = {state.ready_in_lane}), min(j.created_at) FILTER (WHERE j.state = {state.ready}), coalesce(array_agg(j.id), '{}')
+  -- Step 2: sum up the ready jobs, as if all their lanes were open.
+  SELECT
+    count(*),
+    min(lingered_at(job.visible_at, job.losses, linger)),
+    min(urgent_at(job.visible_at, job.start_by)),
+    bool_or(job.state = {state.ready_in_lane}),
+    min(job.created_at) FILTER (WHERE job.state = {state.ready}),
+    coalesce(array_agg(job.id), '{}')
   INTO waiting, due, urgent, in_lanes, oldest, ready
   FROM (
-    SELECT j.* FROM unnest(kinds) k (kind), generate_series(0, 2) p (priority), unnest('{"",NULL}'::text[]) l (lane),
-      first_ready_jobs(k.kind, p.priority, l.lane, enough) j
+    -- Either search each name and priority, without a lane ('') and in all lanes (NULL),
+    SELECT job.*
+    FROM unnest(kinds) own (kind),
+      generate_series(0, 2) level (priority),
+      unnest('{"",NULL}'::text[]) scope (lane),
+      first_ready_jobs(own.kind, level.priority, scope.lane, size => enough) job
     WHERE ids IS NULL
     UNION ALL
-    SELECT j.id, j.state, j.created_at, j.visible_at, j.start_by, j.losses FROM live j
-    WHERE j.id = ANY (ids) AND j.state {hint.no_index} IN ({state.ready}, {state.ready_in_lane}) AND array_position(kinds, j.kind) > 0
-      AND j.priority {hint.no_index} BETWEEN 0 AND 2) j;
+    -- or look up the known jobs. Only the ID may use an index, so array_position replaces `= ANY`.
+    SELECT job.id, job.state, job.created_at, job.visible_at, job.start_by, job.losses
+    FROM live job
+    WHERE job.id = ANY (ids)
+      AND job.state {hint.no_index} IN ({state.ready}, {state.ready_in_lane})
+      AND array_position(kinds, job.kind) > 0
+      AND job.priority {hint.no_index} BETWEEN 0 AND 2) job;
+
+  -- A search that has found a full batch may have left out jobs, so its list is of no use. A list
+  -- of more than about two batches is dropped, too, so that it can't grow with a backlog.
   IF ids IS NULL AND waiting >= enough OR waiting / 2 > size THEN
     ready := NULL;
   END IF;
-  -- Lanes can only make the batch later, so they are read when it would be due without them.
-  IF in_lanes AND (waiting >= enough OR least(due, urgent) <= at)
-      AND (EXISTS (SELECT FROM kind_state s WHERE s.kind = ANY (names) AND s.needs = {needs.limits})
-           OR EXISTS (SELECT FROM cooling_lanes(names || ''::text, at))) THEN
-    SELECT * INTO waiting, due, urgent FROM lingering_in_all_lanes(kinds, names, enough, linger, pace.starts IS NOT NULL, at);
+
+  -- Step 3: leave out the jobs of blocked lanes. That is costly, and can only make the batch later.
+  -- So it is done only if the batch would be due now, and if limits or cooldowns may block a lane.
+  IF in_lanes
+    AND (waiting >= enough OR least(due, urgent) <= at)
+    AND (
+      EXISTS (
+        SELECT FROM kind_state state
+        WHERE state.kind = ANY (names) AND state.needs = {needs.limits})
+      -- Shared lanes have the empty kind.
+      OR EXISTS (SELECT FROM cooling_lanes(names || ''::text, at)))
+  THEN
+    SELECT * INTO waiting, due, urgent
+    FROM lingering_in_all_lanes(
+      kinds, names,
+      size => enough, linger => linger, counts_all => kind_rate.starts IS NOT NULL, at => at);
   END IF;
 
+  -- Step 4: a full batch is due now,
   IF waiting >= enough THEN
     due := at;
   END IF;
-  IF waiting > 0 AND pace.starts IS NOT NULL THEN
-    due := greatest(due, (saved_starts(names, '', pace, size, linger, at, least(waiting, enough))).due);
+
+  -- but any batch waits until the kind's rate has saved its starts,
+  IF waiting > 0 AND kind_rate.starts IS NOT NULL THEN
+    due := greatest(
+      due,
+      (saved_starts(
+        names, lane => '', rate => kind_rate, size => size, linger => linger, at => at,
+        jobs => least(waiting, enough))).due);
   END IF;
+
+  -- unless one of its jobs becomes urgent before then.
   due := least(due, urgent);
 END
 $venturi_next_batch$;
 
--- True if a job has lingered, and now waits for room in a shared lane. The arguments are those of
--- next_batch.
+-- True if a job has lingered, and now waits for capacity in a shared lane. The worker then includes
+-- the kind in the next search that gives away such capacity. If it asked next_batch first, other
+-- kinds would have filled the lane again. The arguments are those of next_batch.
 CREATE OR REPLACE FUNCTION {schema}.has_lingered_in_shared_lane(
   kinds text[], size int, linger double precision, ids bigint[]) RETURNS boolean
 LANGUAGE plpgsql STABLE
@@ -215,13 +377,15 @@ BEGIN
         FROM live job, {hint.in_index_order}
         WHERE job.state = {state.ready_in_lane}
           AND job.kind = name.kind AND job.priority = level.priority
-          AND job.lane >= '/' AND job.lane < '0'
+          AND job.lane >= '/' AND job.lane < '0'  -- the lanes that begin with a slash
         ORDER BY job.lane, job.created_at, job.id
         LIMIT size) job);
   END IF;
+
   RETURN EXISTS (
     SELECT FROM live job
     WHERE job.id = ANY (ids)
+      -- With CASE, the turns of a lane are read only for the jobs that pass the cheap checks.
       AND CASE WHEN job.lane ^@ '/' AND lingered_at(job.visible_at, job.losses, linger) <= now()
             THEN job.kind = ANY (blocked_kinds(job.kind, job.lane))
           END);
