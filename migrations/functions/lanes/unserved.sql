@@ -1,21 +1,49 @@
--- No claim takes the changes of a kind that has no worker. They would stay forever, and under a name that was rolled back, each job
--- of the kind would add one. So retention checks these lanes, as a claim does.
+-- Keeps `lane_change` from growing for kinds that have no worker.
+--
+-- A change is a note that a lane may have a new job or more capacity. Each transaction that writes
+-- to a lane adds one, and only a claim of that kind deletes it. So the changes of a kind without
+-- workers would stay forever.
+--
+-- Example: a rename from `mail` to `send_email` is rolled back. The two names stay joined
+-- (names.sql), so each job of `mail` that ends also adds a change under `send_email`. At 10 jobs a
+-- second, that is up to 864,000 rows a day.
+--
+-- So retention checks these lanes as a claim does, but starts no job. That replaces all changes of
+-- a lane with its turn: its entry in the round-robin, where a later worker finds it.
 
--- The first kinds that have changes, but no worker. It reads only between the others, whose changes begin with many deleted rows.
+-- The first `most` kinds that have changes, but no worker.
+-- It is a loose index scan, which jumps from one kind to the next. It reads only the gaps between
+-- the kinds that have workers, because the changes of those kinds begin with many deleted rows.
 CREATE OR REPLACE FUNCTION {schema}.unserved_with_changes(most int) RETURNS text[]
 LANGUAGE plpgsql STABLE
 AS $venturi_unserved_with_changes$
 DECLARE
   kinds text[] := '{}';
+  -- The bounds of a gap, both exclusive. So the empty kind of shared lanes is left out.
   low   text COLLATE "C" := '';
   high  text COLLATE "C";
 BEGIN
-  FOREACH high IN ARRAY ARRAY(SELECT DISTINCT unnest(w.kinds) COLLATE "C" FROM (SELECT w.kinds FROM worker w ORDER BY w.name) w ORDER BY 1) || NULL::text LOOP
+  -- Each kind that has workers ends a gap. The NULL stands for the gap behind the last of them.
+  FOREACH high IN ARRAY
+    ARRAY(
+      SELECT DISTINCT unnest(listed.kinds) COLLATE "C"
+      FROM (SELECT listed.kinds FROM worker listed ORDER BY listed.name) listed
+      ORDER BY 1)
+    || NULL::text
+  LOOP
     WHILE cardinality(kinds) < most LOOP
       IF high IS NULL THEN
-        SELECT c.kind INTO low FROM lane_change c WHERE c.kind > low ORDER BY c.kind LIMIT 1;
+        SELECT change.kind INTO low
+        FROM lane_change change
+        WHERE change.kind > low
+        ORDER BY change.kind
+        LIMIT 1;
       ELSE
-        SELECT c.kind INTO low FROM lane_change c WHERE c.kind > low AND c.kind < high ORDER BY c.kind LIMIT 1;
+        SELECT change.kind INTO low
+        FROM lane_change change
+        WHERE change.kind > low AND change.kind < high
+        ORDER BY change.kind
+        LIMIT 1;
       END IF;
       EXIT WHEN NOT FOUND;
       kinds := kinds || low;
@@ -26,47 +54,77 @@ BEGIN
 END
 $venturi_unserved_with_changes$;
 
--- True if this transaction has left changes in these queues. Those that came after its snapshot don't count, because a busy queue always has some.
-CREATE OR REPLACE FUNCTION {schema}.has_changes(queues {schema}.claim_queue[], before txid_snapshot) RETURNS boolean
+-- True if this transaction has left changes in these queues, each of which is a kind and priority.
+-- Changes that came after the snapshot `before` don't count, because a busy queue always has some.
+CREATE OR REPLACE FUNCTION {schema}.has_changes(queues {schema}.claim_queue[], before txid_snapshot)
+RETURNS boolean
 LANGUAGE plpgsql VOLATILE
 AS $venturi_has_changes$
 BEGIN
   RETURN EXISTS (
-    SELECT FROM unnest(queues) q, LATERAL (
-      SELECT c.xid FROM lane_change c WHERE c.kind = q.kind AND c.priority = q.priority AND c.xid >= q.first_change
-      ORDER BY c.xid LIMIT 1) c
-    -- The rest of a sweep is a change of this transaction.
-    WHERE txid_visible_in_snapshot(c.xid, before) OR c.xid = txid_current_if_assigned());
+    SELECT
+    FROM unnest(queues) queue, LATERAL (
+      SELECT change.xid
+      FROM lane_change change
+      WHERE change.kind = queue.kind AND change.priority = queue.priority
+        AND change.xid >= queue.first_change
+      ORDER BY change.xid
+      LIMIT 1) oldest
+    WHERE txid_visible_in_snapshot(oldest.xid, before)
+      -- A sweep is one change for many lanes. This transaction stores its rest as a new change.
+      OR oldest.xid = txid_current_if_assigned());
 END
 $venturi_has_changes$;
 
--- Turns some changes of the kinds without workers into turns. Returns true if more may be left.
+-- Replaces some changes of the kinds without workers with turns. Returns true if more may be left.
 -- Locks: advisory, on the lanes that it checks, to the end of the transaction.
 CREATE OR REPLACE FUNCTION {schema}.check_unserved_lanes() RETURNS boolean
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_check_unserved_lanes$
 DECLARE
-  most    CONSTANT int := 20;
-  kinds   CONSTANT text[] := unserved_with_changes(most);
-  before  CONSTANT txid_snapshot := txid_current_snapshot();
-  survey  record;
-  queues  claim_queue[];
-  changed record;
+  most_kinds CONSTANT int := 20;
+  kinds      CONSTANT text[] := unserved_with_changes(most_kinds);
+  before     CONSTANT txid_snapshot := txid_current_snapshot();
+  all_queues record;
+  queues     claim_queue[];
+  changed    record;
 BEGIN
   IF kinds = '{}' THEN
     RETURN false;
   END IF;
-  survey  := survey_queues((kinds, array_fill(0, ARRAY[cardinality(kinds)]), 0, 0, 0, '{}', false), NULL, clock_timestamp());
-  -- Each worker takes the changes of shared lanes.
-  queues  := ARRAY(SELECT q FROM unnest(survey.queues) q WHERE q.kind > '');
-  changed := take_all_changes(queues, survey.room, '{}');
+
+  -- Read the queues as a claim does that has no free slot.
+  all_queues := survey_queues(
+    claim => (
+      kinds,
+      array_fill(0, ARRAY[cardinality(kinds)]),  -- room: no capacity for any kind
+      0,                                         -- floor: any priority
+      0,                                         -- want: no free slot
+      0,                                         -- spare: search no further
+      '{}',                                      -- skip: no job
+      false),                                    -- suspect: take none
+    start => NULL,
+    at => clock_timestamp());
+
+  -- Leave out the changes of shared lanes, which have the empty kind. Each worker takes those.
+  queues  := ARRAY(SELECT queue FROM unnest(all_queues.queues) queue WHERE queue.kind > '');
+  changed := take_all_changes(queues, quotas => all_queues.room, lanes => '{}');
+
+  -- Store the turns. Through a shared lane or another name, a kind that has workers may get a
+  -- turn, too. Those workers have to hear of it.
   IF changed.lanes <> '{}' THEN
-    PERFORM wake_workers(w.kind)
-    FROM store_turns(visit_lanes(changed.lanes, kinds, NULL, clock_timestamp()), '{}', '{}', '{}', NULL, false, clock_timestamp()) s,
-      LATERAL (SELECT DISTINCT unnest(s.wakes)) w (kind)
-    WHERE w.kind <> ALL (kinds);
+    PERFORM wake_workers(woken.kind)
+    FROM
+      store_turns(
+        visit_lanes(changed.lanes, kinds, reached => NULL, at => clock_timestamp()),
+        ids => '{}', scopes => '{}', served => '{}', missed => NULL, passes => false,
+        at => clock_timestamp()) stored,
+      LATERAL (SELECT DISTINCT unnest(stored.wakes)) woken (kind)
+    WHERE woken.kind <> ALL (kinds);
   END IF;
-  RETURN changed.has_taken AND (cardinality(kinds) = most OR has_changes(queues, before));
+
+  -- If it could take nothing, as when the lanes are locked, another call at once would not help.
+  RETURN changed.has_taken AND (cardinality(kinds) = most_kinds OR has_changes(queues, before));
 END
 $venturi_check_unserved_lanes$;

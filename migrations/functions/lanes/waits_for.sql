@@ -1,23 +1,46 @@
--- Why a job waits. These functions only read, and need no rights on the turns.
+-- Why a pending job does not run, as `venturi jobs show` and the view `jobs` report it.
+--
+-- Claims store no reason when they pass over a job. So these functions check the same limits again.
+-- They only read, and need no rights on the table `turn`.
+--
+-- Example: a job has been due for 10 minutes, and its kind has `per_lane = 3`. If 3 jobs of its
+-- lane run, it waits for a 'full lane'. If one of those belongs to a killed worker, it waits for an
+-- 'abandoned job', until that job's lease ends. If only 2 run, it waits for a 'free worker'.
 
--- Like next_in_order, but jobs that are due count as ready.
+-- The next job of an ordered lane, as next_in_order would find it after promotion, which makes due
+-- jobs ready. So the answer is right even if no worker runs.
+--   reason  'earlier job' if that job is not due yet, or 'dead job'. NULL: it may start
 CREATE OR REPLACE FUNCTION {schema}.next_after_promotion(
-  names text[], lane text, stops boolean, at timestamptz, OUT reason text, OUT created_at timestamptz, OUT id bigint)
+  names text[], lane text, stops boolean, at timestamptz,
+  OUT reason text, OUT created_at timestamptz, OUT id bigint)
 LANGUAGE plpgsql STABLE STRICT
 AS $venturi_next_after_promotion$
 #variable_conflict use_variable
 DECLARE
   is_due boolean;
 BEGIN
-  SELECT * INTO created_at, id, is_due FROM (
-    SELECT o.created_at, o.id, true FROM next_in_order(names, lane, false, '-infinity') o
+  SELECT * INTO created_at, id, is_due
+  FROM (
+    -- The next ready job. Dead jobs are checked below.
+    SELECT ready.created_at, ready.id, true
+    FROM next_in_order(names, lane, stops => false, since => '-infinity') ready
     UNION ALL
-    SELECT j.created_at, j.id, j.visible_at <= at FROM live j
-    WHERE j.kind = ANY (names) AND j.state > {state.ready} AND j.state = (SELECT {state.scheduled})
-      AND j.lane = lane AND (j.run_count > 0 OR j.keeps_place)
+    -- Retries and postponed jobs, which keep their positions even while they are not due.
+    SELECT waiting.created_at, waiting.id, waiting.visible_at <= at
+    FROM live waiting
+    WHERE waiting.kind = ANY (names)
+      -- This selects the index `live_begun`. The subquery hides the state from `live_scheduled`.
+      AND waiting.state > {state.ready}
+      AND waiting.state = (SELECT {state.scheduled})
+      AND waiting.lane = lane
+      AND (waiting.run_count > 0 OR waiting.keeps_place)
     UNION ALL
-    SELECT d.created_at, d.id, true FROM overdue_in_lane(names, lane, '-infinity', at) d) j
-  ORDER BY 1, 2 LIMIT 1;
+    -- The oldest delayed job that is due.
+    SELECT overdue.created_at, overdue.id, true
+    FROM overdue_in_lane(names, lane, since => '-infinity', at => at) overdue) candidate
+  ORDER BY 1, 2
+  LIMIT 1;
+
   IF NOT is_due THEN
     reason := 'earlier job';
   ELSIF stops AND last_death(names, lane) > resumed_at(names, lane) THEN
@@ -26,37 +49,57 @@ BEGIN
 END
 $venturi_next_after_promotion$;
 
--- How many more jobs may start now in a lane. If none may, the reason. In an ordered lane, `next` is the job that may.
+-- The free capacity of a lane. It checks the cooldown, the order, the concurrency limit and the
+-- rate, and stops at the first of them that blocks the lane.
+--   room              how many more jobs may start now. NULL: any number
+--   reason            why none may. NULL: the lane is open
+--   free_at           when the cooldown ends, or when the rate allows the next start
+--   next_at, next_id  in an ordered lane, `created_at` and the ID of the only job that may start
 CREATE OR REPLACE FUNCTION {schema}.room_in_lane(
-  names text[], lane text, at timestamptz, OUT room int, OUT reason text, OUT free_at timestamptz, OUT next_at timestamptz, OUT next_id bigint)
+  names text[], lane text, at timestamptz,
+  OUT room int, OUT reason text, OUT free_at timestamptz,
+  OUT next_at timestamptz, OUT next_id bigint)
 LANGUAGE plpgsql STABLE STRICT
 AS $venturi_room_in_lane$
 DECLARE
   rules record;
 BEGIN
   SELECT * INTO rules FROM rules_of_lane(names, lane);
+
   free_at := cooldown_of(names, lane, at);
   IF free_at IS NOT NULL THEN
     reason := 'cooldown of lane';
   ELSIF rules.ordered THEN
-    SELECT * INTO reason, next_at, next_id FROM next_after_promotion(names, lane, rules.stops, at);
+    SELECT * INTO reason, next_at, next_id
+    FROM next_after_promotion(names, lane, rules.stops, at);
   END IF;
+
   IF reason IS NULL AND rules.most IS NOT NULL THEN
-    room   := rules.most - (SELECT cardinality(r.claims) FROM runs_in_lane(names, lane, '-infinity') r);
+    room := rules.most - (
+      SELECT cardinality(runs.claims) FROM runs_in_lane(names, lane, since => '-infinity') runs);
     reason := CASE WHEN room <= 0 THEN 'full lane' END;
   END IF;
+
   IF reason IS NULL AND rules.rate IS NOT NULL THEN
-    SELECT least(room, r.starts), r.opens INTO room, free_at FROM room_in_rate(names, lane, rules.rate, at, at) r (starts, opens);
+    SELECT least(room, allowed.starts), allowed.opens INTO room, free_at
+    FROM room_in_rate(names, lane, rules.rate, since => at, at => at) allowed (starts, opens);
     reason := CASE WHEN room <= 0 THEN 'rate of lane' END;
   END IF;
+
   room := CASE WHEN reason IS NULL THEN room ELSE 0 END;
 END
 $venturi_room_in_lane$;
 
 -- Why a pending job does not run yet, and until when if that is known. NULL: it is not pending.
+-- docs/operate/troubleshooting.md explains the reasons. They are checked in this order:
 --
---   due time, paused kind, newer worker, cooldown of kind, full kind, rate of kind, cooldown of lane, full lane, rate of lane, earlier job,
---   dead job, abandoned job, free worker
+--   the job    due time
+--   its kind   paused kind, newer worker, cooldown of kind, full kind, rate of kind
+--   its lane   cooldown of lane, earlier job, dead job, full lane, rate of lane
+--   otherwise  free worker
+--
+-- 'abandoned job' replaces 'full kind' or 'full lane' if the limit is reached only because of jobs
+-- whose workers are no longer live.
 CREATE OR REPLACE FUNCTION {schema}.waits_for(job_id bigint, OUT reason text, OUT until timestamptz)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -66,31 +109,42 @@ SET jit = off
 AS $venturi_waits_for$
 #variable_conflict use_variable
 DECLARE
-  at    CONSTANT timestamptz := clock_timestamp();
-  job   live;
-  state record;
-  names text[];
-  rule  limits;
-  kind  record;
-  free  record;
-  lease timestamptz;
+  at      CONSTANT timestamptz := clock_timestamp();
+  job     live;
+  state   record;
+  names   text[];
+  rule    limits;
+  -- The free capacity of its kind and of its lane.
+  in_kind record;
+  in_lane record;
+  lease   timestamptz;
 BEGIN
-  SELECT * INTO job FROM live l WHERE l.id = job_id;
+  SELECT * INTO job FROM live asked WHERE asked.id = job_id;
   IF coalesce(job.state, {state.claimed}) = {state.claimed} THEN
+    -- It runs, or it is not in `live`.
     RETURN;
   ELSIF job.state = {state.scheduled} AND job.visible_at > at THEN
     reason := 'due time';
     until  := job.visible_at;
     RETURN;
   END IF;
-  SELECT * INTO state FROM kind_state s WHERE s.kind = job.kind;
+
+  SELECT * INTO state FROM kind_state stored WHERE stored.kind = job.kind;
   names := coalesce(state.names, ARRAY[job.kind]);
-  SELECT * INTO rule FROM limits_of(names, '');
-  -- As in hold_kind.
-  IF rule.in_all IS NOT NULL AND EXISTS (SELECT FROM kind_state s WHERE s.kind = ANY (names) AND s.unmarked) THEN
-    rule.in_all := rule.in_all - (SELECT count(*) FROM live r WHERE r.state = {state.claimed} AND r.kind = ANY (names) AND r.lane IS NULL);
+  SELECT * INTO rule FROM limits_of(names, of_lane => '');
+
+  -- Jobs that were claimed before the kind's first limits may still lack the empty lane, so the
+  -- count would miss them (limited_kinds.sql). They use up permits here, as they do in hold_kind.
+  IF rule.in_all IS NOT NULL
+    AND EXISTS (SELECT FROM kind_state stored WHERE stored.kind = ANY (names) AND stored.unmarked)
+  THEN
+    rule.in_all := rule.in_all - (
+      SELECT count(*)
+      FROM live run
+      WHERE run.state = {state.claimed} AND run.kind = ANY (names) AND run.lane IS NULL);
   END IF;
-  kind := room_under_names(names, rule, at, at);
+  in_kind := room_under_names(names, rule, since => at, at => at);
+
   IF state.paused_at IS NOT NULL THEN
     reason := 'paused kind';
   ELSIF state.needs > {needs.limits} THEN
@@ -98,23 +152,33 @@ BEGIN
   ELSIF state.cools_until > at THEN
     reason := 'cooldown of kind';
     until  := state.cools_until;
-  ELSIF least(kind.places, kind.starts) <= 0 THEN
-    reason := CASE WHEN kind.free_at IS NULL THEN 'full kind' ELSE 'rate of kind' END;
-    until  := kind.free_at;
+  ELSIF least(in_kind.places, in_kind.starts) <= 0 THEN
+    -- Only a rate knows when it has capacity again.
+    reason := CASE WHEN in_kind.free_at IS NULL THEN 'full kind' ELSE 'rate of kind' END;
+    until  := in_kind.free_at;
   ELSIF job.lane > '' THEN
-    free   := room_in_lane(names, job.lane, at);
-    reason := coalesce(free.reason, CASE WHEN (free.next_at, free.next_id) < (job.created_at, job.id) THEN 'earlier job' END);
-    until  := free.free_at;
+    in_lane := room_in_lane(names, job.lane, at);
+    reason  := coalesce(
+      in_lane.reason,
+      -- An ordered lane may be open, but for another job.
+      CASE
+        WHEN (in_lane.next_at, in_lane.next_id) < (job.created_at, job.id) THEN 'earlier job'
+      END);
+    until := in_lane.free_at;
   END IF;
+
   IF reason = 'full kind' THEN
-    lease := abandoned_until(counted_runs(names, NULL), rule.in_all);
+    lease := abandoned_until(counted_runs(names, of_lane => NULL), most => rule.in_all);
   ELSIF reason = 'full lane' THEN
-    lease := abandoned_until(counted_runs(names, job.lane), (SELECT own.most FROM rules_of_lane(names, job.lane) own));
+    lease := abandoned_until(
+      counted_runs(names, job.lane),
+      most => (SELECT own.most FROM rules_of_lane(names, job.lane) own));
   END IF;
   IF lease IS NOT NULL THEN
     reason := 'abandoned job';
     until  := lease;
   END IF;
+
   reason := coalesce(reason, 'free worker');
 END
 $venturi_waits_for$;

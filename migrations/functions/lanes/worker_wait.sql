@@ -1,9 +1,15 @@
--- Which ready jobs wait for a worker, and not for a pause, a limit, a cooldown or their place in a lane. These functions only read.
+-- How long jobs have waited for a worker, and not for a pause, a limit, a cooldown or their
+-- position in a lane. This is `waits_for_worker` in the statistics. These functions only read.
 --
--- A limit that holds jobs back still has room for a moment, between the end of one run and the next claim, or while a rate refills.
--- So jobs under a limit count only if it has room while the workers have none.
+-- Example: a kind with `in_all = 2` has 1,000 ready jobs, and the oldest has waited for an hour.
+-- More workers would not help, so an alert on that hour would be a false alarm.
+--
+-- It is not enough to ask if the limit has capacity. A limit that holds jobs back still has some
+-- for a moment: between the end of one run and the next claim, or while a rate refills. So jobs
+-- under a limit count only if the limit has capacity while the workers have none.
 
--- True if the live workers of a kind have a tenth of their slots free.
+-- True if the live workers of a kind have more than a tenth of their slots free. It is false if
+-- the kind has no live worker.
 CREATE OR REPLACE FUNCTION {schema}.has_free_slots(names text[]) RETURNS boolean
 LANGUAGE plpgsql STABLE
 AS $venturi_has_free_slots$
@@ -11,39 +17,69 @@ DECLARE
   workers text[];
   slots   bigint;
 BEGIN
-  SELECT array_agg(w.name), coalesce(sum(w.slots), 0) INTO workers, slots
-  FROM (SELECT w.* FROM worker w ORDER BY w.name) w WHERE w.kinds && names AND w.expires_at > now();
+  SELECT array_agg(listed.name), coalesce(sum(listed.slots), 0) INTO workers, slots
+  -- The order lets the primary key read the table, because sequential scans are switched off.
+  FROM (SELECT listed.* FROM worker listed ORDER BY listed.name) listed
+  WHERE listed.kinds && names AND listed.expires_at > now();
+
+  -- The jobs of all kinds take slots. The order is that of the index of the leases.
   RETURN 0.9 * slots > (
-    SELECT count(*) FROM (
-      SELECT FROM live j, {hint.in_index_order}
-      WHERE j.state = {state.claimed} AND j.claimed_by = ANY (workers) ORDER BY j.claim_expires_at LIMIT slots) j);
+    SELECT count(*)
+    FROM (
+      SELECT
+      FROM live run, {hint.in_index_order}
+      WHERE run.state = {state.claimed} AND run.claimed_by = ANY (workers)
+      ORDER BY run.claim_expires_at
+      LIMIT slots) run);
 END
 $venturi_has_free_slots$;
 
--- The lanes of a kind that have due jobs, and since when the first one is due. Jobs without a lane have an empty one.
--- It reads `most` lanes, and as many jobs that no worker has made ready yet.
-CREATE OR REPLACE FUNCTION {schema}.due_lanes(of_kind text, most int) RETURNS TABLE (lane text, since timestamptz)
+-- The lanes of a kind that have due jobs, and since when their first job has been due. The empty
+-- lane stands for the jobs without a lane.
+--   most  it reads so many lanes, so many jobs without a lane for each priority, and so many jobs
+--         that no worker has made ready yet
+CREATE OR REPLACE FUNCTION {schema}.due_lanes(of_kind text, most int)
+RETURNS TABLE (lane text, since timestamptz)
 LANGUAGE sql STABLE
 AS $venturi_due_lanes$
-  SELECT d.lane COLLATE "default", min(d.since) FROM (
-    SELECT '' COLLATE "C", j.visible_at FROM unnest('{0,1,2}'::smallint[]) p (priority) CROSS JOIN LATERAL (
-      SELECT j.visible_at FROM live j WHERE j.state = {state.ready} AND j.kind = of_kind AND j.priority = p.priority
-      ORDER BY j.created_at LIMIT most) j
-    UNION ALL
-    SELECT l.lane COLLATE "C", j.visible_at
-    FROM (SELECT l.lane FROM lanes_with_ready_jobs(of_kind) l LIMIT most) l, unnest('{0,1,2}'::smallint[]) p (priority)
+  SELECT due.lane COLLATE "default", min(due.since)
+  FROM (
+    -- Ready jobs without a lane.
+    SELECT '' COLLATE "C", job.visible_at
+    FROM unnest('{0,1,2}'::smallint[]) level (priority)
     CROSS JOIN LATERAL (
-      SELECT j.visible_at FROM live j WHERE j.state = {state.ready_in_lane} AND j.kind = of_kind AND j.priority = p.priority AND j.lane = l.lane
-      ORDER BY j.created_at LIMIT 1) j
+      SELECT job.visible_at
+      FROM live job
+      WHERE job.state = {state.ready} AND job.kind = of_kind AND job.priority = level.priority
+      ORDER BY job.created_at
+      LIMIT most) job
     UNION ALL
-    (SELECT coalesce(j.lane, ''), j.visible_at FROM live j
-     WHERE j.state = {state.scheduled} AND j.kind = of_kind AND j.visible_at <= now() ORDER BY j.visible_at LIMIT most)) d (lane, since)
-  GROUP BY d.lane
+    -- The first ready job of each lane and priority.
+    SELECT waiting.lane COLLATE "C", job.visible_at
+    FROM (SELECT waiting.lane FROM lanes_with_ready_jobs(of_kind) waiting LIMIT most) waiting,
+      unnest('{0,1,2}'::smallint[]) level (priority)
+    CROSS JOIN LATERAL (
+      SELECT job.visible_at
+      FROM live job
+      WHERE job.state = {state.ready_in_lane}
+        AND job.kind = of_kind AND job.priority = level.priority AND job.lane = waiting.lane
+      ORDER BY job.created_at
+      LIMIT 1) job
+    UNION ALL
+    -- Jobs that are due, but that no worker has made ready yet.
+    (SELECT coalesce(job.lane, ''), job.visible_at
+     FROM live job
+     WHERE job.state = {state.scheduled} AND job.kind = of_kind AND job.visible_at <= now()
+     ORDER BY job.visible_at
+     LIMIT most)) due (lane, since)
+  GROUP BY due.lane
 $venturi_due_lanes$;
 
--- Since when the longest waiting job of a kind has been due, among those that only need a worker. NULL means that there is none.
--- `oldest` is that time among all its ready jobs.
-CREATE OR REPLACE FUNCTION {schema}.needs_worker_since(of_kind text, oldest timestamptz) RETURNS timestamptz
+-- Since when the longest waiting job of a kind has been due, among the jobs that need only a
+-- worker. NULL: there is no such job.
+--   oldest  that time among all ready jobs of the kind
+CREATE OR REPLACE FUNCTION {schema}.needs_worker_since(of_kind text, oldest timestamptz)
+RETURNS timestamptz
 LANGUAGE plpgsql STABLE STRICT
 SET search_path = pg_catalog, {schema}, pg_temp
 SET plan_cache_mode = force_generic_plan
@@ -53,27 +89,48 @@ SET enable_sort = off
 SET jit = off
 AS $venturi_needs_worker_since$
 DECLARE
+  -- This bounds the cost. The jobs of further lanes are not seen.
   most_lanes CONSTANT int := 200;
   at         CONSTANT timestamptz := clock_timestamp();
   names      CONSTANT text[] := names_of(of_kind);
   rule       limits;
-  is_served  boolean;
+  has_slots  boolean;
   due        record;
 BEGIN
-  IF EXISTS (SELECT FROM kind_state s WHERE s.kind = of_kind AND (s.paused_at IS NOT NULL OR s.cools_until > at)) THEN
+  IF EXISTS (
+    SELECT FROM kind_state state
+    WHERE state.kind = of_kind AND (state.paused_at IS NOT NULL OR state.cools_until > at))
+  THEN
     RETURN NULL;
-  ELSIF NOT EXISTS (SELECT FROM limits l WHERE l.kind = ANY (names)) AND NOT EXISTS (SELECT FROM cooling_lanes(names || ''::text, at)) THEN
+  ELSIF NOT EXISTS (SELECT FROM limits own WHERE own.kind = ANY (names))
+    -- Shared lanes have the empty kind.
+    AND NOT EXISTS (SELECT FROM cooling_lanes(names || ''::text, at))
+  THEN
+    -- Nothing but a lack of workers can hold back a job.
     RETURN oldest;
   END IF;
-  SELECT * INTO rule FROM limits_of(names, '');
-  is_served := has_free_slots(names);
+
+  -- A limit on the whole kind is to blame if the workers have free slots, or if it is used up.
+  SELECT * INTO rule FROM limits_of(names, of_lane => '');
+  has_slots := has_free_slots(names);
   IF coalesce(rule.in_all, rule.kind_starts) IS NOT NULL
-     AND (is_served OR (SELECT least(r.places, r.starts) <= 0 FROM room_under_names(names, rule, at, at) r)) THEN
+    AND (
+      has_slots
+      OR (SELECT least(capacity.places, capacity.starts) <= 0
+          FROM room_under_names(names, rule, since => at, at => at) capacity))
+  THEN
     RETURN NULL;
   END IF;
-  FOR due IN SELECT d.lane, d.since FROM due_lanes(of_kind, most_lanes) d ORDER BY d.since LOOP
+
+  -- The same for each lane, the longest wait first. The first lane that is not to blame decides.
+  FOR due IN
+    SELECT waiting.lane, waiting.since
+    FROM due_lanes(of_kind, most_lanes) waiting
+    ORDER BY waiting.since
+  LOOP
     CONTINUE WHEN due.lane > '' AND (
-      is_served AND (SELECT num_nonnulls(r.most, r.rate) > 0 FROM rules_of_lane(names, due.lane) r)
+      has_slots
+        AND (SELECT num_nonnulls(own.most, own.rate) > 0 FROM rules_of_lane(names, due.lane) own)
       OR (room_in_lane(names, due.lane, at)).reason IS NOT NULL);
     RETURN due.since;
   END LOOP;
