@@ -1,129 +1,250 @@
--- Which jobs a claim takes. Priority and age decide how many each kind gets. Within a kind and priority, lanes take turns: each gives
--- its oldest job, and a second one only if slots are left. Jobs without a lane are a lane of their own.
+-- Which jobs a claim through lanes takes, once it knows the capacity of its lanes.
+--
+-- Two orders have to be merged. Between queues (the jobs of one kind and priority), priority and
+-- age decide. Within a queue, the lanes are served round-robin: each gives its oldest job, and a
+-- second one only if slots are left. The jobs without a lane count as one more lane.
+--
+-- Lane A has 1,000 old jobs, B has two newer ones and C has one. A claim for 5 jobs takes A1, B1,
+-- C1, A2, B2. By age alone it would take A1 to A5, and B and C would wait for all of A.
+--
+-- A visit is a lane at one priority that the claim has checked (visits.sql). An offer is a job that
+-- the claim has locked, and may take. offer_jobs locks more jobs than are needed, and sorts them.
+-- accept_offers goes through them, and takes each one that all limits allow.
 
--- The priority of a job of this age, for one claim. Those that it favours come before all others.
-CREATE OR REPLACE FUNCTION {schema}.urgency(favour {schema}.claim_favour, priority smallint, age timestamptz) RETURNS int
+-- The priority by which one claim sorts a job that was created at `age`. Lower comes first.
+-- A job with a priority boost (`favour`) gets -2 or -1, so it comes before the priorities 0 to 2.
+CREATE OR REPLACE FUNCTION {schema}.urgency(
+  favour {schema}.claim_favour, priority smallint, age timestamptz) RETURNS int
 LANGUAGE sql IMMUTABLE
 AS $venturi_urgency$
-  SELECT CASE WHEN favour.floor BETWEEN 1 AND priority AND age < favour.passed_at THEN priority - 3 ELSE priority END
+  SELECT CASE
+    WHEN favour.floor BETWEEN 1 AND priority AND age < favour.passed_at THEN priority - 3
+    ELSE priority
+  END
 $venturi_urgency$;
 
--- Locks the jobs that the visited lanes can give, and returns them in the order in which they should start.
---   quotas   for each queue, how many jobs to offer. Some lanes may have few jobs, so the others offer more than their share
---   crowded  as in open_queues. No lane of such a queue gets a second turn. One that comes after its unseen lanes starts only
---            if none before them can, because these may all be blocked
---   missed   the visits that had room, and offered no job
+-- Locks the jobs that the visited lanes can give, and returns them in the order in which they
+-- should start.
+--   quotas   for each queue, how many jobs it should offer
+--   crowded  for each queue that may have more due lanes than the claim has locked: at its index,
+--            the age of the queue, and at the negated index, the due time of the last locked turn
+--   missed   the indexes of the visits that had capacity, and offered no job
+--
+-- In a crowded queue, no lane offers a second job, because other lanes still wait for their first.
+-- A lane that was locked for a change may have its turn behind those unvisited lanes. It starts a
+-- job only if no visited lane before them can, because the unvisited ones may all be blocked, too.
 CREATE OR REPLACE FUNCTION {schema}.offer_jobs(
-  claim {schema}.claim_request, favour {schema}.claim_favour, visits {schema}.lane_visit[], quotas int[], crowded timestamptz[],
-  at timestamptz, OUT offers {schema}.claim_offer[], OUT missed int[])
+  claim {schema}.claim_request, favour {schema}.claim_favour, visits {schema}.lane_visit[],
+  quotas int[], crowded timestamptz[], at timestamptz,
+  OUT offers {schema}.claim_offer[], OUT missed int[])
 LANGUAGE plpgsql VOLATILE
 AS $venturi_offer_jobs$
 BEGIN
-  SELECT array_agg(o.offer ORDER BY urgency(favour, o.priority, o.age), o.age, o.behind DESC) FILTER (WHERE o.is_job),
-    array_agg(o.visit) FILTER (WHERE NOT o.is_job)
+  SELECT
+    array_agg(ranked.offer
+      ORDER BY urgency(favour, ranked.priority, ranked.age), ranked.age, ranked.behind DESC)
+      FILTER (WHERE ranked.is_job),
+    array_agg(ranked.visit) FILTER (WHERE NOT ranked.is_job)
   INTO offers, missed
   FROM (
-    -- A job counts as old as the oldest one behind it, so each queue keeps the order of its turns.
-    SELECT v.priority, v.visit, j.id IS NOT NULL AS is_job, min(least(j.created_at, v.unseen)) OVER rest AS age, count(j.id) OVER rest AS behind,
-      (j.id, j.created_at, v.scope, v.visit, v.place, v.places, v.starts, j.ctid, j.losses >= {losses.of_suspect}, (j.start_by < at) IS TRUE,
-       j.round = v.depth, 1 IN (count(j.id) OVER rest, count(j.id) FILTER (WHERE v.due <= crowded[-v.place]) OVER rest))::claim_offer AS offer
+    -- A row for each locked job, and one for each visit that has none.
+    SELECT source.priority, source.visit, job.id IS NOT NULL AS is_job,
+      -- A job counts as old as the oldest one behind it in its queue. So the sort by age merges the
+      -- queues, and keeps the round-robin order within each. `behind` breaks the ties.
+      min(least(job.created_at, source.unvisited_age)) OVER rest AS age,
+      count(job.id) OVER rest AS behind,
+      (
+        job.id, job.created_at, source.scope, source.visit, source.place, source.places,
+        source.starts, job.ctid,
+        job.losses >= {losses.of_suspect},  -- is_suspect
+        (job.start_by < at) IS TRUE,        -- is_late
+        job.round = source.depth,           -- is_cut: the lane has given all that it was asked for
+        -- is_last: the last offer of its queue, or the last one before the unvisited lanes
+        1 IN (
+          count(job.id) OVER rest,
+          count(job.id) FILTER (WHERE source.due <= crowded[-source.place]) OVER rest)
+      )::claim_offer AS offer
     FROM (
-      SELECT v.*, v.ordinality::int AS visit, coalesce(v.names[1], v.kind) AS name,
-        CASE WHEN crowded[v.place] < min(v.since) OVER queue THEN crowded[v.place] END AS unseen,
-        CASE WHEN crowded[v.place] IS NOT NULL THEN 1 ELSE
-        greatest(least(quotas[v.place] - count(*) OVER queue + 1, 2 * quotas[v.place] / count(*) OVER queue), 1) END AS depth
-      FROM unnest(visits) WITH ORDINALITY v
-      WHERE least(v.places, v.starts) > 0 AND quotas[v.place] > 0 AND v.since IS NOT NULL
-      WINDOW queue AS (PARTITION BY v.place)) v
+      -- The visits that have jobs and capacity.
+      SELECT visited.*, visited.ordinality::int AS visit,
+        -- All names of a renamed kind have one round.
+        coalesce(visited.names[1], visited.kind) AS name,
+        -- If no visited lane is as old as its queue, the oldest job is in an unvisited lane.
+        CASE
+          WHEN crowded[visited.place] < min(visited.since) OVER queue THEN crowded[visited.place]
+        END AS unvisited_age,
+        -- How many jobs to ask of the lane. Other lanes may have few, so it is asked for twice its
+        -- even share, but not for more than is left if each other lane gives one. With a quota of
+        -- 12, that is 8 jobs from each of 3 lanes, and 1 from each of 12 lanes.
+        CASE
+          WHEN crowded[visited.place] IS NOT NULL THEN 1
+          ELSE greatest(
+            least(
+              quotas[visited.place] - count(*) OVER queue + 1,
+              2 * quotas[visited.place] / count(*) OVER queue),
+            1)
+        END AS depth
+      FROM unnest(visits) WITH ORDINALITY visited
+      WHERE least(visited.places, visited.starts) > 0
+        AND quotas[visited.place] > 0
+        AND visited.since IS NOT NULL
+      WINDOW queue AS (PARTITION BY visited.place)) source
     LEFT JOIN LATERAL (
-      SELECT j.*, row_number() OVER (ROWS CURRENT ROW) AS round FROM (
-        SELECT * FROM (
-          SELECT j.ctid, j.id, j.created_at, j.losses, j.start_by FROM live j
-          WHERE v.lane > '' AND j.state = {state.ready_in_lane} AND j.kind = v.kind AND j.priority = v.priority AND j.lane = v.lane
-            AND j.created_at BETWEEN v.since AND coalesce(v.first_at, 'infinity') AND j.id = coalesce(v.first_id, j.id)
-            AND j.id <> ALL (claim.skip) AND (claim.suspect OR j.losses < {losses.of_suspect})
-            AND (j.xmax = 0 OR NOT may_be_held(j.id, j.dedup_key) OR lock_or_want(j.id))
-          ORDER BY j.created_at, j.id LIMIT v.depth FOR NO KEY UPDATE SKIP LOCKED) in_lane
+      -- The nth job of a lane belongs to the nth round.
+      SELECT locked.*, row_number() OVER (ROWS CURRENT ROW) AS round
+      FROM (
+        -- Only one of the two branches reads anything, because the lane is either empty or not.
+        SELECT *
+        FROM (
+          SELECT ready.ctid, ready.id, ready.created_at, ready.losses, ready.start_by
+          FROM live ready
+          WHERE source.lane > ''
+            AND ready.state = {state.ready_in_lane}
+            AND ready.kind = source.kind
+            AND ready.priority = source.priority
+            AND ready.lane = source.lane
+            -- In an ordered lane, `first_at` and `first_id` allow only the job that is next.
+            AND ready.created_at BETWEEN source.since AND coalesce(source.first_at, 'infinity')
+            AND ready.id = coalesce(source.first_id, ready.id)
+            AND ready.id <> ALL (claim.skip)
+            AND (claim.suspect OR ready.losses < {losses.of_suspect})
+            -- If an enqueue holds the job, note that a claim wants it (enqueue/wanted.sql).
+            AND (ready.xmax = 0
+              OR NOT may_be_held(ready.id, ready.dedup_key)
+              OR lock_or_want(ready.id))
+          ORDER BY ready.created_at, ready.id
+          LIMIT source.depth
+          FOR NO KEY UPDATE SKIP LOCKED) in_lane
         UNION ALL
-        SELECT * FROM (
-          SELECT j.ctid, j.id, j.created_at, j.losses, j.start_by FROM live j
-          WHERE v.lane = '' AND j.state = {state.ready} AND j.kind = v.kind AND j.priority = v.priority AND j.created_at >= v.since
-            AND coalesce(j.lane, '') = '' AND j.id <> ALL (claim.skip) AND (claim.suspect OR j.losses < {losses.of_suspect})
-            AND (j.xmax = 0 OR NOT may_be_held(j.id, j.dedup_key) OR lock_or_want(j.id))
-          ORDER BY j.created_at, j.id LIMIT v.depth FOR NO KEY UPDATE SKIP LOCKED) in_none
-        LIMIT least(v.depth, v.places, v.starts::bigint + claim.spare)) j) j ON true
-    WINDOW rest AS (PARTITION BY v.name, v.priority ORDER BY j.round DESC, v.due DESC, j.id DESC ROWS UNBOUNDED PRECEDING)) o;
+        SELECT *
+        FROM (
+          SELECT ready.ctid, ready.id, ready.created_at, ready.losses, ready.start_by
+          FROM live ready
+          WHERE source.lane = ''
+            AND ready.state = {state.ready}
+            AND ready.kind = source.kind
+            AND ready.priority = source.priority
+            AND ready.created_at >= source.since
+            AND coalesce(ready.lane, '') = ''
+            AND ready.id <> ALL (claim.skip)
+            AND (claim.suspect OR ready.losses < {losses.of_suspect})
+            AND (ready.xmax = 0
+              OR NOT may_be_held(ready.id, ready.dedup_key)
+              OR lock_or_want(ready.id))
+          ORDER BY ready.created_at, ready.id
+          LIMIT source.depth
+          FOR NO KEY UPDATE SKIP LOCKED) in_none
+        -- A job past its `start_by` uses no start of a rate, so `spare` lets a claim lock more.
+        LIMIT least(source.depth, source.places, source.starts::bigint + claim.spare)) locked
+    ) job ON true
+    -- The round-robin order backwards, so the frame has this job and all that are behind it.
+    WINDOW rest AS (
+      PARTITION BY source.name, source.priority
+      ORDER BY job.round DESC, source.due DESC, job.id DESC
+      ROWS UNBOUNDED PRECEDING)) ranked;
 END
 $venturi_offer_jobs$;
 
--- Takes offers in their order, as far as the worker, their kinds and their lanes have room. The last one that is taken comes first.
--- It stops where a queue has run out of offers but not of jobs, because less urgent ones would overtake those.
+-- Takes offers in their order, as far as the worker, their kinds and their lanes have capacity.
+--   holds_kind  the claim has locked a kind already, so it may not wait for another
+--   kinds       the capacity of each kind, from hold_kind. Those that are missing are added
+--   taken       the accepted offers, the last one first
 CREATE OR REPLACE FUNCTION {schema}.accept_offers(
-  claim {schema}.claim_request, offers {schema}.claim_offer[], holds_kind boolean, INOUT kinds {schema}.held_kind[],
-  OUT taken {schema}.claim_offer[])
+  claim {schema}.claim_request, offers {schema}.claim_offer[], holds_kind boolean,
+  INOUT kinds {schema}.held_kind[], OUT taken {schema}.claim_offer[])
 LANGUAGE plpgsql VOLATILE
 AS $venturi_accept_offers$
 DECLARE
-  offer   claim_offer;
-  kind    held_kind;
-  nth     int;
-  own     int;
-  room    int[]    := claim.room;
-  suspect boolean  := claim.suspect;
-  cut     boolean[];
-  -- The scopes of lanes and the keys of kinds, once for each job.
-  runs    bigint[] := '{}';
-  starts  bigint[] := '{}';
+  offer      claim_offer;
+  kind       held_kind;
+  -- The index of the offer's kind in `kinds`, and in `capacities`.
+  nth        int;
+  own        int;
+  -- How many more jobs of each kind the worker may take.
+  capacities int[]    := claim.room;
+  -- The worker may still take a suspected poison job. A claim takes one at most.
+  suspect    boolean  := claim.suspect;
+  -- For each queue: a job was taken from a lane that may have more than it has offered.
+  cut        boolean[];
+  -- Each taken job adds the lock keys of its lane (`scope`) and of its kind, for `fits` to count:
+  -- in `runs` for the concurrency limits, and in `starts` for the rates.
+  runs       bigint[] := '{}';
+  starts     bigint[] := '{}';
 BEGIN
   FOREACH offer IN ARRAY offers LOOP
+    -- Each kind has three queues, so `(place + 2) / 3` is the index of the kind.
     IF nth IS DISTINCT FROM (offer.place + 2) / 3 THEN
       nth  := (offer.place + 2) / 3;
       own  := place_of_room(claim.room, nth);
       kind := kinds[nth];
+      -- open_queues has not counted this kind, as when the lane was locked only for a change.
       IF kind.names IS NULL THEN
-        kind       := hold_kind(names_of(claim.kinds[nth]), true, offer.created_at, NOT holds_kind);
+        kind := hold_kind(
+          names_of(claim.kinds[nth]),
+          limited => true, since => offer.created_at, waits => NOT holds_kind);
         kinds[nth] := kind;
         holds_kind := holds_kind OR kind.key IS NOT NULL;
       END IF;
     END IF;
-    IF room[own] > 0 AND (suspect OR NOT offer.is_suspect) AND fits(offer.places, runs, offer.scope) AND fits(kind.places, runs, kind.key)
-        AND (offer.is_late OR fits(offer.starts, starts, offer.scope) AND fits(kind.starts, starts, kind.key)) THEN
+
+    IF capacities[own] > 0
+      AND (suspect OR NOT offer.is_suspect)
+      AND fits(offer.places, runs, offer.scope)
+      AND fits(kind.places, runs, kind.key)
+      -- A late job is only claimed to be cancelled, so no rate applies to it.
+      AND (offer.is_late
+        OR fits(offer.starts, starts, offer.scope) AND fits(kind.starts, starts, kind.key))
+    THEN
       taken := array_prepend(offer, taken);
       EXIT WHEN cardinality(taken) = claim.want;
-      room[own] := room[own] - 1;
-      suspect   := suspect AND NOT offer.is_suspect;
-      runs      := runs || ARRAY[offer.scope, kind.key];
+
+      capacities[own] := capacities[own] - 1;
+      suspect         := suspect AND NOT offer.is_suspect;
+      runs            := runs || ARRAY[offer.scope, kind.key];
       IF NOT offer.is_late AND coalesce(offer.starts, kind.starts) IS NOT NULL THEN
         starts := starts || ARRAY[offer.scope, kind.key];
       END IF;
       cut[offer.place] := cut[offer.place] OR offer.is_cut;
     END IF;
+
+    -- The queue has run out of offers, but perhaps not of jobs. If its kind could start more, stop
+    -- here and leave the slots to the next claim, because later offers would overtake those jobs.
     IF offer.is_last AND cut[offer.place] THEN
-      EXIT WHEN room[own] > 0 AND fits(kind.places, runs, kind.key) AND fits(kind.starts, starts, kind.key);
+      EXIT WHEN capacities[own] > 0
+        AND fits(kind.places, runs, kind.key)
+        AND fits(kind.starts, starts, kind.key);
     END IF;
   END LOOP;
 END
 $venturi_accept_offers$;
 
--- True if `key` occurs fewer than `room` times in `used`. A room of NULL means no limit.
+-- True if a limit allows one more job: `key` occurs fewer than `room` times in `used`. A `room` of
+-- NULL means no limit. The second test saves the count if the whole array is too short to matter.
 CREATE OR REPLACE FUNCTION {schema}.fits(room int, used bigint[], key bigint) RETURNS boolean
 LANGUAGE sql IMMUTABLE
 AS $venturi_fits$
   SELECT room IS NULL OR room > cardinality(used) OR room > cardinality(array_positions(used, key))
 $venturi_fits$;
 
--- Counts the starts of these jobs for the rates of their lanes and kinds.
+-- Counts the starts of the taken jobs for the rates of their lanes and of their kinds.
 CREATE OR REPLACE FUNCTION {schema}.pay_rates(
-  taken {schema}.claim_offer[], visits {schema}.lane_visit[], kinds {schema}.held_kind[], at timestamptz) RETURNS void
+  taken {schema}.claim_offer[], visits {schema}.lane_visit[], kinds {schema}.held_kind[],
+  at timestamptz) RETURNS void
 LANGUAGE plpgsql VOLATILE
 AS $venturi_pay_rates$
 BEGIN
-  PERFORM count_starts((visits[t.visit]).kind || array_remove(s.names, (visits[t.visit]).kind), s.lane, s.rate, count(*)::int, min(t.created_at), at)
-  FROM unnest(taken) t, LATERAL (
-    SELECT (visits[t.visit]).names, (visits[t.visit]).lane, (visits[t.visit]).rate
-    UNION ALL
-    SELECT (kinds[(t.place + 2) / 3]).names, '', (kinds[(t.place + 2) / 3]).rate) s
-  WHERE NOT t.is_late AND (s.rate).starts IS NOT NULL
-  GROUP BY (visits[t.visit]).kind, s.names, s.lane, s.rate;
+  PERFORM count_starts(
+    -- count_starts stores under the first name, so the job's own name goes first.
+    (visits[offer.visit]).kind || array_remove(rule.names, (visits[offer.visit]).kind),
+    rule.lane, rule.rate, jobs => count(*)::int, since => min(offer.created_at), at => at)
+  FROM unnest(taken) offer,
+    LATERAL (
+      -- The rate of the job's lane,
+      SELECT (visits[offer.visit]).names, (visits[offer.visit]).lane, (visits[offer.visit]).rate
+      UNION ALL
+      -- and that of its whole kind, which has the empty lane. `(place + 2) / 3` is its index.
+      SELECT (kinds[(offer.place + 2) / 3]).names, '', (kinds[(offer.place + 2) / 3]).rate) rule
+  WHERE NOT offer.is_late AND (rule.rate).starts IS NOT NULL
+  GROUP BY (visits[offer.visit]).kind, rule.names, rule.lane, rule.rate;
 END
 $venturi_pay_rates$;

@@ -1,7 +1,17 @@
--- Lanes that have room, but no job that a claim could take. Their jobs are locked, or they are suspects and the worker runs one already.
+-- Lanes that have capacity and ready jobs, of which a claim can take none. That is a miss.
+--
+-- Either other transactions have locked the jobs, or they are suspected poison jobs (lost with
+-- their worker twice in a row), and the worker runs such a job already.
+--
+-- Say that a transaction locks the only job of a lane for 10 seconds. If the lane stayed at the
+-- front of the round-robin, each claim would try it in vain. If it left the round, nothing would
+-- bring it back, because the end of a row lock fires no trigger. So its turn (its entry in the
+-- round-robin) moves into the future, with exponential backoff. The lane is tried again at once,
+-- then within 16, 64 and 256 ms, and from then on every 1,024 ms.
 
--- When to try a lane again whose jobs could not be taken. The end of a row lock is no change, so nothing else would bring it back.
--- The wait grows to a second. The times are rounded, so that one claim tries many lanes.
+-- When to try a lane again after a miss. The time is the next multiple of the wait, so that many
+-- lanes become due together, and one claim tries them all.
+--   misses  how many misses in a row came before this one
 CREATE OR REPLACE FUNCTION {schema}.retry_at(misses int, at timestamptz) RETURNS timestamptz
 LANGUAGE plpgsql STABLE
 AS $venturi_retry_at$
@@ -12,24 +22,39 @@ BEGIN
 END
 $venturi_retry_at$;
 
--- Gives passed lanes their places back, for a claim that may take a suspect. Its cursor then begins there.
--- Otherwise a less urgent suspect would start while these lanes back off, again and again. It recalls several, because some may be locked.
-CREATE OR REPLACE FUNCTION {schema}.recall_passed_lanes(INOUT reached {schema}.claim_cursor, claim {schema}.claim_request)
+-- Ends the backoff of some lanes, for a claim that may take a suspected poison job. They are the
+-- lanes that were missed by a claim which could take no such job. Each gets back its position in
+-- the round, which `passed_at` has kept. Otherwise a less urgent suspected job would start while
+-- these lanes back off, again and again.
+--   reached  the worker's cursor. It is lowered, so that the claim reads these turns
+CREATE OR REPLACE FUNCTION {schema}.recall_passed_lanes(
+  INOUT reached {schema}.claim_cursor, claim {schema}.claim_request)
 LANGUAGE plpgsql VOLATILE
 AS $venturi_recall_passed_lanes$
 DECLARE
   passed record;
 BEGIN
   FOR passed IN
-    SELECT 3 * k.nth::int - 2 + t.priority AS place, t.* FROM unnest(claim.kinds) WITH ORDINALITY k (kind, nth), LATERAL (
-      SELECT t.ctid AS tid, t.kind, t.lane, t.priority, t.passed_at FROM turn t
-      WHERE t.kind = k.kind AND t.priority >= claim.floor AND t.passed_at IS NOT NULL ORDER BY t.priority, t.passed_at LIMIT 4) t
-    WHERE claim.room[k.nth] <> 0
+    -- The queues of the nth kind have the indexes 3n - 2 to 3n, by priority.
+    SELECT 3 * asked.nth::int - 2 + waiting.priority AS queue_index, waiting.*
+    FROM unnest(claim.kinds) WITH ORDINALITY asked (kind, nth),
+      LATERAL (
+        SELECT own.ctid AS tid, own.kind, own.lane, own.priority, own.passed_at
+        FROM turn own
+        WHERE own.kind = asked.kind AND own.priority >= claim.floor AND own.passed_at IS NOT NULL
+        ORDER BY own.priority, own.passed_at
+        -- The claim takes only one such job, but some of these lanes or jobs may be locked.
+        LIMIT 4) waiting
+    -- A negative value is no capacity, but refers to that of another name. See place_of_room.
+    WHERE claim.room[asked.nth] <> 0
   LOOP
     CONTINUE WHEN NOT lock_lane(passed.kind, names_of(passed.kind), passed.lane);
-    UPDATE turn t SET due = t.passed_at, passed_at = NULL WHERE t.ctid = passed.tid;
-    IF reached.turns[passed.place] >= date_part('epoch', passed.passed_at) THEN
-      reached.turns[passed.place] := date_part('epoch', passed.passed_at);
+
+    UPDATE turn own
+    SET due = own.passed_at, passed_at = NULL
+    WHERE own.ctid = passed.tid;
+    IF reached.turns[passed.queue_index] >= date_part('epoch', passed.passed_at) THEN
+      reached.turns[passed.queue_index] := date_part('epoch', passed.passed_at);
     END IF;
   END LOOP;
 END
