@@ -1,123 +1,161 @@
--- A claim for kinds with and without lanes. Its cost depends on the jobs that it takes and on the changes since the last one.
+-- A claim through lanes: the search for jobs when some of a worker's kinds have lanes or limits.
+--
+-- A plain claim takes the oldest jobs. If customer A imports 100,000 jobs and customer B then adds
+-- one, B waits for the whole import. And if A may run only 2 jobs at once, each claim has to step
+-- over the rest of A's jobs. So this claim serves the lanes (here the customers) round-robin, and
+-- does not read a blocked lane until something changes in it. Its cost depends on the jobs that it
+-- takes and on the changes since the last claim. It also takes the jobs that have no lane.
+--
+--   queue   the jobs of one kind and priority
+--   change  a row of `lane_change`: a note that a lane may have a new job or more capacity
+--   turn    a row of `turn`: the entry of a lane in the round-robin of a queue
+--   visit   a turn that this claim checks, with the capacity of its lane
+--   offer   a job that this claim has locked, and may take
+--   cursor  where the worker's next claim can begin to read the indexes
+--
+-- Workers call claim_by_turns. The steps of a claim, most of them in choose_by_turns:
+--
+--   1. Read the head of each queue.                         queues.sql, cursor.sql
+--   2. Lock the lanes that have changes.                    take_changes.sql
+--   3. If only one queue has work, try a fast path.         backlog.sql, short_round.sql
+--   4. Rank the queues, and lock the lanes at their front.  old_lanes.sql, queues.sql
+--   5. Count the capacity of the locked lanes.              visits.sql
+--   6. Lock jobs, and choose among them.                    choice.sql
+--   7. Move the served lanes to the end of the round.       turns.sql
+--   8. If slots stay free, say when to claim again.         look_ahead.sql
+--
+-- Arrays with an element for each queue are indexed by the queue's `place`. The nth kind of the
+-- claim has the indexes 3n - 2, 3n - 1 and 3n, for the priorities 0 (high), 1 and 2 (low). So
+-- `(place + 2) / 3` is n, and `(place - 1) % 3` is the priority: 5 is the second kind, priority 1.
+-- migrations/schema/types.sql describes the fields of all composite values.
 
--- Where the next claim can begin to read. The indexes begin with deleted rows, for as long as an old snapshot may need them.
--- No change can hide behind the cursor, because `before` has the transactions that the survey may have missed. A turn or a job
--- can. So the worker makes a claim without the cursor from time to time.
-CREATE OR REPLACE FUNCTION {schema}.advance_cursor(
-  INOUT reached {schema}.claim_cursor, places int, queues {schema}.claim_queue[], before txid_snapshot, at timestamptz)
+-- Claims jobs for a worker. The first row reports on the claim: it has what choose_by_turns
+-- returns, and the number of jobs as `run_count`. Each further row is a job.
+--   leases        seconds, one for each kind
+--   start         `reached` of the worker's last claim: its cursor, and perhaps two slashes and
+--                 the backlog that the fast path is serving
+--   bounded       true: begin to read at that cursor
+--   vacated_*     the kinds and lanes of the jobs that this statement has ended without a change
+--   survey_lasts  for how many seconds after a read of all queues the fast path may go on
+--   favour        the less urgent jobs that get a priority boost in this claim
+--   is_ahead      the jobs are fetched ahead of free slots, as fetch_ahead.sql says
+-- The function marks the jobs as claimed itself, because the snapshot of the calling statement may
+-- be too old to see one of them.
+CREATE OR REPLACE FUNCTION {schema}.claim_by_turns(
+  worker text, leases double precision[], claim {schema}.claim_request, start text, bounded boolean,
+  vacated_kinds text[], vacated_lanes text[], survey_lasts double precision,
+  favour {schema}.claim_favour, is_ahead boolean)
+RETURNS SETOF {schema}.claim_row
 LANGUAGE plpgsql VOLATILE
-AS $venturi_advance_cursor$
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_claim_by_turns$
+#variable_conflict use_variable
 DECLARE
-  open    CONSTANT bigint[] := ARRAY(SELECT txid_snapshot_xip(before) LIMIT 4);
-  horizon CONSTANT bigint := least(open[4], txid_snapshot_xmax(before), txid_current_if_assigned());
-  -- Most transactions commit within this time.
-  recent  CONSTANT double precision := date_part('epoch', at) - 0.05;
-  changes bigint[]           := array_fill(horizon, ARRAY[places]);
-  turns   double precision[] := array_fill(recent, ARRAY[places]);
-  jobs    double precision[] := turns;
-  queue   claim_queue;
+  backlog CONSTANT lane_backlog := nullif(split_part(start, '/', 3), '')::lane_backlog;
+  vacated CONSTANT held_lane[] := CASE
+    WHEN vacated_lanes IS NULL THEN '{}'
+    ELSE take_vacated_beside(backlog, vacated_kinds, vacated_lanes)
+  END;
+  known   claim_cursor;
+  choice  record;
+  report  claim_row;
+  tids    tid[];
+  at      timestamptz := clock_timestamp();
 BEGIN
-  FOREACH queue IN ARRAY queues LOOP
-    changes[queue.place] := least(horizon, queue.first_change);
-    turns[queue.place]   := least(recent, date_part('epoch', queue.first_turn));
-    jobs[queue.place]    := least(recent, date_part('epoch', queue.first_job));
-  END LOOP;
-  reached := (changes, open[:3], turns, jobs, reached.laneless, reached.old_ages, reached.old_turns, reached.unpaid);
-END
-$venturi_advance_cursor$;
+  -- The fast path goes on with the backlog of the last claim. If it can't, `tids` stays NULL.
+  IF bounded AND may_go_on(claim, backlog, survey_lasts, at) THEN
+    choice := serve_round(claim, backlog, vacated, jobs => claim.want, at => at);
+    tids   := choice.tids;
+  END IF;
 
--- Locks the lanes that have changed, in all queues. Each queue gets a few, so the locks and the time stay limited.
---   quotas   returned as given. A claim that waits for the upgrade from version 31 goes on with its old body, which reads them
-CREATE OR REPLACE FUNCTION {schema}.take_all_changes(
-  queues {schema}.claim_queue[], INOUT quotas int[], INOUT lanes {schema}.held_lane[], OUT has_taken boolean, OUT wakes text[])
-LANGUAGE plpgsql VOLATILE
-AS $venturi_take_all_changes$
-DECLARE
-  queue   claim_queue;
-  changes record;
-  most    int;
-BEGIN
-  has_taken := false;
-  FOREACH queue IN ARRAY queues LOOP
-    CONTINUE WHEN queue.first_change IS NULL;
-    -- The second pass takes what a sweep has stored.
-    FOR pass IN 1 .. 2 LOOP
-      most      := greatest(100 - cardinality(lanes) / 3, 2);
-      changes   := take_changes(queue, most);
-      lanes     := lanes || changes.lanes;
-      has_taken := has_taken OR coalesce(changes.lanes, changes.sweeps) IS NOT NULL;
-      EXIT WHEN changes.sweeps IS NULL;
-      PERFORM sweep_lanes(unnest(changes.sweeps), greatest(most / cardinality(changes.sweeps), 1));
-    END LOOP;
-    IF queue.kind = '' THEN
-      -- Any kind may wait in a shared lane that this claim did not get.
-      wakes := ARRAY(SELECT '*' FROM changes_behind('', queue.priority, queue.first_change, NULL) LIMIT 1);
+  IF tids IS NOT NULL THEN
+    report.more    := cardinality(tids) < claim.want;
+    report.busy    := false;
+    report.limited := backlog.limited;
+    report.served  := true;
+    report.reached := split_part(start, '/', 1) || '//' || choice.backlog::text;
+  ELSE
+    known := split_part(start, '/', 1)::claim_cursor;
+    -- After a move or a failover, the cursor may have the higher transaction IDs of another server.
+    IF NOT bounded OR txid_snapshot_xmax(txid_current_snapshot()) < ANY (known.changes) THEN
+      known := (
+        NULL, NULL, NULL, NULL,  -- no bounds for the scans: changes, open, turns, jobs
+        known.laneless, known.old_ages, known.old_turns, known.unpaid);
     END IF;
-  END LOOP;
-  IF lanes <> '{}' THEN
-    lanes := changes_that_matter(lanes);
+    choice         := choose_by_turns(claim, favour, vacated, reached => known);
+    tids           := choice.tids;
+    at             := choice.at;
+    report.more    := choice.more;
+    report.busy    := choice.busy;
+    report.free_in := choice.free_in;
+    report.limited := choice.limited;
+    report.served  := choice.served;
+    report.wakes   := choice.wakes;
+    report.took    := choice.took;
+    report.reached := choice.reached::text || coalesce('//' || choice.backlog::text, '');
+  END IF;
+  report.run_count := cardinality(tids);
+  RETURN NEXT report;
+
+  IF tids <> '{}' THEN
+    RETURN QUERY
+    UPDATE live job
+    SET state = {state.claimed}, claimed_by = worker, claimed_at = at,
+      -- A job without a lane gets the empty one, so that `in_all` counts it while it runs.
+      lane = coalesce(job.lane, ''),
+      claim_expires_at = at + make_interval(secs => leases[array_position(claim.kinds, job.kind)]),
+      -- The count stops at the largest integer instead of overflowing.
+      run_count = least(job.run_count, 2147483646) + 1,
+      ahead_run = CASE WHEN is_ahead THEN least(job.run_count, 2147483646) + 1 END
+    WHERE job.ctid = ANY (tids)
+    RETURNING
+      job.id, job.run_count, job.kind, job.priority, job.created_at, job.visible_at, job.claimed_at,
+      (job.start_by < job.claimed_at) IS TRUE,  -- too_late
+      job.start_by, job.failure_count, job.carry, job.trace, job.lane, job.parent,
+      job.losses >= {losses.of_suspect},        -- suspect
+      -- A large payload is in a table of its own.
+      coalesce(job.payload, CASE
+        WHEN is_ahead THEN payload_within_budget(job.id)
+        ELSE (SELECT large.body FROM payload large WHERE large.job_id = job.id)
+      END),
+      -- The columns that only the first row has, from `more` to `reached`.
+      NULL::boolean, NULL::boolean, NULL::double precision, NULL::boolean, NULL::boolean,
+      NULL::text[], NULL::double precision, NULL::text;
   END IF;
 END
-$venturi_take_all_changes$;
+$venturi_claim_by_turns$;
 
--- The work that a short claim has left behind.
---   has_rest   there are changes, or jobs that may start
---   free_at    when a rate allows the next start, or a lane is tried again
-CREATE OR REPLACE FUNCTION {schema}.look_ahead(
-  claim {schema}.claim_request, queues {schema}.claim_queue[], room int[], kinds {schema}.held_kind[], taken {schema}.claim_offer[],
-  at timestamptz, OUT has_rest boolean, OUT free_at timestamptz)
-LANGUAGE plpgsql VOLATILE
-AS $venturi_look_ahead$
-DECLARE
-  queue claim_queue;
-  kind  held_kind;
-  jobs  int;
-  opens timestamptz;
-BEGIN
-  has_rest := false;
-  FOREACH queue IN ARRAY queues LOOP
-    has_rest := has_rest OR queue.first_change IS NOT NULL;
-    -- A job that has come during this claim will be announced. Otherwise a steady stream would never let the searches end.
-    CONTINUE WHEN queue.first_turn IS NULL AND (queue.first_job NOT BETWEEN statement_timestamp() AND clock_timestamp()) IS NOT TRUE;
-    kind := kinds[(queue.place + 2) / 3];
-    jobs := (SELECT count(*) FROM unnest(taken) t
-             WHERE place_of_room(claim.room, (t.place + 2) / 3) = place_of_room(claim.room, (queue.place + 2) / 3));
-    IF least(room[queue.place], kind.places) <= jobs THEN
-      free_at := least(free_at, kind.free_at);
-    ELSE
-      opens    := CASE WHEN kind.starts IS NOT NULL THEN (room_in_rate(kind.names, '', kind.rate, at, at)).free_at END;
-      has_rest := has_rest OR opens IS NULL AND queue.age IS NOT NULL;
-      -- Without an age, the turn was not due at the survey. It may be by now.
-      free_at  := least(free_at, greatest(opens, CASE WHEN queue.age IS NULL OR opens IS NULL AND queue.first_turn > at THEN queue.first_turn END));
-    END IF;
-  END LOOP;
-END
-$venturi_look_ahead$;
-
--- Chooses and locks the jobs that a worker may start now, and moves the turns of their lanes. The caller has to claim them.
---   vacated   the lanes of take_vacated
+-- Chooses and locks the jobs that a worker may start now, and moves the turns of their lanes.
+-- The caller has to mark the jobs as claimed.
+--   vacated  the locked lanes in which this transaction has ended jobs, from take_vacated
+--   reached  the cursor, before and after this claim
 -- Returns
---   at        when the jobs start
---   more      another claim should follow at once
---   busy      other transactions hold what this claim has left
---   free_in   seconds until a claim may find more
---   limited   some of the kinds have limits
---   served    it has met work in kinds with lanes or limits
---   wakes     kinds whose workers should hear of new turns
---   took      seconds of the search, if deleted rows have made it slow
---   backlog   where the next claim can go on, if all work is in the lanes of one queue.
--- Locks: advisory, on the kinds and lanes that it checks, and the rows of the offered jobs, to the end of the transaction.
+--   tids     the rows of the jobs
+--   at       when the jobs start
+--   more     another claim should follow at once
+--   busy     other transactions hold the work that this claim has left
+--   free_in  seconds until a claim may find more
+--   limited  some of the kinds have limits
+--   served   the claim has met work in kinds with lanes or limits
+--   wakes    the kinds whose workers should hear of new turns. '*' stands for all kinds
+--   took     seconds that the read of all queues took. NULL: the next claim needs no cursor
+--   backlog  where the next claim can go on, if all work is in the lanes of one queue
+-- Locks, until the end of the transaction: advisory ones on the kinds and lanes that it checks, and
+-- the rows of the offered jobs.
 CREATE OR REPLACE FUNCTION {schema}.choose_by_turns(
-  claim {schema}.claim_request, favour {schema}.claim_favour, vacated {schema}.held_lane[], INOUT reached {schema}.claim_cursor,
-  OUT tids tid[], OUT at timestamptz, OUT more boolean, OUT busy boolean, OUT free_in double precision, OUT limited boolean,
-  OUT served boolean, OUT wakes text[], OUT took double precision, OUT backlog {schema}.lane_backlog)
+  claim {schema}.claim_request, favour {schema}.claim_favour, vacated {schema}.held_lane[],
+  INOUT reached {schema}.claim_cursor,
+  OUT tids tid[], OUT at timestamptz, OUT more boolean, OUT busy boolean,
+  OUT free_in double precision, OUT limited boolean, OUT served boolean, OUT wakes text[],
+  OUT took double precision, OUT backlog {schema}.lane_backlog)
 LANGUAGE plpgsql VOLATILE
 AS $venturi_choose_by_turns$
 DECLARE
   before  CONSTANT txid_snapshot := txid_current_snapshot();
+  -- A transaction that has written before its claim has stored the results of jobs.
   settles CONSTANT boolean := txid_current_if_assigned() IS NOT NULL;
   began   timestamptz;
-  survey  record;
+  heads   record;
   changed record;
   round   record;
   opened  record;
@@ -126,49 +164,71 @@ DECLARE
   visits  lane_visit[];
   jobs    int;
 BEGIN
+  -- The worker may take a suspected poison job, so the lanes that wait for that come back first.
   IF claim.suspect THEN
     reached := recall_passed_lanes(reached, claim);
   END IF;
-  began  := clock_timestamp();
-  survey := survey_queues(claim, reached, began);
-  took   := date_part('epoch', clock_timestamp() - began);
+
+  -- Step 1: read the head of each queue. If that takes more than 0.2 ms plus 0.05 ms for each kind,
+  -- deleted rows are probably in the way, and the worker gets a cursor. An existing one moves on.
+  began := clock_timestamp();
+  heads := survey_queues(claim, start => reached, at => began);
+  took  := date_part('epoch', clock_timestamp() - began);
   IF reached.changes IS NOT NULL OR took > 0.0002 + 0.00005 * cardinality(claim.kinds) THEN
-    reached := advance_cursor(reached, cardinality(survey.room), survey.queues, before, began);
+    reached := advance_cursor(reached, cardinality(heads.room), heads.queues, before, at => began);
   ELSE
     took := NULL;
   END IF;
-  changed := take_all_changes(survey.queues, survey.room, vacated);
-  limited := survey.limited;
-  wakes   := CASE WHEN settles AND survey.has_kin THEN '{*}' ELSE changed.wakes END;
-  served  := survey.in_lanes;
+
+  -- Step 2: lock the lanes that have changes.
+  changed := take_all_changes(heads.queues, quotas => heads.room, lanes => vacated);
+  limited := heads.limited;
+  -- The ended jobs may have freed capacity for a name of their kind that only other workers have.
+  wakes   := CASE WHEN settles AND heads.has_kin THEN '{*}' ELSE changed.wakes END;
+  served  := heads.in_lanes;
   busy    := false;
   more    := false;
-  -- Even after a full claim, because the next ones may not go through lanes.
-  IF survey.opens_at IS NOT NULL THEN
-    free_in := date_part('epoch', survey.opens_at) - date_part('epoch', began);
+  -- The worker needs this even after a full claim, because its next ones may not go through lanes.
+  IF heads.opens_at IS NOT NULL THEN
+    free_in := date_part('epoch', heads.opens_at) - date_part('epoch', began);
   END IF;
 
-  IF survey.queues = '{}' AND changed.lanes = '{}' THEN
+  IF heads.queues = '{}' AND changed.lanes = '{}' THEN
     tids := '{}';
     at   := began;
     RETURN;
   END IF;
 
-  queue := CASE WHEN changed.lanes = '{}' THEN only_queue(survey.queues) END;
-  IF queue.first_job IS NULL AND survey.room[queue.place] > 0 THEN
+  -- Step 3: the fast paths. They need a single queue with work, and no changed lane to check.
+  -- Otherwise `queue` is NULL, and neither branch is taken.
+  queue := CASE WHEN changed.lanes = '{}' THEN only_queue(heads.queues) END;
+  IF queue.first_job IS NULL AND heads.room[queue.place] > 0 THEN
+    -- All its jobs are in lanes. Each job may need the lock of a lane, hence the maximum.
     at   := clock_timestamp();
-    jobs := least(survey.room[queue.place], 100);
+    jobs := least(heads.room[queue.place], 100);
     tids := serve_short_round(claim, queue, jobs, surveyed_at => began, at => at);
     IF tids IS NULL THEN
-      backlog := (queue.place, limited, date_part('epoch', began), date_part('epoch', queue.first_turn), NULL);
-      round   := serve_round(claim, backlog, '{}', jobs, at);
+      backlog := (
+        queue.place,
+        limited,
+        date_part('epoch', began),             -- surveyed_at
+        date_part('epoch', queue.first_turn),
+        NULL);                                 -- served_at
+      round   := serve_round(claim, backlog, vacated => '{}', jobs => jobs, at => at);
       tids    := round.tids;
-      backlog := CASE WHEN cardinality(tids) = claim.want AND cardinality(survey.queues) = 1 AND queue.first_change IS NULL
-                        AND survey.has_kin IS NOT TRUE THEN round.backlog END;
+      -- The next claims may skip the read of all queues if this one is full and saw nothing else.
+      backlog := CASE
+        WHEN cardinality(tids) = claim.want
+          AND cardinality(heads.queues) = 1
+          AND queue.first_change IS NULL
+          AND heads.has_kin IS NOT TRUE
+        THEN round.backlog
+      END;
     END IF;
-    -- Only a worker that has got this time lets its next claims begin at the cursor.
-    took    := coalesce(took, CASE WHEN backlog.place > 0 THEN 0 END);
-  ELSIF survey.room[queue.place] = claim.want THEN
+    -- A worker lets its next claims begin at the cursor only if it has got a value for `took`.
+    took := coalesce(took, CASE WHEN backlog.place > 0 THEN 0 END);
+  ELSIF heads.room[queue.place] = claim.want THEN
+    -- None of its jobs is in a lane, and the queue may fill all slots.
     tids := serve_laneless(claim, queue);
     at   := clock_timestamp();
   END IF;
@@ -177,44 +237,74 @@ BEGIN
     RETURN;
   END IF;
 
-  IF cardinality(survey.queues) > 1 THEN
-    reached := find_old_lanes(reached, survey.queues, claim.want, began);
+  -- Step 4: rank the queues, and lock the lanes at their front.
+  IF cardinality(heads.queues) > 1 THEN
+    reached := find_old_lanes(reached, heads.queues, claim.want, at => began);
   END IF;
   IF claim.floor > 0 THEN
-    changed.lanes := changed.lanes || take_lanes_with_kept_places(claim, survey.queues, began);
+    changed.lanes := changed.lanes || take_lanes_with_kept_places(claim, heads.queues, at => began);
   END IF;
-  opened  := open_queues(claim, favour, survey.queues, reached, began, survey.room, changed.lanes);
-  visits  := CASE WHEN opened.lanes <> '{}' THEN visit_lanes(opened.lanes, claim.kinds, reached, clock_timestamp()) END || opened.visits;
-  result  := serve_lanes(claim, favour, visits, opened.quotas, opened.crowded, opened.holds_kind, opened.kinds, reached);
+  opened := open_queues(
+    claim, favour, heads.queues, reached,
+    at => began, quotas => heads.room, lanes => changed.lanes);
 
+  -- Step 5: count the capacity of the locked lanes. The visits without a lock follow theirs.
+  visits := CASE
+    WHEN opened.lanes <> '{}'
+    THEN visit_lanes(opened.lanes, claim.kinds, reached, clock_timestamp())
+  END || opened.visits;
+
+  -- Steps 6 and 7: choose the jobs, and move the turns.
+  result := serve_lanes(
+    claim, favour, visits, opened.quotas, opened.crowded, opened.holds_kind, opened.kinds, reached);
   reached := result.reached;
   tids    := result.tids;
   at      := result.at;
   wakes   := wakes || result.wakes;
   served  := served OR result.moved;
+
+  -- Step 8: slots stay free, so find out whether and when another claim is worthwhile.
   IF cardinality(tids) < claim.want THEN
-    IF cardinality(survey.queues) > 1 THEN
-      -- Slots that stay free don't pay for find_old_lanes, except for the first one.
-      reached.unpaid := reached.unpaid + 10 * greatest(least(claim.want, 50) - greatest(cardinality(tids), 1), 0);
+    IF cardinality(heads.queues) > 1 THEN
+      -- find_old_lanes has credited 10 turns for each of up to 50 slots. Take that back for the
+      -- slots that stay free, or a kind that a limit holds back would search in each claim.
+      -- One slot always pays, so that the next search comes at last.
+      reached.unpaid := reached.unpaid
+        + 10 * greatest(least(claim.want, 50) - greatest(cardinality(tids), 1), 0);
     END IF;
+
+    -- For now, `more` says whether this claim has made progress. If so, the heads are outdated.
     more := result.moved OR tids <> '{}' OR changed.has_taken;
     IF more THEN
+      -- The chosen jobs are not marked as claimed yet.
       claim.skip := claim.skip || result.ids;
-      survey     := survey_queues(claim, reached, at);
+      heads      := survey_queues(claim, start => reached, at => at);
     END IF;
-    SELECT a.has_rest AND more, a.has_rest AND NOT more,
-      date_part('epoch', least(a.free_at, survey.opens_at)) - date_part('epoch', clock_timestamp())
+
+    -- If work is left although the claim has made no progress, other transactions hold that work.
+    SELECT ahead.has_rest AND more,
+      ahead.has_rest AND NOT more,
+      date_part('epoch', least(ahead.free_at, heads.opens_at))
+        - date_part('epoch', clock_timestamp())
     INTO more, busy, free_in
-    FROM look_ahead(claim, survey.queues, survey.room, result.kinds, result.taken, at) a;
+    FROM look_ahead(claim, heads.queues, heads.room, result.kinds, result.taken, at) ahead;
   END IF;
 END
 $venturi_choose_by_turns$;
 
--- Takes jobs from the visited lanes, and stores what follows from that: starts, turns and the cursor.
+-- Takes jobs from the visited lanes, and stores what follows from that: the starts under rates, the
+-- next turns, and the cursor.
+--   quotas, crowded, holds_kind, kinds  as open_queues returns them
+-- Returns
+--   taken, ids, tids  the chosen jobs, the last one first
+--   at                when they start
+--   moved, wakes      as store_turns returns them
 CREATE OR REPLACE FUNCTION {schema}.serve_lanes(
-  claim {schema}.claim_request, favour {schema}.claim_favour, visits {schema}.lane_visit[], quotas int[], crowded timestamptz[],
-  holds_kind boolean, INOUT kinds {schema}.held_kind[], INOUT reached {schema}.claim_cursor,
-  OUT taken {schema}.claim_offer[], OUT ids bigint[], OUT tids tid[], OUT at timestamptz, OUT moved boolean, OUT wakes text[])
+  claim {schema}.claim_request, favour {schema}.claim_favour, visits {schema}.lane_visit[],
+  quotas int[], crowded timestamptz[], holds_kind boolean,
+  INOUT kinds {schema}.held_kind[], INOUT reached {schema}.claim_cursor,
+  OUT taken {schema}.claim_offer[], OUT ids bigint[], OUT tids tid[], OUT at timestamptz,
+  OUT moved boolean, OUT wakes text[])
 LANGUAGE plpgsql VOLATILE
 AS $venturi_serve_lanes$
 DECLARE
@@ -233,16 +323,24 @@ BEGIN
   IF visits[1] IS NULL THEN
     RETURN;
   END IF;
+
   offered  := offer_jobs(claim, favour, visits, quotas, crowded, at);
   accepted := accept_offers(claim, coalesce(offered.offers, '{}'), holds_kind, kinds);
   kinds    := accepted.kinds;
   taken    := coalesce(accepted.taken, '{}');
+
+  -- A run list has to have each running job of its kind. list_runs may wait for a lock, so all
+  -- claims call it in the same order of kinds. `(place + 2) / 3` is the index of a queue's kind.
   IF taken <> '{}' THEN
-    PERFORM list_runs(t.kind, array_agg(t.id))
-    FROM (SELECT claim.kinds[(t.place + 2) / 3] COLLATE "C", t.id FROM unnest(taken) t) t (kind, id)
-    GROUP BY t.kind ORDER BY t.kind;
+    PERFORM list_runs(starting.kind, array_agg(starting.id))
+    FROM (
+      SELECT claim.kinds[(offer.place + 2) / 3] COLLATE "C", offer.id
+      FROM unnest(taken) offer) starting (kind, id)
+    GROUP BY starting.kind
+    ORDER BY starting.kind;
   END IF;
-  -- After the last lock, so that starts are counted in the order of their times.
+
+  -- The time is read after the last lock, so that rates count starts in the order of their times.
   at := clock_timestamp();
   FOREACH job IN ARRAY taken LOOP
     ids       := array_append(ids, job.id);
@@ -250,6 +348,7 @@ BEGIN
     scopes    := array_append(scopes, job.scope);
     served    := array_append(served, job.visit);
     has_rates := has_rates OR coalesce(job.starts, (kinds[(job.place + 2) / 3]).starts) IS NOT NULL;
+    -- The jobs without a lane have no row in `turn`. The cursor has their position in the round.
     IF job.scope IS NULL AND (visits[job.visit]).lane = '' THEN
       reached.laneless[job.place] := date_part('epoch', at);
     END IF;
@@ -257,108 +356,55 @@ BEGIN
   IF has_rates THEN
     PERFORM pay_rates(taken, visits, kinds, at);
   END IF;
-  -- The visits with locks come first.
+
+  -- Only the turns of locked lanes move. Their visits come first, so the first visit tells.
   IF (visits[1]).scope IS NOT NULL THEN
-    stored := store_turns(visits, ids, scopes, served, offered.missed, NOT claim.suspect, at);
+    stored := store_turns(
+      visits, ids, scopes, served, offered.missed, passes => NOT claim.suspect, at => at);
     moved  := stored.moved;
     wakes  := stored.wakes;
+    -- A lane may have joined the round before the cursor, where the next claim would miss it.
     IF reached.turns IS NOT NULL AND stored.earliest IS NOT NULL THEN
-      reached.turns := ARRAY(SELECT least(unnest(reached.turns), date_part('epoch', stored.earliest)));
+      reached.turns := ARRAY(
+        SELECT least(unnest(reached.turns), date_part('epoch', stored.earliest)));
     END IF;
   END IF;
 END
 $venturi_serve_lanes$;
 
--- Claims jobs for a worker. The first row has what choose_by_turns returns, and as `run_count` the number of jobs. Each other one has a job.
---   leases     seconds, one for each kind
---   start      `reached` of the last claim: its cursor, and after two slashes perhaps its backlog.
---   bounded    begin to read there
---   vacated_*  the kinds and lanes of jobs that this statement has ended without a change
---   survey_lasts  seconds after a survey in which it may go on with the backlog.
---   is_ahead   the jobs are fetched ahead of free slots, as fetch_ahead.sql says
--- The function writes the claims itself, because the snapshot of its caller may be too old for a job. Jobs without a lane get an empty
--- one, which counts them while they run.
-CREATE OR REPLACE FUNCTION {schema}.claim_by_turns(
-  worker text, leases double precision[], claim {schema}.claim_request, start text, bounded boolean, vacated_kinds text[], vacated_lanes text[],
-  survey_lasts double precision, favour {schema}.claim_favour, is_ahead boolean)
-RETURNS SETOF {schema}.claim_row
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, {schema}, pg_temp
-AS $venturi_claim_by_turns$
-#variable_conflict use_variable
-DECLARE
-  backlog CONSTANT lane_backlog := nullif(split_part(start, '/', 3), '')::lane_backlog;
-  vacated CONSTANT held_lane[] :=
-    CASE WHEN vacated_lanes IS NULL THEN '{}' ELSE take_vacated_beside(backlog, vacated_kinds, vacated_lanes) END;
-  known   claim_cursor;
-  choice  record;
-  seen    claim_row;
-  tids    tid[];
-  at      timestamptz := clock_timestamp();
-BEGIN
-  IF bounded AND may_go_on(claim, backlog, survey_lasts, at) THEN
-    choice := serve_round(claim, backlog, vacated, claim.want, at);
-    tids   := choice.tids;
-  END IF;
-  IF tids IS NOT NULL THEN
-    seen.more    := cardinality(tids) < claim.want;
-    seen.busy    := false;
-    seen.limited := backlog.limited;
-    seen.served  := true;
-    seen.reached := split_part(start, '/', 1) || '//' || choice.backlog::text;
-  ELSE
-    known := split_part(start, '/', 1)::claim_cursor;
-    -- After a move or a failover, the cursor may have the higher transaction IDs of another server.
-    IF NOT bounded OR txid_snapshot_xmax(txid_current_snapshot()) < ANY (known.changes) THEN
-      known := (NULL, NULL, NULL, NULL, known.laneless, known.old_ages, known.old_turns, known.unpaid);
-    END IF;
-    choice       := choose_by_turns(claim, favour, vacated, known);
-    tids         := choice.tids;
-    at           := choice.at;
-    seen.more    := choice.more;
-    seen.busy    := choice.busy;
-    seen.free_in := choice.free_in;
-    seen.limited := choice.limited;
-    seen.served  := choice.served;
-    seen.wakes   := choice.wakes;
-    seen.took    := choice.took;
-    seen.reached := choice.reached::text || coalesce('//' || choice.backlog::text, '');
-  END IF;
-  seen.run_count := cardinality(tids);
-  RETURN NEXT seen;
-  IF tids <> '{}' THEN
-    RETURN QUERY
-    UPDATE live j SET state = {state.claimed}, claimed_by = worker, claimed_at = at, lane = coalesce(j.lane, ''),
-      claim_expires_at = at + make_interval(secs => leases[array_position(claim.kinds, j.kind)]),
-      run_count = least(j.run_count, 2147483646) + 1,
-      ahead_run = CASE WHEN is_ahead THEN least(j.run_count, 2147483646) + 1 END
-    WHERE j.ctid = ANY (tids)
-    RETURNING j.id, j.run_count, j.kind, j.priority, j.created_at, j.visible_at, j.claimed_at, (j.start_by < j.claimed_at) IS TRUE, j.start_by,
-      j.failure_count, j.carry, j.trace, j.lane, j.parent, j.losses >= {losses.of_suspect},
-      coalesce(j.payload, CASE
-        WHEN is_ahead THEN payload_within_budget(j.id)
-        ELSE (SELECT p.body FROM payload p WHERE p.job_id = j.id)
-      END),
-      NULL::boolean, NULL::boolean, NULL::double precision, NULL::boolean, NULL::boolean, NULL::text[], NULL::double precision, NULL::text;
-  END IF;
-END
-$venturi_claim_by_turns$;
-
--- The same choice, for a caller that may not claim the jobs. So their lanes are checked again.
-CREATE OR REPLACE FUNCTION {schema}.propose_jobs(claim {schema}.claim_request, start {schema}.claim_cursor)
-RETURNS TABLE (tid tid, id bigint, at timestamptz, more boolean, free_in double precision, limited boolean, served boolean)
+-- Makes the choice of choose_by_turns for a caller that claims the jobs itself, or only asks which
+-- job is next. The first row has no job, so that there is always a row for the other columns.
+CREATE OR REPLACE FUNCTION {schema}.propose_jobs(
+  claim {schema}.claim_request, start {schema}.claim_cursor)
+RETURNS TABLE (
+  tid tid, id bigint, at timestamptz, more boolean, free_in double precision, limited boolean,
+  served boolean)
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_propose_jobs$
 DECLARE
-  choice CONSTANT record := choose_by_turns(claim, NULL, '{}', start);
+  choice CONSTANT record :=
+    choose_by_turns(claim, favour => NULL, vacated => '{}', reached => start);
 BEGIN
-  PERFORM note_change(j.kind, j.priority, j.lane, j.created_at) FROM live j WHERE j.ctid = ANY (choice.tids) AND j.lane > '';
-  PERFORM wake_workers(w.kind) FROM unnest(choice.wakes) w (kind)
-  WHERE w.kind <> ALL (claim.kinds) OR cardinality(choice.tids) >= claim.want;
+  -- The turns have moved past these jobs. If the caller does not claim them, only a change makes
+  -- a later claim check their lanes again.
+  PERFORM note_change(job.kind, job.priority, job.lane, since => job.created_at)
+  FROM live job
+  WHERE job.ctid = ANY (choice.tids) AND job.lane > '';
+
+  -- The result has no `wakes`. So announce the turns for which the caller lacks the kind or a slot.
+  PERFORM wake_workers(waiting.kind)
+  FROM unnest(choice.wakes) waiting (kind)
+  WHERE waiting.kind <> ALL (claim.kinds) OR cardinality(choice.tids) >= claim.want;
+
   RETURN QUERY
-  SELECT t.tid, (SELECT j.id FROM live j WHERE j.ctid = t.tid), choice.at, choice.more OR choice.busy,
-    CASE WHEN choice.more THEN 0 ELSE choice.free_in END, choice.limited, choice.served AND choice.tids <> '{}'
-  FROM unnest(NULL::tid || choice.tids) t (tid);
+  SELECT chosen.tid,
+    (SELECT job.id FROM live job WHERE job.ctid = chosen.tid),
+    choice.at,
+    choice.more OR choice.busy,                            -- more
+    CASE WHEN choice.more THEN 0 ELSE choice.free_in END,  -- free_in
+    choice.limited,
+    choice.served AND choice.tids <> '{}'                  -- served
+  FROM unnest(NULL::tid || choice.tids) chosen (tid);
 END
 $venturi_propose_jobs$;

@@ -1,18 +1,30 @@
--- The end of a run in a lane.
+-- The end of a run in a lane, which may let the next job of that lane start.
 --
--- A job that waits for room has a turn without a due time, and only the holder of the lane's lock
--- stores one. So an end that gets the lock and finds no such turn has nothing to store: any later
--- claim needs that lock, and then no longer counts the run.
+-- A lane with `per_lane(2)` has two running jobs, and a third that waits. Claims don't read a full
+-- lane, so when a run ends, something has to bring the lane back, or the third job never starts.
+-- A change does that: a row of `lane_change`, which makes the next claim check the lane. But most
+-- lanes have no waiting job, and a change for each end would cost a write and a search for nothing.
+--
+-- So the statement that stores a worker's results calls one of these functions instead of the
+-- trigger. take_vacated hands the lanes to the claim in the same statement. leave_lanes is for the
+-- lanes that no such claim will check, and leaves the change out if it is sure that no job waits.
+--
+-- Why leave_lanes misses no job: a lane whose job waits for capacity has a turn (a row of `turn`)
+-- without a due time, and only the holder of the lane's lock stores one. So an end that gets the
+-- lock and finds no such turn has nothing to store. Any later claim needs that lock, and by then
+-- it no longer counts the run.
 
--- Returns the kinds whose jobs may wait for these runs, and stores a change for their lanes. The
--- same transaction has ended the runs, or an earlier one. It never waits.
+-- Returns the kinds whose jobs may wait for these runs. It stores a change for each lane, unless it
+-- can lock the lane and finds no waiting job. It never waits for a lock. This transaction or an
+-- earlier one has ended the runs.
+--   kinds, lanes  the kind and the lane of each run, at the same index
 CREATE OR REPLACE FUNCTION {schema}.leave_lanes(kinds text[], lanes text[], OUT waiting text[])
 LANGUAGE plpgsql VOLATILE STRICT
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_leave_lanes$
 #variable_conflict use_variable
 DECLARE
-  -- The server has room for some thousand locks of all sessions.
+  -- The server's lock table holds only some thousand locks, for all sessions together.
   most_locks CONSTANT int := 100;
   names      text[];
   lane       text;
@@ -21,22 +33,31 @@ BEGIN
   FOR nth IN 1 .. cardinality(lanes) LOOP
     names := names_of(kinds[nth]);
     lane  := lanes[nth];
-    IF nth <= most_locks AND names[2] IS NULL AND lock_lane(names[1], NULL, lane) THEN
+
+    IF nth <= most_locks
+      AND names[2] IS NULL
+      AND lock_lane(names[1], names => NULL, lane => lane)
+    THEN
+      -- The kind has one name, and the lane is locked. So its turns say for sure if a job waits.
       blocked := blocked_kinds(names[1], lane);
       CONTINUE WHEN blocked IS NULL;
     ELSIF lane ^@ '/' THEN
-      -- The search for these names takes the change, and wakes any other kind that waits by then.
+      -- All kinds share this lane. The search for these names takes the change, and wakes any other
+      -- kind that waits by then.
       blocked := names || blocked_kinds(names[1], lane);
     ELSE
+      -- Without the lock, assume that a job waits if the lane has a concurrency limit or an order.
       blocked := (SELECT names FROM rules_of_lane(names, lane) rule WHERE rule.most IS NOT NULL);
     END IF;
+
     PERFORM note_room(kinds[nth], lane);
     waiting := waiting || blocked;
   END LOOP;
 END
 $venturi_leave_lanes$;
 
--- The kinds whose turns in a lane wait for room. NULL: there are none.
+-- The kinds whose jobs wait for capacity in a lane: their turns have a job, and no due time.
+-- NULL: there are none.
 CREATE OR REPLACE FUNCTION {schema}.blocked_kinds(kind text, lane text, OUT kinds text[])
 LANGUAGE plpgsql STABLE
 AS $venturi_blocked_kinds$
@@ -47,3 +68,37 @@ BEGIN
   WHERE own.since IS NOT NULL AND own.due IS NULL;
 END
 $venturi_blocked_kinds$;
+
+-- Locks the lanes of the jobs that this transaction has ended without a change, and returns them as
+-- if the claim had taken their changes. It stores a change for each lane that it does not get, and
+-- for all of them if one of the kinds has former names.
+--   kinds, lanes  the kind and the lane of each job, at the same index
+--   most          how many locks to try
+CREATE OR REPLACE FUNCTION {schema}.take_vacated(
+  kinds text[], lanes text[], most int, at timestamptz) RETURNS {schema}.held_lane[]
+LANGUAGE plpgsql VOLATILE
+AS $venturi_take_vacated$
+BEGIN
+  RETURN ARRAY(
+    SELECT (
+      ended.kind,
+      NULL,  -- names: the kind has only one
+      ended.lane,
+      0,     -- priority, and
+      NULL,  -- since, as in a change of note_room
+      at)::held_lane
+    FROM (
+      SELECT unnest(kinds), unnest(lanes), generate_series(1, cardinality(lanes))
+    ) ended (kind, lane, nth)
+    WHERE CASE
+      WHEN ended.nth <= most
+        AND NOT EXISTS (
+          SELECT FROM kind_state renamed
+          WHERE renamed.kind = ANY (kinds) AND renamed.names IS NOT NULL)
+        AND lock_lane(ended.kind, names => NULL, lane => ended.lane)
+      THEN true
+      -- This stores the change and leaves the lane out, because a void result is never NULL.
+      ELSE note_room(ended.kind, ended.lane) IS NULL
+    END);
+END
+$venturi_take_vacated$;
