@@ -55,7 +55,7 @@
 //! | A worker does not claim a kind at its limit until one of its runs has ended. | `a_kind_at_its_cap_leaves_its_jobs_pending_and_the_slots_to_others`, `a_kind_at_its_cap_stays_pending_and_delays_no_other` |
 //! | The other jobs of that kind stay pending, without a slot or a lease. | `a_kind_at_its_cap_leaves_its_jobs_pending_and_the_slots_to_others` |
 //! | Other kinds are not affected. | `a_kind_at_its_cap_leaves_its_jobs_pending_and_the_slots_to_others` |
-//! | The limit needs no index and no table. | `a_kind_is_claimed_only_up_to_its_room_and_a_claim_up_to_what_it_wants` |
+//! | The limit needs no index and no table. | `a_kind_is_claimed_only_up_to_its_capacity_and_a_claim_up_to_what_it_wants` |
 //!
 //! ## Lanes and limits
 //!
@@ -64,7 +64,7 @@
 //! | Workers go round the lanes, so no customer waits behind all jobs of another. | `a_lane_has_its_limit_and_no_customer_waits_behind_another`, `lanes_take_turns_however_many_jobs_each_has`, `a_customer_with_many_jobs_does_not_delay_another_one` |
 //! | A limit holds for all workers together. | `eight_sessions_that_race_never_run_more_jobs_of_a_lane_than_allowed`, `workers_that_die_at_any_time_never_run_more_jobs_of_a_lane_than_allowed` |
 //! | No period sees more starts than the rate. | `no_period_sees_more_starts_than_its_rate_however_many_workers_there_are`, `a_worker_waits_for_a_rate_without_asking`, `the_fixed_seeds_break_no_rule` |
-//! | An ordered lane runs its jobs by age. | `the_fixed_seeds_break_no_rule`, `an_ordered_lane_runs_its_jobs_by_age_and_a_retry_keeps_its_place`, `a_dead_job_stops_its_lane_until_somebody_decides` |
+//! | An ordered lane runs its jobs by age. | `the_fixed_seeds_break_no_rule`, `an_ordered_lane_runs_its_jobs_by_age_and_a_retry_keeps_its_position`, `a_dead_job_stops_its_lane_until_somebody_decides` |
 //! | The permits of a dead worker come back with its leases. | `the_permit_of_a_killed_worker_comes_back_with_its_lease` |
 //! | A limit can be changed at any time. | `a_limit_can_be_changed_while_workers_run`, `what_an_operator_sets_counts_until_it_is_reset` |
 //! | A pending job says what it waits for. | `a_pending_job_says_what_it_waits_for` |
@@ -85,7 +85,7 @@
 //! | Finding that time is cheap. | `statements_are_cheap_on_large_tables_that_were_analysed`, `an_idle_worker_asks_at_most_four_times_in_poll_max` |
 //! | A lost notification delays a job by `poll_max` at most. | `a_job_without_a_notification_is_found_by_the_next_poll`, `a_lost_notification_delays_a_job_by_at_most_poll_max` |
 //! | A notification for another kind costs nothing. | `a_job_of_an_unregistered_kind_wakes_no_worker`, `a_notification_starts_a_job_at_once_and_a_foreign_one_costs_nothing` |
-//! | It is not sent if no worker waits for it. | `no_notification_is_sent_for_a_kind_that_no_worker_runs`, `news_of_a_kind_are_told_if_somebody_is_interested_in_it_and_else_not`, `a_job_that_is_enqueued_while_a_worker_begins_to_listen_starts_at_once` |
+//! | It is not sent if no worker waits for it. | `no_notification_is_sent_for_a_kind_that_no_worker_runs`, `notifications_of_a_kind_are_sent_if_somebody_is_interested_in_it_and_else_not`, `a_job_that_is_enqueued_while_a_worker_begins_to_listen_starts_at_once` |
 //! | A worker that cannot listen polls. | `a_worker_that_may_not_listen_polls` |
 //!
 //! ## Settlement
@@ -156,10 +156,10 @@
 //! |---|---|
 //! | There are three priorities. The default is Normal. | `a_job_without_a_priority_is_normal`, `jobs_are_claimed_by_priority_then_age` |
 //! | By default, lower priorities always get a share. | `by_default_high_priorities_get_three_quarters` |
-//! | A counter of claims reserves slots for them. | `one_slot_at_a_time_each_priority_gets_its_turn_within_r_squared_claims`, `at_first_each_priority_starts_within_r_squared_slots_however_many_are_free`, `every_tier_gets_its_share_while_all_have_a_backlog` |
+//! | A counter of claims reserves slots for them. | `one_slot_at_a_time_each_priority_gets_its_quota_within_r_squared_claims`, `at_first_each_priority_starts_within_r_squared_slots_however_many_are_free`, `every_tier_gets_its_share_while_all_have_a_backlog` |
 //! | Each priority gets more than the next one, by about the ratio. | `shares_follow_the_ratio_under_saturation`, `sixteen_slots_are_shared_in_the_promised_parts`, `a_saturated_queue_is_shared_in_the_promised_parts` |
 //! | A reserved slot without a job is used for any job. | `a_slot_reserved_for_a_tier_without_jobs_is_not_wasted` |
-//! | The reservation uses the index of the claim. | `a_floor_keeps_more_urgent_jobs_out`, `statements_are_cheap_on_large_tables_that_were_analysed` |
+//! | The reservation uses the index of the claim. | `a_priority_floor_keeps_more_urgent_jobs_out`, `statements_are_cheap_on_large_tables_that_were_analysed` |
 //! | Without a ratio, priorities are strict. | `without_a_ratio_lower_priorities_wait_for_all_higher_ones` |
 //!
 //! ## Resilience

@@ -1,5 +1,5 @@
 -- The functions for connections to the schema's node, which is the server that has its tables.
--- src/driver/home.rs looks for it. There, statements use those tables without Citus.
+-- src/driver/schema_node.rs looks for it. There, statements use those tables without Citus.
 DO LANGUAGE plpgsql $venturi_citus$
 BEGIN
   IF NOT EXISTS (SELECT FROM {schema}.list_shards()) THEN

@@ -1,6 +1,6 @@
 //! Gives lower priorities their share of limits, caps and reserved slots.
 //!
-//! While these hold jobs back, slots stay free, and `priority_turns.rs` has nothing to divide. Then some claims favour the less
+//! While these hold jobs back, slots stay free, and `priority_quotas.rs` has nothing to divide. Then some claims favour the less
 //! urgent jobs that were passed over.
 
 use std::collections::BTreeSet;

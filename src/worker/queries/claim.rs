@@ -56,7 +56,7 @@ impl Method {
             |depth: &str, lock: &str| include_str!("parts/head.sql").replace("{depth}", depth).replace("{lock}", lock);
         let all_kinds = include_str!("parts/kinds.sql");
         let (kinds, lock, locked) = if self == Self::Locking {
-            (all_kinds.to_owned(), " FOR NO KEY UPDATE OF r SKIP LOCKED", ALLOWED.to_owned())
+            (all_kinds.to_owned(), " FOR NO KEY UPDATE OF ready SKIP LOCKED", ALLOWED.to_owned())
         } else {
             let kinds = with_part(include_str!("parts/kinds_many.sql"), "{kinds}", all_kinds);
             // A limit of 0 reads nothing.

@@ -1,4 +1,4 @@
--- claim_named: take jobs by their IDs.
+-- claim_by_id: take jobs by their IDs.
 --
 -- A search begins at the start of an index, where an old snapshot may keep the entries of 200,000
 -- jobs that are gone. But a notification has usually told the worker that job 4711 is new, and one

@@ -1,10 +1,10 @@
--- exchange_named: settle runs that all completed, and claim jobs by their IDs, in one statement.
+-- exchange_by_id: settle runs that all completed, and claim jobs by their IDs, in one statement.
 --
 -- Job 4710 has ended, and a notification has announced job 4711. One statement stores the result
 -- and starts the new job, so they share a commit. The order matters: if both are in a lane that may
 -- run one job at a time, 4711 may only start once 4710 no longer counts as running.
 --
--- The parameters are those of claim_named.sql, which explains them:
+-- The parameters are those of claim_by_id.sql, which explains them:
 --   $1 worker  $2 leases  $3 kinds  $4 capacities  $5 want  $6 ids  $7 skip  $8 look_back
 --   $9 empties_outbox  $10 unblocked  $11 first_changes
 -- Those of the settlement follow, without the worker. exchange.rs renumbers them.
