@@ -5,10 +5,13 @@
 //! leaves the planner one way to read each table. None of these expressions changes a result.
 //! `docs/internals/storage.md` has the rules.
 
-const HINTS: [(&str, &str); 4] = [
+const HINTS: [(&str, &str); 5] = [
     // Behind a numeric column: `job.state {hint.no_index} = 2`. An index only serves conditions on
     // its bare columns. So this one filters the rows that another condition has found.
     ("hint.no_index", "+ 0"),
+    // The same text for the opposite purpose. A few indexes are built on `column + 0`, so that only
+    // the statements that write this can use them.
+    ("hint.expression_index", "+ 0"),
     // At the end of a subquery. The planner can't merge a subquery with an OFFSET into the outer
     // query. So it stays one lookup for each outer row, and never becomes a join or a hash table.
     ("hint.keep_subquery", "OFFSET 0"),

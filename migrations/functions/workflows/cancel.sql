@@ -265,11 +265,11 @@ BEGIN
         -- These are the expressions of the index `finished_dead_children`.
         (SELECT child.id
          FROM finished child, {hint.in_index_order}
-         WHERE child.parent {hint.no_index} BETWEEN elder.id AND elder.id
-           AND child.parent {hint.no_index} IS NOT NULL
-           AND child.status {hint.no_index} = {status.dead}
+         WHERE child.parent {hint.expression_index} BETWEEN elder.id AND elder.id
+           AND child.parent {hint.expression_index} IS NOT NULL
+           AND child.status {hint.expression_index} = {status.dead}
            AND child.cancel_requested_at IS NULL
-         ORDER BY child.parent {hint.no_index}, child.id
+         ORDER BY child.parent {hint.expression_index}, child.id
          LIMIT {hint.all_rows})) children
       WHERE children.id NOT IN (SELECT unnest(roots))
       LIMIT remaining + 1);

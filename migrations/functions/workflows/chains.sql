@@ -114,7 +114,7 @@ BEGIN
       SELECT member.job_id
       FROM chain_link member
       WHERE first.id <> job.id
-        AND member.first_id {hint.no_index} = first.id
+        AND member.first_id {hint.expression_index} = first.id
         AND member.has_open_family
       {hint.keep_subquery}) earlier
     WHERE earlier.job_id < job.id);

@@ -181,11 +181,11 @@ BEGIN
   -- `finished_dead_children`.
   PERFORM
   FROM finished child, {hint.in_index_order}
-  WHERE child.parent {hint.no_index} BETWEEN job AND job
+  WHERE child.parent {hint.expression_index} BETWEEN job AND job
     AND child.id BETWEEN child_ids.first AND child_ids.last
-    AND child.status {hint.no_index} = {status.dead}
-    AND child.parent {hint.no_index} IS NOT NULL
-  ORDER BY child.parent {hint.no_index}, child.id
+    AND child.status {hint.expression_index} = {status.dead}
+    AND child.parent {hint.expression_index} IS NOT NULL
+  ORDER BY child.parent {hint.expression_index}, child.id
   LIMIT 1;
   RETURN FOUND;
 END

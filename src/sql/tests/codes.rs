@@ -34,7 +34,8 @@ fn each_name_is_known() {
 #[test]
 fn no_state_status_or_event_is_compared_with_a_digit() {
     for line in lines() {
-        let plain = line.replace(" + 0", "").replace(" {hint.no_index}", "").replace("(SELECT", "");
+        let hints = [" + 0", " {hint.no_index}", " {hint.expression_index}", "(SELECT"];
+        let plain = hints.iter().fold(line.clone(), |line, hint| line.replace(hint, ""));
         let words: Vec<&str> = plain.split([' ', '.', '(']).filter(|word| !word.is_empty()).collect();
         for window in words.windows(3) {
             let is_code = ["state", "status", "event", "outcome", "answer"].contains(&window[0]);

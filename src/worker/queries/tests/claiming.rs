@@ -138,10 +138,10 @@ fn a_claim_in_a_backlog_locks_no_row_that_was_claimed_after_its_snapshot() {
         let all: Vec<i64> = (0..20).map(|_| db.enqueue_one("a")).collect();
         let text = if kinds == "{a}" { "claim_locking" } else { "claim" };
         let (mut slow, key) = (session(), format!("'{}.live'::regclass::oid::bigint", db.schema.quoted()));
-        let sql = db.texts.sql(named(text)).replace(
-            "WHERE u.kind <>",
-            &format!("WHERE (SELECT pg_advisory_xact_lock({key})) IS NOT NULL AND u.kind <>"),
-        );
+        let sql = db.texts.sql(named(text));
+        let filter = "given.kind <> ALL";
+        assert!(sql.contains(filter));
+        let sql = sql.replace(filter, &format!("(SELECT pg_advisory_xact_lock({key})) IS NOT NULL AND {filter}"));
         slow.batch_execute(&format!("PREPARE it AS {sql}; BEGIN")).unwrap();
         db.run(&format!("SELECT pg_advisory_lock({key})"));
         let execute = format!(
