@@ -141,8 +141,8 @@ impl Exchanger {
 
     fn second_helps(&self, cx: &WorkerContext) -> bool {
         let config = &cx.rules.config;
-        let has_work = match self.claimer.portion(cx) {
-            Some(portion) => portion >= config.least_beside && self.claimer.second_may_fetch_ahead(cx),
+        let has_work = match self.claimer.fetch_size(cx) {
+            Some(fetch_size) => fetch_size >= config.least_beside && self.claimer.second_may_fetch_ahead(cx),
             None => {
                 config.concurrency / 2 >= config.least_beside
                     && config.drain.is_none()
@@ -179,9 +179,9 @@ impl Exchanger {
 
     /// Settles results, and claims jobs for the slots that become free.
     fn exchange(&mut self, cx: &WorkerContext, connection: ConnectionId) -> Option<Call<Self>> {
-        let settle = match self.claimer.portion(cx) {
-            Some(portion) if self.settler.waits_for_portion(cx, portion) => None,
-            Some(_) => self.settler.batch(cx, connection, self.claimer.largest_portion(cx)),
+        let settle = match self.claimer.fetch_size(cx) {
+            Some(fetch_size) if self.settler.waits_for_more(cx, fetch_size) => None,
+            Some(_) => self.settler.batch(cx, connection, self.claimer.max_fetch_size(cx)),
             None if cx.connections.is_up(ConnectionId::Second) && self.second_helps(cx) => {
                 self.settler.batch(cx, connection, cx.rules.config.concurrency.div_ceil(2))
             }

@@ -42,8 +42,8 @@ const DELAY_PART: u32 = 4;
 /// The longest such delay, in case the claim was slow for another reason.
 const MAX_DELAY: Duration = Duration::from_millis(5);
 
-/// While jobs wait in the window, results wait this long at most for a whole portion.
-const PORTION_DELAY: Duration = Duration::from_millis(10);
+/// While jobs wait in the window, results wait this long at most for each other.
+const DELAY_BESIDE_WINDOW: Duration = Duration::from_millis(10);
 
 pub(super) struct Settler {
     pending: BTreeMap<RunId, Unsettled>,
@@ -54,8 +54,8 @@ pub(super) struct Settler {
     gathering: Gathering,
     /// How many results were not sent yet.
     unsent: usize,
-    /// Until then they may wait for a whole portion.
-    portion: Timer,
+    /// Until then they may wait for each other.
+    window_delay: Timer,
     /// The last `not_before` of all results, so that thousands of others need not be read for their timers.
     last_delay: Timer,
     /// The runs whose output has to be stored first.
@@ -123,9 +123,9 @@ impl Gathering {
 
 impl Settler {
     pub(super) fn new() -> Self {
-        let (pending, gathering, portion, last_delay, with_output) = Default::default();
+        let (pending, gathering, window_delay, last_delay, with_output) = Default::default();
         let size = BatchSize::of_jobs(MAX_BATCH);
-        Self { pending, size, alone: false, gathering, unsent: 0, portion, last_delay, with_output }
+        Self { pending, size, alone: false, gathering, unsent: 0, window_delay, last_delay, with_output }
     }
 
     /// It replaces the result of a claim with the same numbers, which the server must have forgotten.
@@ -136,15 +136,15 @@ impl Settler {
         if cx.rules.config.fetch_ahead > 0 {
             // Another job may need the slot of this one, or its retry may be due.
             let may_wait = pending.is_simple() && cx.runs.get(id).is_some_and(|run| !run.has_slot);
-            self.portion.set_sooner(if may_wait { cx.after(PORTION_DELAY) } else { cx.now });
+            self.window_delay.set_sooner(if may_wait { cx.after(DELAY_BESIDE_WINDOW) } else { cx.now });
         }
         let replaced = self.pending.insert(id, pending);
         self.unsent += usize::from(replaced.is_none_or(|it| it.attempt != Attempt::First));
     }
 
-    /// True while results wait for a portion of this size, because the slots have jobs meanwhile.
-    pub(super) fn waits_for_portion(&self, cx: &WorkerContext, portion: usize) -> bool {
-        cx.runs.waiting_for_slots() > 0 && self.unsent < portion && self.portion.is_running(cx.now)
+    /// True while results wait until they are so many, because the slots have jobs meanwhile.
+    pub(super) fn waits_for_more(&self, cx: &WorkerContext, fetch_size: usize) -> bool {
+        cx.runs.waiting_for_slots() > 0 && self.unsent < fetch_size && self.window_delay.is_running(cx.now)
     }
 
     pub(super) fn has(&self, id: RunId) -> bool {
@@ -176,7 +176,7 @@ impl Settler {
 
     pub(super) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         let delays = self.last_delay.is_running(cx.now).then(|| self.pending.values().map(|it| it.not_before));
-        cx.soonest(delays.into_iter().flatten().chain([self.gathering.timer(), self.portion]))
+        cx.soonest(delays.into_iter().flatten().chain([self.gathering.timer(), self.window_delay]))
     }
 
     /// The jobs of a claim that was sent at this time are about to start.
@@ -225,7 +225,7 @@ impl Settler {
             rows.push(it.result.settlement.clone());
         }
         if self.unsent == 0 {
-            self.portion.stop();
+            self.window_delay.stop();
         }
         let (kept, _) = group?;
         let discard = !kept && cx.rules.config.discard_completed;

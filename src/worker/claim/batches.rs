@@ -1,6 +1,12 @@
-//! Decides how many jobs to claim for an open batch, and how long it waits for them.
+//! Decides how many jobs to claim for an open batch, and how long the batch waits for them.
 //!
-//! It starts when a claim has found no more jobs. It never starts while jobs are being claimed for it, because these would have no slot.
+//! A batch takes one slot, so a claim for free slots brings only its first job. The batch is then
+//! *open*: it has a slot, but its handler has not been called. Further claims of that kind alone
+//! fill it. With `Batch::up_to(100)` and 60 ready jobs, the first claim brings 1 job, and the
+//! second asks for 99 and gets 59. That was all, so the batch starts with 60.
+//!
+//! The filling claim may not come, because the connection is busy or down. Then a timeout starts
+//! the batch with the jobs that it has, so that they don't wait for ever.
 
 use std::time::{Duration, Instant};
 
@@ -11,23 +17,35 @@ use crate::worker::notice::Directive;
 use crate::worker::prelude::*;
 use crate::worker::runs::batches::OpenBatch;
 
-/// How long a batch waits for the next claim, in case the connection is busy or down.
+/// How long a batch waits for the next claim.
 const TIMEOUT: Duration = Duration::from_millis(100);
 
-/// A batch with a linger waits for a tenth of that, up to this time, because the jobs that it leaves behind would linger again.
+/// A batch with a linger waits for a tenth of that, up to this time, because the jobs that it leaves
+/// behind would linger again.
 const LONGEST_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Under limits, a claim at most doubles its batch, because jobs that don't fit have used up starts of a rate. It may always ask for
-/// this many jobs.
+/// Under limits, a claim may always ask for this many jobs.
 const CAREFUL_CLAIM: usize = 16;
 
 impl Claimer {
+    /// For each open batch that can take more jobs, how many the next claim may ask for.
     pub(super) fn open_batches<'a>(&self, cx: &'a WorkerContext) -> Vec<Capacity<'a>> {
-        let capacities = cx.runs.open_batches().filter(|(kind, _)| self.may_claim(*kind)).map(|(kind, open)| {
-            let most = if self.limits.of(kind).uses_lanes { open.len().max(CAREFUL_CLAIM) } else { usize::MAX };
-            Capacity::of_batch(cx, kind, open.capacity.min(most).min(cx.shutdown.claims_left()))
-        });
-        capacities.filter(|capacity| capacity.slots() > 0).collect()
+        let mut batches = Vec::new();
+        for (kind, open) in cx.runs.open_batches() {
+            if !self.may_claim(kind) {
+                continue;
+            }
+            let mut jobs = open.capacity.min(cx.shutdown.claims_left());
+            // Jobs that turn out not to fit are given back, but have used up starts of a rate. So
+            // under limits, a claim at most doubles its batch.
+            if self.limits.of(kind).uses_lanes() {
+                jobs = jobs.min(open.len().max(CAREFUL_CLAIM));
+            }
+            if jobs > 0 {
+                batches.push(Capacity::of_batch(cx, kind, jobs));
+            }
+        }
+        batches
     }
 
     pub(super) fn start_late_batches(&self, cx: &WorkerContext) {
@@ -36,6 +54,7 @@ impl Claimer {
             return;
         }
         for (kind, open) in cx.runs.open_batches() {
+            // If the batch started now, the jobs of that claim would have no slot.
             let is_filling = self.in_flight.as_ref().is_some_and(|scope| scope.class == Class::Batch(kind));
             if !is_filling && latest_start(cx, kind, open) <= cx.now {
                 cx.out.direct(Directive::StartBatch(kind));
@@ -49,6 +68,7 @@ pub(super) fn timers(cx: &WorkerContext) -> impl Iterator<Item = Timer> {
 }
 
 fn latest_start(cx: &WorkerContext, kind: usize, open: &OpenBatch) -> Instant {
-    let linger = cx.rules.kind(kind).and_then(|rule| rule.batch).map_or(Duration::ZERO, |batch| batch.linger);
+    let batch = cx.rules.kind(kind).and_then(|rule| rule.batch);
+    let linger = batch.map_or(Duration::ZERO, |batch| batch.linger);
     later(open.grown_at, (linger / 10).clamp(TIMEOUT, LONGEST_TIMEOUT))
 }

@@ -1,12 +1,21 @@
-//! Gives lower priorities their share of limits, caps and reserved slots.
+//! Gives lower priorities their share when a limit, a cap or reserved slots are the bottleneck.
 //!
-//! While these hold jobs back, slots stay free, and `priority_quotas.rs` has nothing to divide. Then some claims favour the less
-//! urgent jobs that were passed over.
+//! `priority_quotas.rs` divides the worker's slots, and acts only after full claims. Say a worker
+//! has 16 slots, and a kind with `in_all(2)` has a backlog in all priorities. Each claim asks for
+//! 15 jobs and gets one, so none is full. Each free permit would go to High, and Low would starve.
+//!
+//! So while slots stay free, each claim makes a *draw*, as in lottery scheduling. With the ratio 4,
+//! 12 of 16 draws change nothing, 3 boost Normal and Low, and 1 boosts Low.
+//!
+//! * A claim through lanes takes the boosted jobs first, if an earlier claim has passed them over.
+//!   It also takes any other job.
+//! * A plain claim can't sort that way. It gets a priority floor, which leaves more urgent jobs out.
 
 use std::collections::BTreeSet;
 use std::time::SystemTime;
 
-use super::priority_quotas::PriorityFloor;
+use super::Fullness;
+use super::priority_floor::PriorityFloor;
 use crate::worker::capacity::{Capacity, Class};
 use crate::worker::context::WorkerContext;
 use crate::worker::queries::claim::{Claim, Favour};
@@ -15,16 +24,17 @@ use crate::worker::queries::claim_reply::ClaimReply;
 pub(super) struct Boosts {
     /// `None` means strict priority.
     ratio: Option<u64>,
-    /// The number of the next draw. A draw decides which priorities a claim favours.
+    /// The number of the next draw.
     draws: u64,
+    /// The slots are not the bottleneck, so the quotas have nothing to divide.
     slots_stay_free: bool,
     /// Full claims that have begun batches since the last partial claim.
     batches_begun: usize,
-    /// By the server's clock.
+    /// When this worker last claimed a job, by the server's clock. Older jobs were passed over.
     last_start: Option<SystemTime>,
     /// Kinds that had filled their cap or their reserved slots, and have not been claimed since.
     were_full: BTreeSet<usize>,
-    /// Kinds whose batches stay short beside limits.
+    /// Kinds whose batches stay short because of a limit.
     short_batches: BTreeSet<usize>,
 }
 
@@ -44,34 +54,63 @@ impl Boosts {
         }
     }
 
+    /// The run still counts for its kind.
     pub(super) fn handler_stopped(&mut self, cx: &WorkerContext, kind: usize) {
-        let slots = cx.rules.kind(kind).and_then(|rule| rule.cap.or((rule.reserved > 0).then_some(rule.reserved)));
-        if slots.is_some_and(|slots| cx.runs.of_kind(kind) >= slots) {
+        let Some(rule) = cx.rules.kind(kind) else { return };
+        let slots = match rule.cap {
+            Some(cap) => cap,
+            None if rule.reserved > 0 => rule.reserved,
+            None => return,
+        };
+        if cx.runs.of_kind(kind) >= slots {
             self.were_full.insert(kind);
         }
     }
 
-    /// For a claim through lanes. It takes other jobs, too, so the draw stays until a job starts.
+    /// The boost for a claim through lanes. The draw is not used up until a job starts, because
+    /// many such claims find all limits exhausted.
     pub(super) fn in_lanes(&self, class: Class) -> Option<Favour> {
-        Some(Favour { priority_floor: self.draw(class)?.code(), passed_at: self.last_start? })
+        let priority_floor = self.draw(class)?;
+        Some(Favour { priority_floor: priority_floor.code(), passed_at: self.last_start? })
     }
 
-    /// For a plain claim. A floor costs a second claim, so there is only one if a kind may have lacked slots.
+    /// The draw for a plain claim, if it needs one.
     pub(super) fn priority_floor(&mut self, capacity: &Capacity<'_>) -> Option<PriorityFloor> {
-        let freed = capacity.kinds.iter().filter(|kind| self.were_full.remove(&kind.index));
-        let held_back = freed.filter(|kind| kind.rule.cap.is_some() || capacity.class == Class::Reserved).count();
-        self.draw(capacity.class).filter(|_| held_back > 0).inspect(|_| self.advance())
+        let mut was_held_back = false;
+        for kind in &capacity.kinds {
+            let was_full = self.were_full.remove(&kind.index);
+            // A kind that has filled its reserved slots may use the common ones, too. So it was
+            // only held back if none of those is free.
+            if was_full && (kind.rule.cap.is_some() || capacity.class == Class::Reserved) {
+                was_held_back = true;
+            }
+        }
+        // A priority floor costs a second claim, for the jobs that it leaves out.
+        if !was_held_back {
+            return None;
+        }
+        let priority_floor = self.draw(capacity.class)?;
+        self.advance();
+        Some(priority_floor)
     }
 
-    /// A partial claim shows that slots stay free, unless a floor has kept jobs out of it.
-    pub(super) fn slots_claimed(&mut self, priority_floor: PriorityFloor, is_full: bool) {
-        self.slots_stay_free = !is_full && (self.slots_stay_free || priority_floor.is_none());
-        if !is_full {
-            self.batches_begun = 0;
+    /// Learns from a search for free slots whether those are the bottleneck.
+    pub(super) fn slots_claimed(&mut self, priority_floor: PriorityFloor, fullness: Fullness) {
+        if fullness == Fullness::Full {
+            self.slots_stay_free = false;
+            return;
+        }
+        self.batches_begun = 0;
+        // With a priority floor, the claim may only be partial because it has left jobs out.
+        if priority_floor.is_none() {
+            self.slots_stay_free = true;
         }
     }
 
-    /// A full claim has begun a batch. A limit may leave room for it, but for no further batch. So slots count as scarce only
+    /// A full claim has begun a batch, in a worker with so many slots.
+    ///
+    /// That does not show that slots are scarce. The claim has asked for one job, and a limit may
+    /// have a permit for that, but not for the rest of the batch. So slots count as scarce only
     /// once such claims have filled each of them twice.
     pub(super) fn batch_begun(&mut self, slots: usize) {
         if self.slots_stay_free {
@@ -80,19 +119,20 @@ impl Boosts {
         }
     }
 
-    /// A batch takes several claims. So a full one shows that its room is scarce only if it fills the batch.
+    /// Learns from a claim for an open batch whether a limit keeps the batches of this kind short.
     pub(super) fn batch_claimed(&mut self, cx: &WorkerContext, kind: usize, sent: &Claim, reply: &ClaimReply) {
-        if cx.runs.open_batches().any(|(it, open)| it == kind && open.capacity <= reply.size()) {
+        // A batch may take several claims, so a full claim does not always complete it.
+        let completes_batch = cx.runs.open_batches().any(|(it, open)| it == kind && open.capacity <= reply.size());
+        let has_limits = reply.lanes.as_ref().is_some_and(|seen| !seen.limited.is_empty());
+        if completes_batch {
             self.short_batches.remove(&kind);
-        } else if reply.size() < sent.size()
-            && sent.priority_floor == 0
-            && reply.lanes.as_ref().is_some_and(|it| !it.limited.is_empty())
-        {
+        } else if reply.size() < sent.size() && sent.priority_floor == 0 && has_limits {
             self.short_batches.insert(kind);
         }
     }
 
-    /// True if draws decide about the priorities in the batches of this kind, instead of the turn in which each has begun.
+    /// True if draws decide about the priorities in the batches of this kind. Otherwise a batch is
+    /// filled under the priority floor of the claim that has begun it.
     pub(super) fn fills_batches(&self, kind: usize) -> bool {
         self.short_batches.contains(&kind)
     }
@@ -105,11 +145,16 @@ impl Boosts {
         }
     }
 
+    /// `None` if the quotas are in charge of this claim, or if priorities are strict.
     fn draw(&self, class: Class) -> Option<PriorityFloor> {
-        let has_capacity = self.slots_stay_free || class.batch().is_some_and(|kind| self.fills_batches(kind));
-        self.ratio
-            .filter(|_| has_capacity || class == Class::Reserved)
-            .map(|ratio| PriorityFloor::of_start(self.draws, ratio))
+        let ratio = self.ratio?;
+        let needs_draw = match class {
+            Class::FreeSlots => self.slots_stay_free,
+            // The quotas only divide the common slots.
+            Class::Reserved => true,
+            Class::Batch(kind) => self.slots_stay_free || self.fills_batches(kind),
+        };
+        needs_draw.then(|| PriorityFloor::of_start(self.draws, ratio))
     }
 
     fn advance(&mut self) {
@@ -125,7 +170,7 @@ mod tests {
     fn each_of_the_lanes_that_end_their_jobs_alternately_gets_the_promised_shares() {
         for lanes in 1..=32 {
             let mut boosts = Boosts::new(Some(4), 0);
-            boosts.slots_claimed(PriorityFloor::None, false);
+            boosts.slots_claimed(PriorityFloor::None, Fullness::Partial);
             let all = std::iter::from_fn(|| boosts.draw(Class::FreeSlots).inspect(|_| boosts.advance()));
             let draws: Vec<PriorityFloor> = all.step_by(lanes).take(1_600).collect();
             for (priority_floor, wanted) in [(PriorityFloor::Normal, 300), (PriorityFloor::Low, 100)] {
@@ -137,10 +182,10 @@ mod tests {
 
     #[test]
     fn nothing_is_drawn_under_strict_priority_or_while_slots_are_scarce() {
-        for (ratio, is_full) in [(None, false), (Some(1), false), (Some(4), true)] {
+        for (ratio, fullness) in [(None, Fullness::Partial), (Some(1), Fullness::Partial), (Some(4), Fullness::Full)] {
             let mut boosts = Boosts::new(ratio, 0);
-            boosts.slots_claimed(PriorityFloor::None, is_full);
-            boosts.slots_claimed(PriorityFloor::Low, false);
+            boosts.slots_claimed(PriorityFloor::None, fullness);
+            boosts.slots_claimed(PriorityFloor::Low, Fullness::Partial);
             assert_eq!(boosts.draw(Class::FreeSlots), None);
         }
     }

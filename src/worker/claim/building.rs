@@ -1,9 +1,17 @@
 //! Makes the statement for the next claim.
+//!
+//! `plan.rs` says what sort of claim is due. This file finds out how many slots there are, asks the
+//! other parts for their parameters, and notes in a `Scope` what the reply will mean.
+//!
+//! Say 3 slots are free, and the same exchange stores 2 results. The claim then asks for 5 jobs,
+//! because it must never bring a job that has no slot. Only kind `mail` has a backlog, so it
+//! searches that alone. `priority_quotas.rs` gives it a priority floor, `scans.rs` says where in
+//! the index to begin, and `contention.rs` how many extra rows to read.
 
 use super::plan::{Occasion, Plan, plan};
-use super::priority_quotas::PriorityFloor;
+use super::priority_floor::PriorityFloor;
 use super::scans::Starts;
-use super::{Claimer, Last, Scope, Searched};
+use super::{Claimer, PrioritiesBy, Scope, Searched};
 use crate::worker::capacity::{Capacity, Class};
 use crate::worker::prelude::*;
 use crate::worker::queries::claim::{Bounds, ById, Claim, Purpose};
@@ -18,19 +26,21 @@ impl Claimer {
         settling: &[Settlement],
     ) -> Option<Claim> {
         let ending = cx.runs.slots_freed_by(settling.iter().map(|it| it.id));
+        // A worker that fetches ahead has given the slots of some results to the next jobs already.
         let settled = ending.len() + cx.runs.count_without_slot(settling.iter().map(|it| it.id));
         let claim = match connection {
-            ConnectionId::Second if self.portion(cx).is_some() => self.fetch_ahead_on_second(cx, settled),
+            ConnectionId::Second if self.fetch_size(cx).is_some() => self.fetch_ahead_on_second(cx, settled),
             ConnectionId::Second => self.second_search(cx, &self.capacity(cx, &ending, ending.len())),
             ConnectionId::Work | ConnectionId::Watch => self.next_claim(cx, settling, &ending, settled),
-        };
-        if let Some(claim) = claim.as_ref().filter(|_| cx.rules.config.fetch_ahead > 0) {
+        }?;
+        if cx.rules.config.fetch_ahead > 0 {
             self.ahead.set_growth(connection, claim.size().saturating_sub(settled));
         }
-        claim
+        Some(claim)
     }
 
-    /// `ending` are the kinds in the slots that the results leave. `settled` also counts the results without a slot.
+    /// `ending` are the kinds in the slots that the results leave. `settled` also counts the results
+    /// without a slot.
     fn next_claim(
         &mut self,
         cx: &WorkerContext,
@@ -38,72 +48,130 @@ impl Claimer {
         ending: &[usize],
         settled: usize,
     ) -> Option<Claim> {
-        let occasion = match settling {
-            _ if self.outbox_goes_first => Occasion::BeforeBulk,
-            _ if self.own_slice.is_running(cx.now) => Occasion::SliceBegan,
-            [] => Occasion::None,
-            _ => Occasion::Results,
-        };
-        let is_scarce = self.is_scarce(cx);
-        let plan_for = |it: &Self, free: usize| {
-            plan(&it.readiness, it.open_batches(cx), it.capacity(cx, ending, free), is_scarce, occasion, cx.now)
-        };
+        let occasion = self.occasion(cx, settling);
         let free = if self.takes_jobs(cx) { self.free_slots(cx, ending.len(), settled) } else { 0 };
-        let mut next = plan_for(self, free.min(cx.shutdown.claims_left()));
-        if let (Plan::ById(slots) | Plan::Search(slots, _), Some(sharing)) = (&next, &mut self.sharing) {
+        let mut next = self.plan_for(cx, occasion, ending, free.min(cx.shutdown.claims_left()));
+        // Shared slots are taken only once it is clear that a claim needs them. The worker may get
+        // fewer than it wants, so it plans again.
+        if let (Plan::ById(slots) | Plan::Search { slots, .. }, Some(sharing)) = (&next, &mut self.sharing) {
             let shared = sharing.take(cx, slots.slots());
-            next = plan_for(self, shared);
+            next = self.plan_for(cx, occasion, ending, shared);
         }
-        let is_for_any_slot = match &next {
-            Plan::Wait => true,
-            Plan::ById(slots) | Plan::Search(slots, _) => slots.class == Class::FreeSlots && !self.outbox_goes_first,
-            Plan::Fill(_) => false,
-        };
-        if let Some(portion) = self.portion(cx).filter(|_| is_for_any_slot) {
-            let priority_floor = self.ahead.priority_floor(portion);
-            if let Some(kinds) = self.permitted_kinds(cx, priority_floor) {
-                let claim = self.fetch_ahead(cx, &kinds, priority_floor, portion, settled);
-                // Results whose rows are locked may fill the window. The slots must not wait for those.
+
+        if let Some(fetch_size) = self.fetch_size(cx).filter(|_| self.window_may_replace(&next)) {
+            let priority_floor = self.ahead.priority_floor(fetch_size);
+            if let Some(kinds) = self.granted_kinds(cx, priority_floor) {
+                let claim = self.fetch_ahead(cx, &kinds, priority_floor, fetch_size, settled);
+                // Results whose rows are locked may fill the window. Then there is neither a claim
+                // nor a waiting job, and the free slots need an ordinary claim.
                 if claim.is_some() || cx.runs.waiting_for_slots() > 0 {
                     return claim;
                 }
             }
-            if let Plan::Search(slots, want) = &next {
+            if let Plan::Search { slots, want } = &next {
                 return Some(self.probe(cx, slots, *want, priority_floor));
             }
         }
+
         match next {
             Plan::Wait => None,
-            Plan::ById(slots) => {
-                Some(self.by_id(cx, &slots, matches!(occasion, Occasion::SliceBegan | Occasion::BeforeBulk)))
-            }
-            Plan::Search(slots, want) => Some(self.fill_slots(cx, &slots, want)),
-            Plan::Fill(capacity) => Some(self.fill_batch(cx, &capacity)),
+            Plan::ById(slots) => Some(self.by_id(cx, &slots, occasion)),
+            Plan::Search { slots, want } => Some(self.fill_slots(cx, &slots, want)),
+            Plan::Fill(batch) => Some(self.fill_batch(cx, &batch)),
         }
     }
 
-    /// The slots for an ordinary claim, once `ending` slots are free and the results of `settled` runs are stored.
+    fn occasion(&self, cx: &WorkerContext, settling: &[Settlement]) -> Occasion {
+        if self.outbox_goes_first {
+            Occasion::BeforeBacklog
+        } else if self.own_slice.is_running(cx.now) {
+            Occasion::SliceBegan
+        } else if settling.is_empty() {
+            Occasion::None
+        } else {
+            Occasion::Results
+        }
+    }
+
+    fn plan_for<'a>(&self, cx: &'a WorkerContext, occasion: Occasion, ending: &[usize], free: usize) -> Plan<'a> {
+        let slots = self.capacity(cx, ending, free);
+        plan(&self.readiness, self.open_batches(cx), slots, self.is_scarce(cx), occasion, cx.now)
+    }
+
+    /// True if a claim for the window may be sent instead of this one. Open batches, reserved slots
+    /// and the urgent jobs of the outbox would otherwise wait for the whole backlog.
+    fn window_may_replace(&self, plan: &Plan<'_>) -> bool {
+        match plan {
+            Plan::Wait => true,
+            Plan::ById(slots) | Plan::Search { slots, .. } => {
+                slots.class == Class::FreeSlots && !self.outbox_goes_first
+            }
+            Plan::Fill(_) => false,
+        }
+    }
+
+    /// The slots for an ordinary claim, once `ending` slots are free and the results of `settled`
+    /// runs are stored.
     fn free_slots(&self, cx: &WorkerContext, ending: usize, settled: usize) -> usize {
-        let most = cx.rules.config.concurrency + cx.rules.config.fetch_ahead + settled;
         let mut free = cx.runs.free_slots_after(ending);
         // The jobs in the window were claimed first, so they also start first.
-        if let waiting @ 1.. = cx.runs.waiting_for_slots() {
+        let waiting = cx.runs.waiting_for_slots();
+        if waiting > 0 {
             let not_for_window = self.slots_for_probe(cx) + cx.runs.free_reserved_slots();
             free = free.saturating_sub(waiting).max(not_for_window.min(free));
         }
-        free.min(most.saturating_sub(cx.runs.held() + self.ahead.growth()))
+        // The jobs that a worker holds run again if it crashes, so their number has a bound.
+        let may_hold = cx.rules.config.concurrency + cx.rules.config.fetch_ahead + settled;
+        free.min(may_hold.saturating_sub(cx.runs.held() + self.ahead.growth()))
     }
 
+    fn by_id(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, occasion: Occasion) -> Claim {
+        let empties_outbox = matches!(occasion, Occasion::SliceBegan | Occasion::BeforeBacklog);
+        if empties_outbox {
+            self.own_slice.stop();
+            self.outbox_goes_first = false;
+            cx.out.notice(Notice::SliceUsed);
+        }
+        self.stream.claims_by_id(cx);
+        let mut ids = Vec::new();
+        let mut unblocked = Vec::new();
+        for open in &slots.kinds {
+            ids.extend(self.readiness.take_known_ids(open.index));
+            if self.limits.of(open.index).is_unblocked() {
+                unblocked.push(open.rule.kind);
+            }
+        }
+        let mut claim = self.statement(cx, slots);
+        let first_changes = self.lanes.first_changes(&claim.kinds);
+        claim.by_id = Some(ById { ids, empties_outbox, unblocked, first_changes });
+        self.in_flight = Some(self.scope(&claim, slots));
+        claim
+    }
+
+    fn fill_slots(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, want: usize) -> Claim {
+        let mut claim = self.statement_for_slots(cx, slots, want);
+        // The quotas only divide the common slots. `boosts.rs` divides the reserved ones.
+        if slots.class == Class::Reserved {
+            return self.search(cx, claim, slots, PriorityFloor::None);
+        }
+        let quota = self.priorities.quota(claim.want.unsigned_abs(), self.last_search.was_full());
+        claim.want = claim.want.min(i32::try_from(quota.slots).unwrap_or(i32::MAX));
+        self.batch_priority_floor = quota.priority_floor;
+        self.search(cx, claim, slots, quota.priority_floor)
+    }
+
+    /// The quotas of priorities count slots, so they don't count these jobs.
+    fn fill_batch(&mut self, cx: &WorkerContext, batch: &Capacity<'_>) -> Claim {
+        let is_drawn = batch.indexes().any(|kind| self.boosts.fills_batches(kind));
+        let priority_floor = if is_drawn { PriorityFloor::None } else { self.batch_priority_floor };
+        self.search(cx, self.statement(cx, batch), batch, priority_floor)
+    }
+
+    /// An ordinary search that also finds out whether the worker may fetch ahead (`ahead.rs`).
     fn probe(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, want: usize, priority_floor: PriorityFloor) -> Claim {
-        let want = i32::try_from(want.min(self.size.get())).unwrap_or(i32::MAX);
-        let suspect = !cx.runs.have_suspect();
         self.batch_priority_floor = priority_floor;
-        self.search(
-            cx,
-            Claim { want, suspect, purpose: Purpose::Probe, ..self.statement(cx, slots) },
-            slots,
-            priority_floor,
-        )
+        let claim = Claim { purpose: Purpose::Probe, ..self.statement_for_slots(cx, slots, want) };
+        self.search(cx, claim, slots, priority_floor)
     }
 
     fn fetch_ahead(
@@ -111,70 +179,36 @@ impl Claimer {
         cx: &WorkerContext,
         kinds: &[usize],
         priority_floor: PriorityFloor,
-        portion: usize,
+        fetch_size: usize,
         settled: usize,
     ) -> Option<Claim> {
-        let free = cx.runs.window_capacity(cx.now, settled).saturating_sub(self.ahead.growth());
+        let capacity = self.window_capacity(cx, settled);
         // A small claim is not worth a statement of its own while the slots have jobs.
-        if free < portion && settled == 0 && cx.runs.waiting_for_slots() > 0 {
+        if capacity < fetch_size && settled == 0 && cx.runs.waiting_for_slots() > 0 {
             return None;
         }
-        let window = Capacity::of_window(cx, kinds, free.min(self.largest_portion(cx)));
+        let window = Capacity::of_window(cx, kinds, capacity.min(self.max_fetch_size(cx)));
         let claim = Claim { purpose: Purpose::Ahead, ..self.statement(cx, &window) };
         (claim.want > 0).then(|| self.search(cx, claim, &window, priority_floor))
     }
 
     fn fetch_ahead_on_second(&mut self, cx: &WorkerContext, settled: usize) -> Option<Claim> {
-        // Without results, the work connection would have used the room.
+        // Without results, the work connection would have used the capacity.
         if settled == 0 {
             return None;
         }
-        let kinds = self.permitted_on_second(cx)?;
-        let free = cx.runs.window_capacity(cx.now, settled).saturating_sub(self.ahead.growth());
-        let window = Capacity::of_window(cx, &kinds, free.min(self.largest_portion(cx)));
-        Some(Claim { purpose: Purpose::Ahead, ..self.second_search(cx, &window)? })
+        let kinds = self.granted_on_second(cx)?;
+        let jobs = self.window_capacity(cx, settled).min(self.max_fetch_size(cx));
+        let claim = self.second_search(cx, &Capacity::of_window(cx, &kinds, jobs))?;
+        Some(Claim { purpose: Purpose::Ahead, ..claim })
     }
 
-    fn by_id(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, empties_outbox: bool) -> Claim {
-        if empties_outbox {
-            self.own_slice.stop();
-            self.outbox_goes_first = false;
-            cx.out.notice(Notice::SliceUsed);
-        }
-        self.stream.claims_by_id(cx);
-        let ids = slots.indexes().flat_map(|kind| self.readiness.take_known_ids(kind)).collect();
-        let unblocked = slots.kinds.iter().filter(|it| self.limits.of(it.index).is_unblocked());
-        let unblocked = unblocked.map(|it| it.rule.kind).collect();
-        let claim = self.statement(cx, slots);
-        let first_changes = self.lanes.first_changes(&claim.kinds);
-        let claim = Claim { by_id: Some(ById { ids, empties_outbox, unblocked, first_changes }), ..claim };
-        self.in_flight = Some(self.scope(&claim, slots));
-        claim
+    /// How many more jobs fit into the window, beside those that the other connection is claiming.
+    fn window_capacity(&self, cx: &WorkerContext, settled: usize) -> usize {
+        cx.runs.window_capacity(cx.now, settled).saturating_sub(self.ahead.growth())
     }
 
-    fn fill_slots(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, want: usize) -> Claim {
-        let want = i32::try_from(want.min(self.size.get())).unwrap_or(i32::MAX);
-        let mut claim = Claim { want, suspect: !cx.runs.have_suspect(), ..self.statement(cx, slots) };
-        if slots.class == Class::Reserved {
-            return self.search(cx, claim, slots, PriorityFloor::None);
-        }
-        let quota = self.priorities.quota(claim.want.unsigned_abs(), matches!(self.last, Last::Full));
-        claim.want = claim.want.min(i32::try_from(quota.slots).unwrap_or(i32::MAX));
-        self.batch_priority_floor = quota.priority_floor;
-        self.search(cx, claim, slots, quota.priority_floor)
-    }
-
-    /// The turns of priorities count slots, so they don't count these jobs.
-    fn fill_batch(&mut self, cx: &WorkerContext, capacity: &Capacity<'_>) -> Claim {
-        let is_drawn = capacity.indexes().any(|kind| self.boosts.fills_batches(kind));
-        self.search(
-            cx,
-            self.statement(cx, capacity),
-            capacity,
-            if is_drawn { PriorityFloor::None } else { self.batch_priority_floor },
-        )
-    }
-
+    /// Completes a search of the work connection, and notes that it is in flight.
     fn search(
         &mut self,
         cx: &WorkerContext,
@@ -189,34 +223,48 @@ impl Claimer {
             let reach = self.scans.begin(open.index, cx.now);
             scope.kinds.push(Searched { kind: open.index, slots: open.slots, reach, known_ids, known_ids_due });
         }
-        if capacity.shares_capacity(claim.size()) || capacity.indexes().any(|kind| self.limits.of(kind).uses_lanes) {
+
+        // A plain search counts each name of a renamed kind by itself, so it could exceed a cap.
+        let counts_names_together = capacity.shares_capacity(claim.size());
+        if counts_names_together || capacity.indexes().any(|kind| self.limits.of(kind).uses_lanes()) {
             self.lanes.apply(cx, &mut claim, &scope.kinds);
         } else {
-            claim.bounds = bounds(capacity, &Vec::from_iter(scope.kinds.iter().map(|it| it.reach.starts())));
+            let starts: Vec<_> = scope.kinds.iter().map(|it| it.reach.starts()).collect();
+            claim.bounds = bounds(capacity, &starts);
             self.contention.apply(&mut claim);
         }
-        let drawn = match &mut claim.round {
-            _ if !priority_floor.is_none() => None,
-            Some(round) => {
-                round.favour = self.boosts.in_lanes(capacity.class);
-                round.favour.and(Some(PriorityFloor::None))
-            }
-            None => self.boosts.priority_floor(capacity),
-        };
-        scope.priority_floor = drawn.unwrap_or(priority_floor);
-        scope.is_drawn = drawn.is_some();
+
+        scope.priority_floor = priority_floor;
+        // A claim with a priority floor is for lower priorities already.
+        if priority_floor.is_none() {
+            self.boost(&mut claim, &mut scope, capacity);
+        }
         claim.priority_floor = scope.priority_floor.code();
         claim.past_locked |= self.contention.needs_locking_read(cx, &claim);
         self.in_flight = Some(scope);
         claim
     }
 
+    /// Lets a draw choose the priorities of this search, if `boosts.rs` has one for it.
+    fn boost(&mut self, claim: &mut Claim, scope: &mut Scope, capacity: &Capacity<'_>) {
+        if let Some(round) = &mut claim.round {
+            round.favour = self.boosts.in_lanes(capacity.class);
+            if round.favour.is_some() {
+                scope.priorities_by = PrioritiesBy::Boosts;
+            }
+        } else if let Some(drawn) = self.boosts.priority_floor(capacity) {
+            scope.priority_floor = drawn;
+            scope.priorities_by = PrioritiesBy::Boosts;
+        }
+    }
+
     /// The second connection refills the slots of its results, and leaves all decisions to the first.
     fn second_search(&self, cx: &WorkerContext, slots: &Capacity<'_>) -> Option<Claim> {
+        let starts: Vec<_> = slots.indexes().map(|kind| self.scans.bounds(kind)).collect();
         let mut claim = Claim {
-            // The work connection may not have locked these yet.
+            // The work connection is after the first rows, but may not have locked them yet.
             past: i32::try_from(self.claiming()).unwrap_or(i32::MAX),
-            bounds: bounds(slots, &Vec::from_iter(slots.indexes().map(|kind| self.scans.bounds(kind)))),
+            bounds: bounds(slots, &starts),
             finds_lanes: false,
             ..self.statement(cx, slots)
         };
@@ -224,44 +272,68 @@ impl Claimer {
         (claim.want > 0 && self.takes_jobs(cx)).then_some(claim)
     }
 
-    /// A plain search of these kinds from the beginning.
+    /// A search for `want` free slots. Only such a claim takes a suspect, and only if the worker
+    /// runs none. So a crash shows which of them is guilty.
+    fn statement_for_slots(&self, cx: &WorkerContext, slots: &Capacity<'_>, want: usize) -> Claim {
+        Claim { want: self.bounded(want), suspect: !cx.runs.have_suspect(), ..self.statement(cx, slots) }
+    }
+
+    /// A plain search of these kinds from the beginning. All other claims are made from it.
     fn statement(&self, cx: &WorkerContext, capacity: &Capacity<'_>) -> Claim {
-        let names = || capacity.kinds.iter().flat_map(|kind| kind.rule.names().map(move |name| (name, kind)));
-        let sharing = capacity.kinds.iter().filter(|kind| kind.rule.shares_capacity());
-        Claim {
+        let mut claim = Claim {
             worker: cx.rules.worker.clone(),
-            kinds: names().map(|(name, _)| name).collect(),
-            leases: names().map(|(_, kind)| kind.rule.lease.as_secs_f64()).collect(),
-            capacities: names().map(|(_, kind)| kind.rows(capacity.class)).collect(),
-            sharers: sharing.flat_map(|kind| kind.rule.formerly).copied().collect(),
-            want: i32::try_from(capacity.slots().min(self.size.get())).unwrap_or(i32::MAX),
+            want: self.bounded(capacity.slots()),
             look_back: self.poll.look_back_of_claim(cx),
-            skip: self.skipped(cx).chain(self.yielding.0.iter().copied()).collect(),
+            skip: self.skipped(cx).chain(self.yielding.jobs()).collect(),
             finds_lanes: true,
             ..Claim::default()
+        };
+        for open in &capacity.kinds {
+            // The jobs of a renamed kind may be stored under any of its names.
+            for name in open.rule.names() {
+                claim.kinds.push(name);
+                claim.leases.push(open.rule.lease.as_secs_f64());
+                claim.capacities.push(open.rows(capacity.class));
+            }
+            if open.rule.shares_capacity() {
+                claim.sharers.extend(open.rule.formerly);
+            }
         }
+        claim
+    }
+
+    /// So many jobs, or as many as one claim may take.
+    fn bounded(&self, jobs: usize) -> i32 {
+        i32::try_from(jobs.min(self.size.get())).unwrap_or(i32::MAX)
     }
 
     fn scope(&self, claim: &Claim, capacity: &Capacity<'_>) -> Scope {
-        let yielded = !self.yielding.0.is_empty();
         Scope {
             want: claim.size(),
             class: capacity.class,
             purpose: claim.purpose,
             kinds: Vec::new(),
             priority_floor: PriorityFloor::None,
-            is_drawn: false,
-            yielded,
+            priorities_by: PrioritiesBy::Quotas,
+            skips_yielding: !self.yielding.is_empty(),
         }
     }
 }
 
-/// `None` if all kinds are read from the beginning.
+/// Turns the starts of each kind into the statement's two arrays, which have an element for each
+/// name and priority. `None` if all kinds are read from the beginning.
 fn bounds(capacity: &Capacity<'_>, starts: &[Option<Starts>]) -> Option<Bounds> {
-    starts.iter().any(Option::is_some).then(|| {
-        let kinds = capacity.kinds.iter().zip(starts);
-        let keys = kinds.flat_map(|(kind, starts)| kind.rule.names().flat_map(|_| starts.unwrap_or_default()));
-        let (created_at, ids) = keys.map(|key| (key.map(|(at, _)| at), key.map_or(0, |(_, id)| id))).unzip();
-        Bounds { created_at, ids }
-    })
+    if starts.iter().all(Option::is_none) {
+        return None;
+    }
+    let mut bounds = Bounds { created_at: Vec::new(), ids: Vec::new() };
+    for (open, starts) in capacity.kinds.iter().zip(starts) {
+        for _ in open.rule.names() {
+            for start in starts.unwrap_or_default() {
+                bounds.created_at.push(start.map(|(created_at, _)| created_at));
+                bounds.ids.push(start.map_or(0, |(_, id)| id));
+            }
+        }
+    }
+    Some(bounds)
 }

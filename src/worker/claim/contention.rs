@@ -1,11 +1,25 @@
-//! Decides how a plain search gets past rows that other transactions have locked.
+//! Decides how a plain search gets past the rows that other transactions have locked.
 //!
-//! 1. In a backlog, pass over the rows that other workers are claiming. Such a search can't tell if it has left jobs behind, so an
-//!    ordinary one follows when it runs out.
-//! 2. Other workers may still lock some candidates first, so read more rows than needed, and twice as many after each miss.
-//! 3. After a few misses in a row, step over all locked rows, however many there are. Try those again after a second.
-//! 4. Two misses lead to no retry: that of a search with a floor, and that of a capped kind in a full claim. So these searches
-//!    lock rows as they read them, as often as that is cheap.
+//! A plain search reads its candidates first, and then locks those that it takes. That is cheap
+//! with many kinds, but all workers read the same first rows. Say four workers want 10 jobs each,
+//! and read 14 rows. The first gets 10, the second 4, and the others none, although thousands of
+//! jobs wait. Such a search, which is partial although it has seen more jobs, is a *miss*.
+//!
+//! The remedies cost more and more, so each is used only when it is needed:
+//!
+//! 1. In a backlog, pass over the rows that other workers are claiming, and don't count them as
+//!    candidates. Such a search can't tell if it has left jobs, so an ordinary one follows it when
+//!    it is partial.
+//! 2. Read extra rows: twice as many after a miss, and an eighth less after a full claim.
+//! 3. After three misses in a row, make a *locking read*. It locks rows as it reads them, so it
+//!    gets past any number of locked ones. But it also locks rows of kinds that it does not take.
+//!
+//! Two sorts of search can't wait for step 2, because no retry follows their miss. They begin with
+//! a locking read, as often as that is cheap:
+//!
+//! * A search with a priority floor. Its quota is used up, whether it gets jobs or not.
+//! * A search in which a kind with a cap reads only a few rows. If those are locked, other kinds
+//!   fill the claim, and nobody sees the miss.
 
 use std::time::Duration;
 
@@ -13,25 +27,27 @@ use crate::worker::prelude::*;
 use crate::worker::queries::claim::Claim;
 use crate::worker::queries::claim_reply::ClaimReply;
 
-/// The least and the most extra rows. Beyond that, it is cheaper to step over all locked rows.
+/// The least and the most extra rows. Beyond that, a locking read is cheaper.
 const EXTRA_ROWS: i32 = 4;
 const MAX_EXTRA_ROWS: i32 = 256;
 
-/// The misses in a row after which a search steps over all locked rows.
+/// The misses in a row after which a search is a locking read.
 const MAX_MISSES: u32 = 3;
 
 /// The time until locked jobs are tried again. A transaction that rolls back sends no notification.
 pub(crate) const RETRY_LOCKED: Duration = Duration::from_secs(1);
 
-/// The time between two locking reads, for each row that they may lock. With many kinds, most locked rows are not claimed.
+/// The time between two locking reads without a miss, for each row that they may lock.
 const PAUSE_PER_LOCK: Duration = Duration::from_micros(100);
 
 #[derive(Default)]
 pub(super) struct Contention {
+    /// A claim was full, and no search of all priorities has reached the end of the jobs since.
     has_backlog: bool,
     extra_rows: i32,
+    /// In a row.
     misses: u32,
-    /// By floor: the pause after a locking read.
+    /// By priority floor: the pause after a locking read.
     pauses: [Timer; 3],
 }
 
@@ -41,7 +57,9 @@ impl Contention {
     }
 
     pub(super) fn apply(&self, claim: &mut Claim) {
-        // A search reads the extra rows of each kind. The longer that takes, the more candidates other workers lock meanwhile.
+        // A search reads the extra rows of each kind. The longer that takes, the more candidates
+        // other workers lock meanwhile. So the kinds share the maximum, but each gets enough to
+        // pass one claim of the same size.
         let kinds = i32::try_from(claim.kinds.len().max(1)).unwrap_or(i32::MAX);
         let most_for_a_kind = (MAX_EXTRA_ROWS / kinds).max(claim.want);
         claim.spare = self.extra_rows.min(most_for_a_kind).clamp(EXTRA_ROWS, MAX_EXTRA_ROWS);
@@ -49,13 +67,21 @@ impl Contention {
         claim.past_locked = self.misses >= MAX_MISSES;
     }
 
+    /// True if this search should be a locking read, because no retry would follow its miss.
     pub(super) fn needs_locking_read(&mut self, cx: &WorkerContext, claim: &Claim) -> bool {
-        let lacks_spare_rows =
-            claim.capacities.iter().any(|capacity| *capacity < claim.want.saturating_add(claim.spare));
-        let may_miss = claim.round.is_none() && (claim.priority_floor > 0 || claim.passes_busy && lacks_spare_rows);
-        let pause =
-            usize::try_from(claim.priority_floor).ok().and_then(|priority_floor| self.pauses.get_mut(priority_floor));
-        let Some(pause) = pause.filter(|pause| may_miss && !pause.is_running(cx.now)) else { return false };
+        // A claim through lanes always locks rows as it reads them.
+        if claim.round.is_some() {
+            return false;
+        }
+        let rows = claim.want.saturating_add(claim.spare);
+        let has_capped_kind = claim.capacities.iter().any(|capacity| *capacity < rows);
+        let hides_miss = claim.priority_floor > 0 || claim.passes_busy && has_capped_kind;
+        let index = usize::try_from(claim.priority_floor).unwrap_or(usize::MAX);
+        let Some(pause) = self.pauses.get_mut(index) else { return false };
+        if !hides_miss || pause.is_running(cx.now) {
+            return false;
+        }
+        // With 20 kinds and 16 slots it may lock 320 rows, so the next one follows after 32 ms.
         let locks = u32::try_from(claim.kinds.len().saturating_mul(claim.size())).unwrap_or(u32::MAX);
         pause.set(cx.after(PAUSE_PER_LOCK.saturating_mul(locks).min(RETRY_LOCKED)));
         true
@@ -64,7 +90,9 @@ impl Contention {
     /// Returns the time until the next search, if this one is partial and may have left locked jobs.
     pub(super) fn searched(&mut self, sent: &Claim, reply: &ClaimReply) -> Option<Duration> {
         if reply.size() >= sent.size() {
-            *self = Self { has_backlog: true, extra_rows: sent.spare - sent.spare / 8, misses: 0, ..*self };
+            self.has_backlog = true;
+            self.extra_rows = sent.spare - sent.spare / 8;
+            self.misses = 0;
             return None;
         }
         if reply.saw_more() {
@@ -73,8 +101,19 @@ impl Contention {
             return Some(Duration::ZERO);
         }
         self.misses = 0;
-        self.has_backlog &= sent.priority_floor > 0;
-        if sent.passes_busy { Some(Duration::ZERO) } else { sent.past_locked.then_some(RETRY_LOCKED) }
+        // With a priority floor, the backlog may be in a priority that the search has left out.
+        if sent.priority_floor == 0 {
+            self.has_backlog = false;
+        }
+        if sent.passes_busy {
+            // The rows that it has passed over may be free. An ordinary search tries their locks.
+            Some(Duration::ZERO)
+        } else if sent.past_locked {
+            // It does not report the locked rows, so there may be some.
+            Some(RETRY_LOCKED)
+        } else {
+            None
+        }
     }
 }
 

@@ -1,6 +1,15 @@
-//! Makes searches go through lanes, and keeps what the next one has to know of the last.
+//! Turns a search into one through lanes, and carries its state from one such search to the next.
 //!
-//! Such a search costs the server more than a plain one. So it is made only if a kind with lanes or limits may have work.
+//! The server decides which lanes are served (`migrations/functions/lanes/claim.sql`), but keeps
+//! nothing for a worker. Three things would go wrong without the state here:
+//!
+//! * Beside an old snapshot, each search would step over all deleted rows again. The *cursor* says
+//!   where the last one has ended.
+//! * In an import, each claim would read the heads of all queues, which are 60 for 20 kinds, only
+//!   to find the same backlog. The server's *fast path* skips that read for up to 100 ms. The worker
+//!   forbids it when it hears of other work.
+//! * A search that only meets locked lanes would be repeated at once, and in the same way. It is
+//!   repeated with exponential backoff, after 2, 4, 8 ms and so on, and tries more lanes each time.
 
 use std::time::Duration;
 
@@ -11,13 +20,13 @@ use crate::worker::queries::claim::{Claim, Round};
 use crate::worker::queries::claim_reply::{ClaimReply, LanesReply};
 use crate::worker::queries::lane_cursor::{JobBounds, LaneCursor};
 
-/// The time until lanes are tried again that other transactions had locked. It doubles each time.
+/// The first time until lanes are tried again that other transactions had locked.
 const RETRY: Duration = Duration::from_millis(2);
 
-/// How long claims go on with one backlog without a survey of all queues, unless the worker hears of other work.
+/// How long after a read of all queues the fast path may be taken.
 pub(super) const FAST_PATH_LASTS: Duration = Duration::from_millis(100);
 
-/// The same for a worker that hears no notifications.
+/// The same for a worker without notifications, which would not hear of other work.
 const FAST_PATH_LASTS_UNNOTIFIED: Duration = Duration::from_millis(20);
 
 /// The least and the most by which a search is widened.
@@ -26,65 +35,98 @@ const MAX_SPARE: i32 = 4_096;
 
 #[derive(Default)]
 pub(super) struct Lanes {
-    /// Since the last search was sent, something has happened that only a survey would see.
+    /// Since the last search was sent, something has happened that the fast path would not see.
     pub(super) must_read_all_queues: bool,
     /// The time until the next search, if other transactions have held what the last one has left.
     pub(super) backoff: Option<Duration>,
     cursor: LaneCursor,
-    /// It grows while searches only meet blocked lanes or late jobs.
+    /// How many more lanes a search tries than it has slots.
     spare: i32,
 }
 
 impl Lanes {
     /// Lets this claim go through lanes.
     pub(super) fn apply(&mut self, cx: &WorkerContext, claim: &mut Claim, kinds: &[Searched]) {
-        let fast_path_lasts = if std::mem::take(&mut self.must_read_all_queues) || cx.shutdown.stops_by_itself() {
+        let mut lingers = Vec::new();
+        for rule in &cx.rules.kinds {
+            if let Some(batch) = rule.lingering_batch() {
+                lingers.extend(rule.names().map(|name| (name, batch)));
+            }
+        }
+        claim.spare = self.spare;
+        claim.round = Some(Round {
+            cursor: Some(self.cursor_for(cx, kinds)),
+            fast_path_lasts: self.take_fast_path_time(cx),
+            favour: None,
+            lingers,
+        });
+    }
+
+    fn take_fast_path_time(&mut self, cx: &WorkerContext) -> Duration {
+        // In a test, the order of the jobs must not depend on the machine's speed.
+        if std::mem::take(&mut self.must_read_all_queues) || cx.shutdown.stops_by_itself() {
             Duration::ZERO
         } else if cx.hears_notifications() {
             FAST_PATH_LASTS
         } else {
             FAST_PATH_LASTS_UNNOTIFIED
-        };
+        }
+    }
+
+    fn cursor_for(&self, cx: &WorkerContext, kinds: &[Searched]) -> String {
         let mut bounds: Vec<(&str, Option<JobBounds>)> = Vec::new();
-        for it in kinds {
-            let times = it.reach.starts().map(|starts| starts.map(|start| start.map(|(at, _)| at)));
-            bounds.extend(cx.rules.names_of(it.kind).map(|name| (name, times)));
+        for searched in kinds {
+            // The cursor has only times. A plain search also has IDs in its bounds.
+            let times = searched.reach.starts().map(|starts| starts.map(|start| Some(start?.0)));
+            bounds.extend(cx.rules.names_of(searched.kind).map(|name| (name, times)));
         }
-        let mut lingers = Vec::new();
-        for rule in &cx.rules.kinds {
-            lingers.extend(rule.names().filter_map(|name| Some((name, rule.lingering_batch()?))));
-        }
-        claim.spare = self.spare;
-        // An old snapshot keeps a change for each job. It is enough that one worker steps over all those of a name.
-        let rereads = |name: &str| {
-            cx.rules.kind_index(name).map_or(cx.ranks.in_fleet, |kind| cx.ranks.of_kind(kind)).owns_name(name)
+        // An old snapshot keeps a row of `lane_change` for each job. It is enough that one worker
+        // steps over all those of a name.
+        let rereads = |name: &str| match cx.rules.kind_index(name) {
+            Some(kind) => cx.ranks.of_kind(kind).owns_name(name),
+            // The name of the shared lanes belongs to no kind.
+            None => cx.ranks.in_fleet.owns_name(name),
         };
-        claim.round =
-            Some(Round { cursor: Some(self.cursor.write(&bounds, rereads)), fast_path_lasts, favour: None, lingers });
+        self.cursor.write(&bounds, rereads)
     }
 
     pub(super) fn searched(&mut self, sent: &Claim, reply: &ClaimReply, seen: &LanesReply) {
         self.cursor.read(&sent.kinds, seen.cursor.as_deref().unwrap_or_default());
-        let is_fruitless = reply.jobs.iter().all(|job| job.expired) && (seen.more || seen.busy || reply.size() > 0);
-        self.spare = if is_fruitless { (2 * self.spare).clamp(MIN_SPARE, MAX_SPARE) } else { 0 };
-        self.backoff = seen.busy.then(|| self.backoff.map_or(RETRY, |last| (2 * last).min(RETRY_LOCKED)));
+
+        // It has met work, but only blocked lanes, or jobs that are past their deadlines. There may
+        // be thousands more of those before the first job that can start.
+        let has_met_work = seen.more || seen.busy || reply.size() > 0;
+        let starts_nothing = reply.jobs.iter().all(|job| job.expired);
+        self.spare = if has_met_work && starts_nothing { (2 * self.spare).clamp(MIN_SPARE, MAX_SPARE) } else { 0 };
+
+        self.backoff = match self.backoff {
+            _ if !seen.busy => None,
+            None => Some(RETRY),
+            Some(last) => Some((2 * last).min(RETRY_LOCKED)),
+        };
     }
 
-    /// For a claim by ID of these names.
+    /// From where a claim by ID has to read `lane_change`, for each of these names.
     pub(super) fn first_changes(&self, names: &[&str]) -> Vec<Option<i64>> {
         names.iter().map(|name| self.cursor.first_change(name)).collect()
     }
 
-    /// After a failover or a move, the server may give out lower transaction IDs.
+    /// The cursor has transaction IDs. After a failover or a move, the server may give out lower ones.
     pub(super) fn forget_cursor(&mut self) {
         self.cursor = LaneCursor::default();
     }
 
     /// Where the last search has seen the first jobs of this kind, under any of its names.
     pub(super) fn job_bounds(&self, cx: &WorkerContext, kind: usize) -> JobBounds {
-        std::array::from_fn(|priority| {
-            cx.rules.names_of(kind).map(|name| *self.cursor.job_bounds(name).get(priority)?).min()?
-        })
+        let mut of_names = cx.rules.names_of(kind).map(|name| self.cursor.job_bounds(name));
+        let mut earliest = of_names.next().unwrap_or_default();
+        for bounds in of_names {
+            for (earliest, bound) in earliest.iter_mut().zip(bounds) {
+                // `None` means from the beginning, and is less than any time.
+                *earliest = bound.min(*earliest);
+            }
+        }
+        earliest
     }
 }
 

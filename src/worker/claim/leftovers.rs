@@ -1,6 +1,12 @@
-//! Keeps a drain going while a job may start.
+//! Keeps a drain from ending while a job could still start.
 //!
-//! An empty claim does not tell if a limit or a lock has held a job back. So a drain asks the tables before it ends.
+//! A *drain* is a worker in an application's test, which stops by itself when nothing is left to do.
+//! An empty claim does not prove that, because a limit or a lock may have held a job back. Say a
+//! test enqueues 3 jobs with a rate of one a second. The second claim is empty, and the test would
+//! go on with 2 jobs pending.
+//!
+//! So before a drain ends, it asks the tables whether any job may start (`any_startable.sql`). If
+//! so, it claims again after 100 ms.
 
 use std::time::Duration;
 
@@ -21,9 +27,11 @@ pub(super) struct Leftovers {
 impl Leftovers {
     pub(super) fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match notice {
+            // There is a new job, so the server's last answer is outdated.
             Notice::Claimable | Notice::Ready(_) | Notice::Announced(..) | Notice::MadeReady(..) => {
-                self.are_possible = cx.shutdown.stops_by_itself()
+                self.are_possible = cx.shutdown.stops_by_itself();
             }
+            // That may have been the last one, so the next question need not wait.
             Notice::Claimed { jobs: 1.., .. } => self.retry.stop(),
             _ => {}
         }
@@ -38,11 +46,13 @@ impl Leftovers {
 }
 
 impl Claimer {
-    /// The query to send now.
+    /// The query to send now, if only its answer keeps the drain from ending.
     pub(in crate::worker) fn find_leftovers(&self, cx: &WorkerContext) -> Option<AnyStartable> {
         let is_due = self.leftovers.are_possible && !self.leftovers.retry.is_set();
-        (is_due && cx.is_running() && cx.runs.is_empty() && self.expects_no_job(cx))
-            .then(|| AnyStartable { kinds: cx.rules.names(), skip: self.skipped(cx).collect() })
+        if !is_due || !cx.is_running() || !cx.runs.is_empty() || !self.expects_no_job(cx) {
+            return None;
+        }
+        Some(AnyStartable { kinds: cx.rules.names(), skip: self.skipped(cx).collect() })
     }
 
     pub(in crate::worker) fn found_leftovers(
@@ -50,8 +60,11 @@ impl Claimer {
         cx: &WorkerContext,
         reply: Replied<'_, AnyStartable>,
     ) -> Handled {
-        let found = reply?;
-        self.leftovers = Leftovers { are_possible: found, retry: Timer::at(found.then(|| cx.after(RETRY))) };
+        self.leftovers = if reply? {
+            Leftovers { are_possible: true, retry: Timer::at(cx.after(RETRY)) }
+        } else {
+            Leftovers::default()
+        };
         Ok(())
     }
 }

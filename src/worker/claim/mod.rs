@@ -1,24 +1,48 @@
-//! Decides when to claim jobs, and which. `docs/internals/worker.md` explains the design.
+//! Decides when a worker claims jobs, and which.
 //!
-//! Notices (`notices.rs`) and replies (`replies.rs`, `searches.rs`) change the state of each kind (`readiness.rs`). `plan.rs` chooses the
-//! next claim from these states, `scans.rs` says where a search begins, and `building.rs` makes the statement.
+//! The simple way is to search all kinds after each notification. With 8 workers and 20 kinds, one
+//! new job would then cause 8 searches of 20 index ranges each, and 7 of them would find nothing.
+//! So the claimer remembers what it has heard of each kind, and sends the cheapest claim that fits:
+//!
+//! | claim | when | statement |
+//! |---|---|---|
+//! | by ID | a notification has carried the ID of a job | `claim_by_id.sql` |
+//! | plain search | a kind may have any number of jobs | `claim.sql` |
+//! | search through lanes | the same, and the kind has lanes or limits | `claim_in_lanes.sql` |
+//!
+//! All that it remembers is a hint. The server checks limits and order, locks decide who gets a
+//! job, and after each `poll_max` the worker searches all its kinds.
+//!
+//! The main loop has four steps:
+//!
+//! 1. Notices (`notices.rs`) and the ends of jobs (`results.rs`) change the state of each kind
+//!    (`readiness.rs`).
+//! 2. `plan.rs` chooses the next claim from these states.
+//! 3. `building.rs` makes its statement.
+//! 4. The reply starts runs (`replies.rs`), and changes the states again (`searches.rs`).
+//!
+//! Each other file solves one problem, which its head describes. A claim is *full* if it has got as
+//! many jobs as it has asked for, and else *partial*. `docs/internals/worker.md` has an overview.
 
 mod ahead;
+mod announcer;
 mod batches;
 mod boosts;
 mod building;
 pub(crate) mod contention;
-mod handover;
 mod lanes;
 mod leftovers;
 mod limits;
 mod lingering;
 mod notices;
+mod pacing;
 mod plan;
 mod poll;
+mod priority_floor;
 mod priority_quotas;
 mod readiness;
 mod replies;
+mod results;
 mod scans;
 mod searches;
 mod sharing;
@@ -34,18 +58,20 @@ use super::quarantine::Quarantine;
 use super::queries::claim::Purpose;
 use super::queries::next_ready::NextReady;
 use crate::connection::batch_size::BatchSize;
+use crate::time::sooner;
 use crate::worker::prelude::*;
 
-use ahead::{FetchingAhead, LARGEST_PORTION};
+use ahead::{FetchingAhead, MAX_FETCH_SIZE};
+use announcer::Announcer;
 use boosts::Boosts;
 use contention::Contention;
-use handover::Handover;
 use lanes::Lanes;
 use leftovers::Leftovers;
 use limits::KindLimits;
 use lingering::Lingering;
 use poll::Poll;
-use priority_quotas::{PriorityFloor, PriorityQuotas};
+use priority_floor::PriorityFloor;
+use priority_quotas::PriorityQuotas;
 use readiness::Readiness;
 use scans::{Reach, Scans};
 use sharing::Sharing;
@@ -53,34 +79,39 @@ use stream::Stream;
 use throttle::Throttle;
 use yielding::Yielding;
 
+/// Here and in all its parts, a kind is its index in `Rules::kinds`.
 pub(super) struct Claimer {
     readiness: Readiness,
     scans: Scans,
     lanes: Lanes,
     limits: KindLimits,
     lingering: Lingering,
-    handover: Handover,
+    announcer: Announcer,
     poll: Poll,
     leftovers: Leftovers,
-    /// Runs while a claim may take this worker's beat.
+    /// Runs from the start of this worker's time slice, until a claim has emptied the outbox.
     own_slice: Timer,
+    /// Enqueues are frequent, so they store their notifications in the outbox.
     is_outbox_open: bool,
-    /// Jobs without IDs may fill all slots, while more urgent ones are still in the outbox. So it is emptied before the search.
+    /// A backlog is about to fill all slots, while more urgent jobs may still be in the outbox. So
+    /// that is emptied before the search.
     outbox_goes_first: bool,
     /// Runs while results wait for a call that is needed anyway.
     results: Timer,
-    /// Runs while there are signs of a backlog: news without IDs, or a job that has waited long.
+    /// Runs while there are signs of a backlog: a notification without IDs, or a job that has
+    /// waited long.
     backlog: Timer,
-    /// When the next results of a lasting backlog bring a full scan.
+    /// When the next results of a lasting backlog bring a full scan of all kinds.
     rescan: Timer,
     /// The claim of the work connection.
     in_flight: Option<Scope>,
-    last: Last,
-    /// The floor of the search that has begun the open batches. So a batch in the turn of a low priority is filled with it.
+    last_search: LastSearch,
+    /// The priority floor of the search that has begun the open batches. So a batch that has begun
+    /// on the quota of a low priority is filled with that priority.
     batch_priority_floor: PriorityFloor,
-    /// Kinds whose limits are not stored yet. They are not claimed.
+    /// Kinds whose limits are not stored yet. The server would let a claim exceed those.
     undeclared: BTreeSet<usize>,
-    /// The kinds with cooldowns that the server does not know yet. They are not claimed.
+    /// Kinds whose cooldowns are not stored yet. The server would let a claim ignore those.
     cooling: BTreeSet<usize>,
     /// How many jobs one claim may take. It is halved after a failure.
     size: BatchSize,
@@ -95,7 +126,7 @@ pub(super) struct Claimer {
     stream: Stream,
 }
 
-/// What a claim is for, beyond what its statement says.
+/// What the claimer has to remember of a claim in order to understand its reply.
 struct Scope {
     want: usize,
     class: Class,
@@ -103,10 +134,16 @@ struct Scope {
     /// Empty for a claim by ID.
     kinds: Vec<Searched>,
     priority_floor: PriorityFloor,
-    /// `Boosts` has chosen its priorities, so `PriorityTurns` does not count its jobs.
-    is_drawn: bool,
-    /// It left out jobs that yield.
-    yielded: bool,
+    priorities_by: PrioritiesBy,
+    /// It has left out jobs that yield.
+    skips_yielding: bool,
+}
+
+/// Who has chosen the priorities of a search. Only that part counts its jobs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum PrioritiesBy {
+    Quotas,
+    Boosts,
 }
 
 /// A kind in a search.
@@ -115,25 +152,55 @@ struct Searched {
     /// How many of its jobs may start.
     slots: usize,
     reach: Reach,
+    /// The announced jobs that the search is expected to find, and when they were due for a claim.
     known_ids: Vec<i64>,
     known_ids_due: Timer,
 }
 
-/// How the last search for free slots has ended.
-enum Last {
-    Partial,
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Fullness {
+    /// A claim has got all that it has asked for, so more jobs may wait.
     Full,
-    /// It was for a single job. With the query for that job, and the server's message.
+    Partial,
+}
+
+impl Fullness {
+    fn of(got: usize, asked: usize) -> Self {
+        if got >= asked { Self::Full } else { Self::Partial }
+    }
+}
+
+/// How the last search for free slots has ended.
+enum LastSearch {
+    /// No job was left waiting for a slot.
+    Partial,
+    /// It has probably left jobs that could start.
+    Full,
+    /// The server has rejected it, although it was for a single job. With the query that finds that
+    /// job, and the server's message.
     Rejected(NextReady, String),
+}
+
+impl LastSearch {
+    fn fullness(&self) -> Fullness {
+        match self {
+            Self::Full => Fullness::Full,
+            Self::Partial | Self::Rejected(..) => Fullness::Partial,
+        }
+    }
+
+    fn was_full(&self) -> bool {
+        self.fullness() == Fullness::Full
+    }
 }
 
 impl Claimer {
     pub(super) fn new(cx: &WorkerContext, wake: impl Fn() + Send + Sync + 'static) -> Self {
         let rules = &cx.rules;
-        let batches: usize =
-            rules.kinds.iter().filter_map(|kind| kind.batch).map(|batch| batch.jobs).max().unwrap_or(0);
-        let portion = (rules.config.concurrency + rules.config.fetch_ahead).min(LARGEST_PORTION);
-        // A test should see the same order each time.
+        let batch_sizes = rules.kinds.iter().filter_map(|kind| kind.batch).map(|batch| batch.jobs);
+        let largest_batch = batch_sizes.max().unwrap_or(0);
+        let largest_fetch = (rules.config.concurrency + rules.config.fetch_ahead).min(MAX_FETCH_SIZE);
+        // A drain is a worker in an application's test, which should see the same order each time.
         let phase = if rules.config.drain.is_some() { 0 } else { rules.seed };
         let mut priorities = PriorityQuotas::new(rules.config.priority_ratio, phase);
         if rules.kinds.iter().any(|kind| kind.cap.is_some() || kind.reserved > 0) {
@@ -146,7 +213,7 @@ impl Claimer {
             lanes: Lanes::default(),
             limits: KindLimits::new(rules.kinds.len()),
             lingering: Lingering::new(rules),
-            handover: Handover::default(),
+            announcer: Announcer::default(),
             poll: Poll::new(cx),
             leftovers: Leftovers::default(),
             own_slice: Timer::default(),
@@ -156,11 +223,11 @@ impl Claimer {
             backlog: Timer::default(),
             rescan: Timer::default(),
             in_flight: None,
-            last: Last::Partial,
+            last_search: LastSearch::Partial,
             batch_priority_floor: PriorityFloor::None,
             undeclared: undeclared.map(|(kind, _)| kind).collect(),
             cooling: BTreeSet::new(),
-            size: BatchSize::of_jobs(rules.config.concurrency.max(batches).max(portion)),
+            size: BatchSize::of_jobs(rules.config.concurrency.max(largest_batch).max(largest_fetch)),
             contention: Contention::default(),
             priorities,
             boosts: Boosts::new(rules.config.priority_ratio, phase),
@@ -177,13 +244,16 @@ impl Claimer {
         &mut self.poll
     }
 
-    /// True if there are more jobs than slots, and no claim needs a special limit.
+    /// True if there are more jobs than slots, and the simplest search will do for them. Only then
+    /// may the second connection claim, because it knows none of the other rules.
     pub(super) fn has_plain_backlog(&self, cx: &WorkerContext) -> bool {
-        let mut in_lanes = (0..cx.rules.kinds.len()).filter(|kind| self.limits.of(*kind).uses_lanes);
-        matches!(self.last, Last::Full)
-            && !in_lanes.any(|kind| self.readiness.is_due(kind, cx.now) || self.is_searching(kind))
+        let has_work_in_lanes = |kind: usize| {
+            self.limits.of(kind).uses_lanes() && (self.readiness.is_due(kind, cx.now) || self.is_searching(kind))
+        };
+        self.last_search.was_full()
+            && !(0..cx.rules.kinds.len()).any(has_work_in_lanes)
             && self.contention.is_none()
-            && self.yielding.0.is_empty()
+            && self.yielding.is_empty()
             && !self.priorities.is_behind()
     }
 
@@ -201,17 +271,23 @@ impl Claimer {
     }
 
     pub(super) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        let for_jobs = self.readiness.timers().chain(self.quarantine.timers());
-        let for_jobs = cx.soonest(for_jobs.chain([self.poll.timer(), self.throttle.timer()]));
-        let sharing = self.sharing.as_ref().map(|_| Sharing::timeout(cx));
-        let others = cx.soonest(batches::timers(cx).chain([self.results, self.leftovers.retry]).chain(sharing));
-        [for_jobs.filter(|_| cx.can_start_jobs()), others, self.handover.deadline(cx)].into_iter().flatten().min()
+        let mut deadline = cx.soonest(batches::timers(cx).chain([self.results, self.leftovers.retry]));
+        deadline = sooner(deadline, self.announcer.deadline(cx));
+        if self.sharing.is_some() {
+            deadline = sooner(deadline, cx.soonest([Sharing::timeout(cx)]));
+        }
+        // These only lead to claims. A worker without a free slot need not wake up for them.
+        if cx.can_start_jobs() {
+            let of_jobs = self.readiness.timers().chain(self.quarantine.timers());
+            deadline = sooner(deadline, cx.soonest(of_jobs.chain([self.poll.timer(), self.throttle.timer()])));
+        }
+        deadline
     }
 
+    /// `backs_off` says that this worker waits after a failed claim, so others may have its slots.
     pub(super) fn report_shared_slots(&mut self, cx: &WorkerContext, backs_off: bool) {
         let Some(mut sharing) = self.sharing.take() else { return };
-        let claims_soon =
-            self.takes_jobs(cx) && !backs_off && (self.expects_jobs(cx) || matches!(self.last, Last::Full));
+        let claims_soon = self.takes_jobs(cx) && !backs_off && (self.expects_jobs(cx) || self.last_search.was_full());
         sharing.report(cx, self.claiming(), claims_soon.then(|| self.slots_with_jobs(cx)));
         self.sharing = Some(sharing);
     }
@@ -227,28 +303,35 @@ impl Claimer {
 
     /// The free slots that the kinds which are worth a claim can use.
     fn slots_with_jobs(&self, cx: &WorkerContext) -> usize {
-        self.capacity(cx, &[], cx.runs.free_slots()).only(|kind| self.readiness.is_due(kind, cx.now)).slots()
+        let free = self.capacity(cx, &[], cx.runs.free_slots());
+        free.only(|kind| self.readiness.is_due(kind, cx.now)).slots()
     }
 
     fn expects_no_job(&self, cx: &WorkerContext) -> bool {
-        let waits = self.throttle.timer().is_running(cx.now) || !self.undeclared.is_empty();
-        !waits && self.slots_with_jobs(cx) == 0 && !self.poll.is_wanted()
+        // A worker that has not been able to ask does not know that there are no jobs.
+        let is_held_up = self.throttle.timer().is_running(cx.now) || !self.undeclared.is_empty();
+        !is_held_up && self.slots_with_jobs(cx) == 0 && !self.poll.is_wanted()
     }
 
     /// True if the slots may not suffice for all jobs.
     fn is_scarce(&self, cx: &WorkerContext) -> bool {
-        matches!(self.last, Last::Full) || self.backlog.is_running(cx.now)
+        self.last_search.was_full() || self.backlog.is_running(cx.now)
     }
 
     fn is_searching(&self, kind: usize) -> bool {
-        self.in_flight.iter().flat_map(|scope| &scope.kinds).any(|it| it.kind == kind)
+        self.in_flight.as_ref().is_some_and(|scope| scope.kinds.iter().any(|it| it.kind == kind))
     }
 
     /// For how many slots the work connection is claiming.
     fn claiming(&self) -> usize {
-        self.in_flight.as_ref().filter(|scope| scope.class.batch().is_none()).map_or(0, |scope| scope.want)
+        match &self.in_flight {
+            // A claim that fills a batch needs no slot, because the batch has one.
+            Some(scope) if scope.class.batch().is_none() => scope.want,
+            _ => 0,
+        }
     }
 
+    /// The kinds that may get some of `free` slots, once a run of each kind in `ending` is settled.
     fn capacity<'a>(&self, cx: &'a WorkerContext, ending: &[usize], free: usize) -> Capacity<'a> {
         let mut capacity = Capacity::new(cx, ending, free);
         capacity.kinds.retain(|kind| self.may_claim(kind.index));
@@ -260,7 +343,8 @@ impl Claimer {
         !self.undeclared.contains(&kind) && !self.cooling.contains(&kind)
     }
 
-    /// Jobs that this worker must not claim now.
+    /// Jobs that this worker must not claim now: those whose earlier run still goes on here, those
+    /// that make statements fail, and those that a test has asked to leave alone.
     fn skipped(&self, cx: &WorkerContext) -> impl Iterator<Item = i64> {
         let of_tests = cx.rules.config.drain.iter().flat_map(|drain| drain.skip.iter().copied());
         cx.runs.zombies().chain(self.quarantine.jobs()).chain(of_tests)

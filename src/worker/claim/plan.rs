@@ -1,4 +1,15 @@
-//! Chooses the next claim, from the states of the kinds, the free slots and the time.
+//! Chooses the sort of the next claim, from the states of the kinds, the free slots and the time.
+//!
+//! A worker has one claim in flight at a time, but may have several reasons for one. The first of
+//! these wins:
+//!
+//! 1. An open batch can get more jobs. It blocks a slot until it is filled.
+//! 2. A kind may have a backlog, and needs a search.
+//! 3. Jobs with known IDs are due, or a call is sent anyway. They are claimed by ID.
+//!
+//! Say `import` has a backlog, and job 7 of `mail` is announced. A claim by ID would let job 7 jump
+//! the queue, and a search of `import` alone would starve it. So one search has both kinds, and
+//! priority and age decide. Without the backlog, job 7 is claimed by its ID, which is cheaper.
 
 use std::time::Instant;
 
@@ -7,11 +18,16 @@ use crate::worker::capacity::Capacity;
 
 pub(super) enum Plan<'a> {
     Wait,
-    /// Claim the named jobs of these kinds by their IDs.
+    /// Claim the announced jobs of these kinds by their IDs.
     ById(Capacity<'a>),
-    /// Search these kinds for their most urgent jobs. With the slots that any kind could use, which tell a backlog from a cap.
-    Search(Capacity<'a>, usize),
-    /// Search one kind for the jobs that its open batch has room for.
+    /// Search these kinds for their most urgent jobs.
+    Search {
+        slots: Capacity<'a>,
+        /// The slots that any kind could use. If the claim asked for fewer, a kind at its cap would
+        /// make it full, and the slots would look scarce.
+        want: usize,
+    },
+    /// Search one kind for the jobs that its open batch can take.
     Fill(Capacity<'a>),
 }
 
@@ -19,12 +35,12 @@ pub(super) enum Plan<'a> {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Occasion {
     None,
-    /// Results are about to be sent, so a check of named jobs costs no call.
+    /// Results are about to be sent, so a check of known IDs costs no call.
     Results,
-    /// It is this worker's turn to empty the outbox.
+    /// This worker's time slice has begun, so it empties the outbox.
     SliceBegan,
-    /// It has to do so before it searches.
-    BeforeBulk,
+    /// It has to empty the outbox before it searches a new backlog.
+    BeforeBacklog,
 }
 
 /// `is_scarce` says that the slots may not suffice for all jobs.
@@ -39,20 +55,22 @@ pub(super) fn plan<'a>(
     let has_backlog = |kind: usize| readiness.state(kind, now) == State::Backlog;
     let has_known_ids = |kind: usize| matches!(readiness.state(kind, now), State::KnownIds { .. });
 
-    if let Some(batch) = open_batches.into_iter().find(|batch| batch.indexes().any(has_backlog)) {
-        return Plan::Fill(batch);
+    for batch in open_batches {
+        if batch.indexes().any(has_backlog) {
+            return Plan::Fill(batch);
+        }
     }
-    if slots.indexes().any(has_backlog) && occasion != Occasion::BeforeBulk {
-        // Named jobs compete with the backlog by priority and age. While slots suffice, those of other workers are left to them.
-        return Plan::Search(
-            slots.only(|kind| readiness.is_due(kind, now) || is_scarce && has_known_ids(kind)),
-            slots.slots(),
-        );
+    if slots.indexes().any(has_backlog) && occasion != Occasion::BeforeBacklog {
+        // Known IDs that are not due belong to other workers. But while slots are scarce, those
+        // workers may be full, so the jobs compete with the backlog here.
+        let takes_part = |kind: usize| readiness.is_due(kind, now) || is_scarce && has_known_ids(kind);
+        return Plan::Search { slots: slots.only(takes_part), want: slots.slots() };
     }
     let is_worth_it = match occasion {
         Occasion::None => slots.indexes().any(|kind| readiness.is_due(kind, now)),
         Occasion::Results => slots.indexes().any(has_known_ids),
-        Occasion::SliceBegan | Occasion::BeforeBulk => slots.slots() > 0,
+        // The IDs are in the outbox, and the claim reads them there.
+        Occasion::SliceBegan | Occasion::BeforeBacklog => slots.slots() > 0,
     };
     if is_worth_it { Plan::ById(slots) } else { Plan::Wait }
 }

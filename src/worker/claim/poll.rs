@@ -1,10 +1,14 @@
-//! Decides when to poll: are there due jobs, and when will there be some?
+//! Decides when to poll, which is the safety net below the notifications.
 //!
-//! After each `poll_max`, the worker polls and searches all its kinds, whatever it has heard.
+//! Notifications get lost, and nothing at all is sent when a worker dies and its leases expire. So
+//! after each `poll_max` the worker searches all its kinds, whatever it has heard. It also sends a
+//! read-only *poll* (`next_work.sql`), which asks when the next delayed job is due, and whether a
+//! lease has expired. With a `poll_max` of 30 s, a lost notification thus costs 30 s at most.
 //!
-//! Polls also check for expired leases of other workers, and so do claims, once a second. While an old snapshot keeps deleted rows
-//! in the index, each check steps over them (measured: 1.3 ms for 15,000 rows, beside a claim of 0.2 ms). If that takes long,
-//! most polls look back only to the last one.
+//! A busy worker's claims check for expired leases, too, once a second. While an old snapshot keeps
+//! deleted rows in the index, each check steps over them (measured: 1.3 ms for 15,000 rows, beside a
+//! claim of 0.2 ms). So claims only look back to the last check. If polls get slow, most of them
+//! do the same (`look_back.rs`).
 
 use std::time::{Duration, Instant};
 
@@ -17,12 +21,14 @@ use crate::worker::queries::next_work::NextWork;
 /// The shortest time between two claims that also check for expired leases.
 const CHECK_LEASES_EVERY: Duration = Duration::from_secs(1);
 
-/// The shortest time between two polls of a busy worker. Otherwise a very short `poll_max` would leave no time for jobs.
+/// The shortest time between two polls of a busy worker. Otherwise a very short `poll_max` would
+/// leave no time for jobs.
 const BUSY_INTERVAL: Duration = Duration::from_millis(50);
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Urgency {
     NotDue,
+    /// Another part wants a poll, but claims and results go first.
     WhenIdle,
     /// `poll_max` has passed.
     Due,
@@ -32,7 +38,7 @@ pub(in crate::worker) struct Poll {
     urgency: Urgency,
     interval: Timer,
     busy_interval: Timer,
-    /// How far polls look back while they are slow.
+    /// How far polls look back while they are slow. `None`: without a bound.
     slow: Option<LookBack>,
     /// How far claims look back.
     leases: LookBack,
@@ -64,6 +70,23 @@ impl Poll {
         cx.is_running() && self.urgency == Urgency::Due && !self.busy_interval.is_running(cx.now)
     }
 
+    /// The poll to send now, if there is nothing to claim or if it [is due](Self::is_due).
+    pub(in crate::worker) fn start(&mut self, cx: &WorkerContext) -> Option<NextWork> {
+        // A full worker could do nothing with the answer, so it only polls when it has to.
+        let is_useful = self.is_wanted() && cx.can_start_jobs();
+        if !is_useful && !self.is_due(cx) {
+            return None;
+        }
+        self.urgency = Urgency::NotDue;
+        cx.out.notice(Notice::PollSent);
+        Some(NextWork {
+            kinds: cx.rules.names(),
+            worker: cx.rules.worker.clone(),
+            look_back: self.slow.as_ref().map_or(UNBOUNDED, |slow| slow.since_last(cx.now)),
+            horizon: cx.rules.config.poll_max.as_secs_f64(),
+        })
+    }
+
     pub(in crate::worker) fn answered(
         &mut self,
         cx: &WorkerContext,
@@ -72,7 +95,12 @@ impl Poll {
         reply: Replied<'_, NextWork>,
     ) -> Handled {
         self.busy_interval.set(cx.after(BUSY_INTERVAL));
-        cx.out.notice(Notice::Polled(reply.inspect_err(|_| self.want())?));
+        // A poll that has failed is sent again.
+        if reply.is_err() {
+            self.want();
+        }
+        cx.out.notice(Notice::Polled(reply?));
+        // Only a poll without a bound shows how many deleted rows are in the way.
         if sent.look_back >= UNBOUNDED {
             let took = cx.on_server(ConnectionId::Work, sent_at);
             self.slow = (took > SLOW).then(|| LookBack::after_unbounded(sent_at, took));
@@ -93,6 +121,7 @@ impl Poll {
         let has_passed = self.interval.has_expired(cx.now);
         if has_passed {
             self.urgency = Urgency::Due;
+            // Workers that have started together should not all search at the same moment.
             self.interval.set(cx.ranks.in_fleet.once_in(cx, cx.rules.config.poll_max));
         }
         has_passed
@@ -101,6 +130,7 @@ impl Poll {
     pub(super) fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match notice {
             Notice::PollWanted => self.want(),
+            // Recovery has just checked the leases, so the next claim need not look further back.
             Notice::LeasesScanned => self.leases.searched(cx.now, self.leases.since_last(cx.now)),
             Notice::Rescan => {
                 self.want();
@@ -110,29 +140,22 @@ impl Poll {
         }
     }
 
-    /// The poll to send now, if there is nothing to claim or if it [is due](Self::is_due).
-    pub(in crate::worker) fn start(&mut self, cx: &WorkerContext) -> Option<NextWork> {
-        (cx.can_start_jobs() && self.is_wanted() || self.is_due(cx)).then(|| {
-            self.urgency = Urgency::NotDue;
-            cx.out.notice(Notice::PollSent);
-            NextWork {
-                kinds: cx.rules.names(),
-                worker: cx.rules.worker.clone(),
-                look_back: self.slow.as_ref().map_or(UNBOUNDED, |slow| slow.since_last(cx.now)),
-                horizon: cx.rules.config.poll_max.as_secs_f64(),
-            }
-        })
-    }
-
-    /// How many seconds the next claim looks back for expired leases. 0 if another claim has just checked.
+    /// How many seconds the next claim looks back for expired leases. 0 if another claim has just
+    /// checked.
     pub(super) fn look_back_of_claim(&self, cx: &WorkerContext) -> f64 {
         if self.leases_checked.is_running(cx.now) { 0.0 } else { self.leases.since_last(cx.now) }
     }
 
+    /// A claim has looked back so many seconds, and has `found` an expired lease or not.
     pub(super) fn claim_checked(&mut self, cx: &WorkerContext, sent_at: Instant, look_back: f64, found: bool) {
         if look_back > 0.0 {
             self.leases_checked.set(later(sent_at, CHECK_LEASES_EVERY));
-            if found { cx.out.notice(Notice::LeaseExpired) } else { self.leases.searched(sent_at, look_back) }
+            if found {
+                // The bound stays, so that later checks see this lease until it is recovered.
+                cx.out.notice(Notice::LeaseExpired);
+            } else {
+                self.leases.searched(sent_at, look_back);
+            }
         }
     }
 }

@@ -1,50 +1,6 @@
 //! Decides which priorities the next claim takes, so that jobs of low priority don't wait forever.
 
-use crate::job::backoff::mix;
-
-/// The most urgent priority that a claim takes. In SQL this is `priority >= floor`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum PriorityFloor {
-    /// Any priority.
-    None,
-    /// Normal and Low.
-    Normal,
-    /// Only Low.
-    Low,
-}
-
-impl PriorityFloor {
-    /// The floor as the statement's parameter.
-    pub(crate) fn code(self) -> i32 {
-        match self {
-            Self::None => 0,
-            Self::Normal => 1,
-            Self::Low => 2,
-        }
-    }
-
-    pub(super) fn index(self) -> usize {
-        usize::try_from(self.code()).unwrap_or(0)
-    }
-
-    /// The turn of the nth start. One of each `ratio` starts is for lower priorities, and one of each `ratio` of these for Low.
-    ///
-    /// In the first `ratio²` starts, the last of each group is chosen. Later a random one is, so that no lane gets all turns.
-    pub(super) fn of_start(nth: u64, ratio: u64) -> Self {
-        let is_chosen = |position: u64, salt: u64| {
-            position % ratio == if nth < ratio * ratio { ratio - 1 } else { mix((position / ratio) ^ salt) % ratio }
-        };
-        match (is_chosen(nth, 0), is_chosen(nth / ratio, u64::MAX)) {
-            (false, _) => Self::None,
-            (true, false) => Self::Normal,
-            (true, true) => Self::Low,
-        }
-    }
-
-    pub(crate) fn is_none(self) -> bool {
-        self == Self::None
-    }
-}
+use super::priority_floor::PriorityFloor;
 
 /// The limits of the next claim.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -172,15 +128,15 @@ impl PriorityQuotas {
         }
     }
 
-    /// The floor of the next claim, for a worker that fetches ahead in portions of this size.
-    pub(super) fn priority_floor_of_portion(&self, portion: usize) -> PriorityFloor {
-        self.priority_floor(i64::try_from(portion).unwrap_or(i64::MAX))
+    /// The floor of the next claim, for a worker that fetches ahead with this fetch size.
+    pub(super) fn priority_floor_of_fetch(&self, fetch_size: usize) -> PriorityFloor {
+        self.priority_floor(i64::try_from(fetch_size).unwrap_or(i64::MAX))
     }
 
-    /// As [`claimed`](Self::claimed), for such a worker. Its claim may be much smaller than a portion.
-    pub(super) fn portion_claimed(&mut self, priority_floor: PriorityFloor, paid: usize, got: usize, portion: usize) {
-        let [paid, got, portion] = [paid, got, portion].map(|jobs| u32::try_from(jobs).unwrap_or(u32::MAX));
-        (self.asked, self.widest) = (paid, portion);
+    /// As [`claimed`](Self::claimed), for such a worker. Its claim may be much smaller than the fetch size.
+    pub(super) fn fetched(&mut self, priority_floor: PriorityFloor, paid: usize, got: usize, fetch_size: usize) {
+        let [paid, got, fetch_size] = [paid, got, fetch_size].map(|jobs| u32::try_from(jobs).unwrap_or(u32::MAX));
+        (self.asked, self.widest) = (paid, fetch_size);
         self.claimed(got, priority_floor);
     }
 

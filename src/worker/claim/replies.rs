@@ -1,11 +1,23 @@
-//! Turns the reply to a claim into runs, and learns from a claim by ID and from a failure.
+//! Acts on the reply to a claim, or on its failure.
+//!
+//! Each row of a reply has a lease now, so each must become a run or be given back. And the claim
+//! has taken its kinds out of `readiness.rs`, so each job that it has left must be noted again.
+//! Otherwise that job would wait for the next poll.
+//!
+//! Say a claim by ID was for jobs 7, 8 and 9. Job 7 is claimed, and starts. The lane of job 8 was
+//! locked, so its ID is tried again after 4 ms. Job 9 has older jobs ahead of it in its lane, so its
+//! kind gets a search. What a search has left is more involved, and is in `searches.rs`.
+//!
+//! If the server rejects a claim, a single bad row may be the cause. The next claims are half as
+//! large each, as in a binary search. When one for a single job fails, that job is quarantined.
 
 use std::time::{Duration, Instant};
 
+use super::announcer::KnownTo;
 use super::contention::RETRY_LOCKED;
-use super::priority_quotas::PriorityFloor;
+use super::priority_floor::PriorityFloor;
 use super::readiness::State;
-use super::{Claimer, Last};
+use super::{Claimer, Fullness, LastSearch};
 use crate::connection::fault::Fault;
 use crate::worker::notice::Directive;
 use crate::worker::prelude::*;
@@ -28,53 +40,66 @@ impl Claimer {
         reply: ClaimReply,
     ) {
         let got = reply.size();
-        let is_full = got >= sent.size();
         self.ahead.set_growth(connection, 0);
         self.size.answered(got, cx.since(sent_at));
         self.poll.claim_checked(cx, sent_at, sent.look_back, reply.stale);
         self.boosts.claimed(sent.round.as_ref().and_then(|round| round.favour), &reply);
-        reply.jobs.iter().for_each(|job| self.handover.forget_job(job.id.job));
-
-        for job in reply.jobs.iter().filter(|job| job.lane.as_deref() > Some("")) {
-            let Some(kind) = cx.rules.kind_index(&job.kind) else { continue };
-            self.limits.claimed_in_lane(kind, job);
-        }
+        self.note_jobs(cx, &reply);
 
         let scope = self.in_flight.take_if(|_| connection == ConnectionId::Work);
-        let fills = scope.as_ref().is_some_and(|scope| scope.class.batch().is_some());
-        let exhausted = match scope {
+        let exhausted = match &scope {
             Some(_) if sent.by_id.is_some() => self.claimed_by_id(cx, sent_at, &reply),
-            Some(scope) => self.searched(cx, &scope, sent, &reply),
-            None if sent.purpose == Purpose::Ahead => {
-                self.count_portion(cx, PriorityFloor::None, sent.size(), got);
-                Vec::new()
-            }
+            Some(scope) => self.searched(cx, scope, sent, &reply),
             None => {
-                self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), PriorityFloor::None);
-                if !is_full {
-                    self.last = Last::Partial;
-                }
+                self.claimed_on_second(cx, sent, got);
                 Vec::new()
             }
         };
-        let may_be_more = sent.priority_floor > 0 || matches!(self.last, Last::Full);
-        if !fills {
-            self.sharing.iter_mut().for_each(|sharing| sharing.claimed(is_full, may_be_more));
+        // A claim with a priority floor says nothing of the more urgent jobs.
+        let may_be_more = sent.priority_floor > 0 || self.last_search.was_full();
+        let fills_batch = scope.is_some_and(|scope| scope.class.batch().is_some());
+        if let (Some(sharing), false) = (&mut self.sharing, fills_batch) {
+            sharing.claimed(Fullness::of(got, sent.size()), may_be_more);
         }
+
         if got > 0 {
             cx.out.observe(Event::Claimed { count: got });
         }
-        reply.malformed.iter().for_each(|row| cx.out.direct(Directive::Settle(RunResult::unreadable(&cx.rules, row))));
-        for (id, kind) in &reply.without_payload {
-            cx.out.direct(Directive::Settle(RunResult::released(*id, cx.rules.kind_index(kind), "not_started")));
-        }
+        settle_unusable_rows(cx, &reply);
         cx.out.direct(match sent.purpose {
-            _ if fills => Directive::Fill(reply.jobs),
+            _ if fills_batch => Directive::Fill(reply.jobs),
             Purpose::Ahead => Directive::AddToWindow(sent_at, reply.jobs),
             Purpose::FreeSlots | Purpose::Probe => Directive::Start(sent_at, reply.jobs),
         });
-        exhausted.into_iter().for_each(|kind| cx.out.direct(Directive::StartBatch(kind)));
+        // These kinds have no more jobs now, so their open batches need not wait.
+        for kind in exhausted {
+            cx.out.direct(Directive::StartBatch(kind));
+        }
         cx.out.notice(Notice::Claimed { jobs: got, may_be_more });
+    }
+
+    fn note_jobs(&mut self, cx: &WorkerContext, reply: &ClaimReply) {
+        for job in &reply.jobs {
+            self.announcer.forget_job(job.id.job);
+            // A claim under limits gives the empty lane to a job without one.
+            let has_lane = job.lane.as_deref().is_some_and(|lane| !lane.is_empty());
+            if let (true, Some(kind)) = (has_lane, cx.rules.kind_index(&job.kind)) {
+                self.limits.claimed_in_lane(kind, job);
+            }
+        }
+    }
+
+    /// Such a claim changes the state of no kind. But its jobs count for the quotas.
+    fn claimed_on_second(&mut self, cx: &WorkerContext, sent: &Claim, got: usize) {
+        if sent.purpose == Purpose::Ahead {
+            self.count_fetch(cx, PriorityFloor::None, sent.size(), got);
+            return;
+        }
+        self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), PriorityFloor::None);
+        // The backlog may be over, so the work connection goes on alone.
+        if got < sent.size() {
+            self.last_search = LastSearch::Partial;
+        }
     }
 
     /// Returns the kinds whose open batches can get no more jobs.
@@ -82,39 +107,47 @@ impl Claimer {
         if let Some(state) = reply.outbox {
             cx.out.notice(Notice::Outbox(state));
         }
+        // This worker has lanes or limits, although no search has shown that yet.
         if reply.jobs.iter().any(|job| job.lane.is_some()) {
             self.priorities.shuffle();
         }
-        reply.left.iter().for_each(|job| self.left_by_id(cx, sent_at, job));
+        for job in &reply.left {
+            self.left_by_id(cx, sent_at, job);
+        }
         let kinds = reply.jobs.iter().filter_map(|job| cx.rules.kind_index(&job.kind));
         kinds.filter(|kind| self.readiness.state(*kind, cx.now) != State::Backlog).collect()
     }
 
+    /// Decides how to go on with a ready job that a claim by ID has not taken.
     fn left_by_id(&mut self, cx: &WorkerContext, sent_at: Instant, job: &LeftJob) {
         let Some(kind) = cx.rules.kind_index(&job.kind) else { return };
         match job.reason {
+            // Another worker is probably claiming it, but that transaction may roll back.
             LeftAs::Locked => return self.add_known_id(cx, kind, job.id, cx.after(RETRY_LOCKED)),
-            LeftAs::QueuedInLane => return self.handover.forget_job(job.id),
+            // The worker that ends the job ahead of it will hear that this one waits.
+            LeftAs::QueuedInLane => return self.announcer.forget_job(job.id),
             LeftAs::NeedsLanes | LeftAs::LaneLocked => self.use_lanes(kind),
             LeftAs::NeedsSearch => {}
         }
         if job.is_untold {
-            self.handover.keep_job(cx, kind, job.id, true);
+            self.announcer.keep_job(cx, kind, job.id, KnownTo::ThisWorker);
         }
         let own_slice = cx.ranks.of_kind(kind).in_own_slice(cx, LONG_TIME_SLICE, sent_at);
-        if own_slice > cx.now && !self.handover.has_job(job.id) {
-            // It is another worker's job, and that may be searching just now.
+        if own_slice > cx.now && !self.announcer.has_job(job.id) {
+            // It is another worker's job, and that worker may be searching just now.
             self.add_known_id(cx, kind, job.id, own_slice);
         } else if job.reason == LeftAs::LaneLocked {
+            // The lock usually ends with the next commit, and another try by ID is cheap.
             self.add_known_id(cx, kind, job.id, cx.after(RETRY_LANE));
         } else {
             self.lanes.must_read_all_queues = true;
+            // A retry may be older than the point at which searches begin.
             self.scans.lower(kind, job.created_at);
             self.readiness.search_at(kind, cx.now);
         }
     }
 
-    /// `rejection` is the fault if one of the claimed jobs has caused it.
+    /// `rejection` is the fault if one of the claimed jobs may have caused it.
     pub(in crate::worker) fn failed(
         &mut self,
         cx: &WorkerContext,
@@ -122,32 +155,52 @@ impl Claimer {
         sent: &Claim,
         rejection: Option<&Fault>,
     ) {
-        self.in_flight.take_if(|_| connection == ConnectionId::Work);
+        if connection == ConnectionId::Work {
+            self.in_flight = None;
+        }
         self.ahead.set_growth(connection, 0);
         self.ahead.end();
         self.size.failed(sent.size());
+        // What the worker knew of the jobs has gone with the claim.
         self.expect_any_job(cx);
         if sent.by_id.as_ref().is_some_and(|by_id| by_id.empties_outbox) {
             cx.out.notice(Notice::SliceFailed);
-            // If only the reply is lost, so is the news of the jobs that it has left.
-            sent.kinds.iter().for_each(|name| self.handover.announce(name));
+            // If only the reply is lost, the outbox is empty, and nobody has heard of its jobs.
+            for name in &sent.kinds {
+                self.announcer.announce(name);
+            }
         }
-        let rejection = rejection.filter(|_| sent.want == 1 && sent.by_id.is_none());
-        self.last = rejection.map_or(Last::Partial, |fault| Last::Rejected(NextReady::of(sent), fault.message.clone()));
+        self.last_search = match rejection {
+            Some(fault) if sent.want == 1 && sent.by_id.is_none() => {
+                LastSearch::Rejected(NextReady::of(sent), fault.message.clone())
+            }
+            _ => LastSearch::Partial,
+        };
     }
 
-    /// The query for the job that a rejected claim was for.
+    /// The query for the job that a rejected claim was for. The error does not name it.
     pub(in crate::worker) fn find_rejected(&self, cx: &WorkerContext) -> Option<NextReady> {
-        let Last::Rejected(search, _) = &self.last else { return None };
+        let LastSearch::Rejected(search, _) = &self.last_search else { return None };
         cx.is_running().then(|| search.clone())
     }
 
     pub(in crate::worker) fn found_rejected(&mut self, cx: &WorkerContext, reply: Replied<'_, NextReady>) -> Handled {
-        if let (Last::Rejected(_, error), Some(job)) =
-            (std::mem::replace(&mut self.last, Last::Partial), reply?.first())
-        {
+        // Even if the query has failed, a claim comes next.
+        let last_search = std::mem::replace(&mut self.last_search, LastSearch::Partial);
+        let jobs = reply?;
+        if let (LastSearch::Rejected(_, error), Some(job)) = (last_search, jobs.first()) {
             self.quarantine.add(cx, *job, error);
         }
         Ok(())
+    }
+}
+
+/// These rows are claimed, but can't become runs. Without a result they would wait for their leases.
+fn settle_unusable_rows(cx: &WorkerContext, reply: &ClaimReply) {
+    for row in &reply.malformed {
+        cx.out.direct(Directive::Settle(RunResult::unreadable(&cx.rules, row)));
+    }
+    for (id, kind) in &reply.without_payload {
+        cx.out.direct(Directive::Settle(RunResult::released(*id, cx.rules.kind_index(kind), "not_started")));
     }
 }

@@ -1,14 +1,23 @@
-//! Decides for each kind whether a search reads its index from the beginning, or from where the last one has ended.
+//! Decides for each kind where in the index a search begins.
 //!
-//! Deleted rows stay at the beginning until a vacuum removes them, which an old snapshot prevents. So a kind whose last full scan was
-//! slow is read from a bound. That misses older jobs, such as retries. If such a job is named, it lowers the bound.
+//! Claimed jobs leave dead entries at the beginning of the index, until a vacuum removes them. An
+//! old snapshot prevents that. After half an hour of `pg_dump` at 500 jobs a second, each search
+//! from the beginning would step over 900,000 of them.
 //!
-//! In other cases the kind *owes* a longer scan, and those get a tenth of the time. After news without IDs and at the poll, it is a full
-//! one. If searches have only passed over some jobs, such as locked ones, it goes back to where they began to do so.
+//! So once such a *full scan* was slow, searches go on where the last one has ended, as in keyset
+//! pagination. But a job may become ready before that bound: a retry keeps its age, and a locked job
+//! may be free again. There are three ways to find it:
+//!
+//! * If its ID is announced, the worker learns its age, and lowers the bound.
+//! * If searches have passed over jobs, the kind *owes* a scan from where they began to do so.
+//! * After a notification without IDs and at the poll, it owes a full scan.
+//!
+//! Owed scans get a tenth of the time. After one of 30 ms, searches keep to their bounds for 300 ms.
 
 use std::cmp::Ordering;
 use std::time::{Duration, Instant, SystemTime};
 
+use super::priority_floor::PriorityFloor;
 use crate::job::claimed::ClaimedJob;
 use crate::job::task::Priority;
 use crate::time::later;
@@ -20,25 +29,33 @@ use crate::worker::timer::Timer;
 const SLOW: Duration = Duration::from_micros(150);
 const SLOW_FOR_EACH_KIND: Duration = Duration::from_micros(50);
 
-/// The pause after a slow full scan, as a multiple of its time.
+/// The pause after a slow scan, as a multiple of its time.
 pub(super) const PAUSE_FACTOR: u32 = 10;
 
-/// A bound stays this far behind the time of its search, because transactions don't commit in the order of their jobs.
+/// A bound stays this far behind the time of its search, because transactions don't commit in the
+/// order of their jobs.
 const LATE_COMMITS: Duration = Duration::from_millis(250);
 
-/// By priority: the `created_at` and the ID at which a scan begins. `None` means at the beginning.
-pub(super) type Starts = [Option<(SystemTime, i64)>; 3];
+/// The `created_at` and the ID at which a scan begins. `None` means at the beginning, and is less
+/// than any other start.
+type Start = Option<(SystemTime, i64)>;
+
+/// By priority.
+pub(super) type Starts = [Start; 3];
 
 pub(super) struct Scans {
-    /// Empty in a drain, whose order must not depend on the machine's load. So all its scans are full ones.
+    /// Empty in a test, whose order must not depend on the machine's load. So all its scans are
+    /// full ones.
     kinds: Vec<Scan>,
+    /// While it runs, no owed scan is made.
     pause: Timer,
 }
 
 #[derive(Clone, Default)]
 struct Scan {
+    /// Where the next search begins.
     starts: Starts,
-    /// Where the scan begins that it owes. No search has left a job before that.
+    /// Where an owed scan begins. No search has left a job before that.
     checked: Starts,
     is_owed: bool,
     /// The time of the last full scan, if it was slow.
@@ -48,7 +65,9 @@ struct Scan {
 /// How far back a search reads one kind.
 #[derive(Clone, Copy)]
 pub(super) enum Reach {
+    /// From where the last search has ended.
     Bounded(Starts),
+    /// From where searches have begun to pass over jobs.
     Owed(Starts),
     Full,
 }
@@ -71,16 +90,22 @@ impl Scans {
     /// For the search that is sent now.
     pub(super) fn begin(&mut self, kind: usize, now: Instant) -> Reach {
         let Some(scan) = self.kinds.get_mut(kind) else { return Reach::Full };
-        if scan.slow.is_some() && (!scan.is_owed || self.pause.is_running(now)) {
+        // While full scans are fast, there is no reason to risk missing a job.
+        if scan.slow.is_none() {
+            scan.is_owed = false;
+            return Reach::Full;
+        }
+        if !scan.is_owed || self.pause.is_running(now) {
             return Reach::Bounded(scan.starts);
         }
         scan.is_owed = false;
-        if scan.slow.is_none() || scan.checked == [None; 3] { Reach::Full } else { Reach::Owed(scan.checked) }
+        if scan.checked == [None; 3] { Reach::Full } else { Reach::Owed(scan.checked) }
     }
 
-    /// For a search that leaves the owed scans to others.
+    /// For a search of the second connection, which leaves the owed scans to the first.
     pub(super) fn bounds(&self, kind: usize) -> Option<Starts> {
-        self.kinds.get(kind).and_then(|scan| scan.slow.and(Some(scan.starts)))
+        let scan = self.kinds.get(kind)?;
+        scan.slow.is_some().then_some(scan.starts)
     }
 
     /// This kind may have a job of any age.
@@ -100,7 +125,8 @@ impl Scans {
 
     /// When the scan can be made, if this kind owes one.
     pub(super) fn owed_at(&self, kind: usize, now: Instant) -> Option<Instant> {
-        self.kinds.get(kind)?.is_owed.then(|| self.pause.after(now).unwrap_or(now))
+        let scan = self.kinds.get(kind)?;
+        scan.is_owed.then(|| self.pause.after(now).unwrap_or(now))
     }
 
     pub(super) fn end_pause(&mut self) {
@@ -112,59 +138,81 @@ impl Scans {
         let Some(scan) = self.kinds.get_mut(kind) else { return };
         let usual = SLOW + SLOW_FOR_EACH_KIND * u32::try_from(kinds).unwrap_or(u32::MAX);
         let slow = (took > usual).then_some(took);
-        let earlier = match reach {
+        let earlier = scan.slow;
+        match reach {
             Reach::Bounded(_) => return,
-            Reach::Owed(_) => scan.slow,
-            Reach::Full => std::mem::replace(&mut scan.slow, slow),
-        };
-        // A single slow one may be the fault of a lock or of a busy machine.
-        let end = earlier.min(slow).map(|took| later(now, took.saturating_mul(PAUSE_FACTOR)));
-        self.pause.set(end.max(self.pause.after(now)));
+            // It has not read the beginning, so it can't tell if the dead entries there are gone.
+            Reach::Owed(_) => {}
+            Reach::Full => scan.slow = slow,
+        }
+        // A single slow scan may be the fault of a lock or of a busy machine. So a pause needs two,
+        // and goes by the faster one.
+        if let (Some(earlier), Some(slow)) = (earlier, slow) {
+            let end = later(now, earlier.min(slow).saturating_mul(PAUSE_FACTOR));
+            // It never shortens the pause that another kind has caused.
+            self.pause.set(self.pause.after(now).max(Some(end)));
+        }
     }
 
     /// The next search has to see a job of this age.
     pub(super) fn lower(&mut self, kind: usize, created_at: Option<SystemTime>) {
         let Some(scan) = self.kinds.get_mut(kind) else { return };
         for start in scan.starts.iter_mut().chain(&mut scan.checked) {
-            *start = from(created_at).min(*start);
+            *start = start_at(created_at).min(*start);
         }
     }
 
-    /// The server has said where the jobs of this kind begin.
+    /// A search through lanes has said where the jobs of this kind begin.
     pub(super) fn set(&mut self, kind: usize, bounds: [Option<SystemTime>; 3]) {
         let Some(scan) = self.kinds.get_mut(kind) else { return };
-        scan.starts = bounds.map(from);
+        scan.starts = bounds.map(start_at);
         if !scan.is_owed {
             scan.checked = scan.starts;
         }
     }
 
-    /// A plain search has got these jobs of the kind. It has not read beyond `last`, nor the priorities above its `floor`.
+    /// Moves the bounds after a plain search that has got these jobs of the kind. `stopped_at` is its
+    /// last job if it has run out of slots, and `None` if it has read the kind to its end.
     pub(super) fn advance(
         &mut self,
         kind: usize,
         reply: &ClaimReply,
-        priority_floor: i32,
+        priority_floor: PriorityFloor,
         jobs: &[&ClaimedJob],
-        last: Option<&ClaimedJob>,
+        stopped_at: Option<&ClaimedJob>,
     ) {
         let Some(scan) = self.kinds.get_mut(kind) else { return };
-        let queues =
-            [Priority::High, Priority::Normal, Priority::Low].into_iter().zip(&mut scan.starts).zip(&mut scan.checked);
-        for ((priority, start), checked) in queues.skip(usize::try_from(priority_floor).unwrap_or(0)) {
-            let first = jobs.iter().find(|job| job.priority == priority);
-            *start = match last.map(|last| (last.priority.cmp(&priority), *first.unwrap_or(&last))) {
-                Some((Ordering::Less, _)) => break,
-                Some((Ordering::Equal, job)) => Some((job.created_at, job.id.job)),
-                _ => from(reply.at.and_then(|at| at.checked_sub(LATE_COMMITS))),
+        let at_end = start_at(reply.at.and_then(|at| at.checked_sub(LATE_COMMITS)));
+        let priorities = [Priority::High, Priority::Normal, Priority::Low];
+        let queues = priorities.into_iter().zip(scan.starts.iter_mut().zip(&mut scan.checked));
+        // The search has not read the priorities that its floor leaves out.
+        for (priority, (start, checked)) in queues.skip(priority_floor.index()) {
+            *start = match stopped_at.map(|last| (last, last.priority.cmp(&priority))) {
+                // It has stopped before this priority.
+                Some((_, Ordering::Less)) => break,
+                // It has stopped within this priority. The next search begins at its first job,
+                // and not at its last, in case it has passed over a locked one between them.
+                Some((last, Ordering::Equal)) => {
+                    let first = jobs.iter().copied().find(|job| job.priority == priority).unwrap_or(last);
+                    Some((first.created_at, first.id.job))
+                }
+                Some((_, Ordering::Greater)) | None => at_end,
             };
-            if !scan.is_owed {
-                *checked = if reply.saw_more() { from(reply.oldest).max(*checked).min(*start) } else { *start };
+            // The start of an owed scan stays until that scan is made.
+            if scan.is_owed {
+                continue;
             }
+            *checked = if reply.saw_more() {
+                // It has left some of its candidates, and those may be as old as the oldest one.
+                start_at(reply.oldest).max(*checked).min(*start)
+            } else {
+                *start
+            };
         }
     }
 }
 
-fn from(created_at: Option<SystemTime>) -> Option<(SystemTime, i64)> {
+/// The start before all jobs of this age.
+fn start_at(created_at: Option<SystemTime>) -> Start {
     created_at.map(|at| (at, i64::MIN))
 }

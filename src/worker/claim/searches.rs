@@ -1,12 +1,26 @@
-//! Learns from the reply to a search when each of its kinds is searched again, and from where.
+//! Learns from the reply to a search when each of its kinds has to be searched again.
+//!
+//! A search makes its kinds idle, and no notification comes for the jobs that it leaves. If the
+//! worker searches again too late, those jobs stall. If it searches too soon, it spins. So this file
+//! works out what may be left of each kind. Say a search has asked for 10 jobs:
+//!
+//! | it has got | what may be left | the next search |
+//! |---|---|---|
+//! | 10 | a backlog | as soon as a slot is free |
+//! | 4 | nothing | after the next notification |
+//! | 4, under a priority floor | more urgent jobs | at once |
+//! | 4, and a rate allows the next in 50 ms | jobs behind the rate | in 50 ms |
+//! | 4, after stepping over locked rows | those rows | in a second |
+//!
+//! It also passes the reply on to the parts that learn from it, such as `scans.rs` and `limits.rs`.
 
 use std::time::{Duration, Instant};
 
 use super::lanes::{FAST_PATH_LASTS, indexes};
 use super::limits::has_left_jobs;
-use super::priority_quotas::PriorityFloor;
+use super::priority_floor::PriorityFloor;
 use super::readiness::State;
-use super::{Claimer, Last, Scope, Searched};
+use super::{Claimer, Fullness, LastSearch, PrioritiesBy, Scope, Searched};
 use crate::job::claimed::ClaimedJob;
 use crate::sql::notification::ALL;
 use crate::time::{seconds, sooner};
@@ -15,35 +29,63 @@ use crate::worker::prelude::*;
 use crate::worker::queries::claim::{Claim, Purpose};
 use crate::worker::queries::claim_reply::{ClaimReply, LanesReply};
 
-/// How often a lasting backlog lets all kinds be scanned in full. They may have urgent jobs that nobody has announced.
+/// How often a lasting backlog lets all kinds be scanned in full. They may have urgent jobs that
+/// nobody has announced.
 const RESCAN_EVERY: Duration = Duration::from_secs(1);
 
-/// A job that has waited this long is a sign of a backlog. Younger ones may only wait in the outbox for the next beat.
+/// A job that has waited this long is a sign of a backlog. Younger ones may only wait in the outbox
+/// for the next time slice.
 pub(super) const BACKLOG_AGE: Duration = Duration::from_millis(100);
 
-/// The pause after a search that only such jobs have filled. Otherwise they would fill each next one, too, and searches would never end.
-const STREAM_PAUSE: Duration = Duration::from_millis(40);
+/// The pause after a search that only such young jobs have filled.
+const OUTBOX_PAUSE: Duration = Duration::from_millis(40);
 
 /// What a search means for all its kinds.
 #[derive(Clone, Copy)]
 struct SearchEnd {
-    is_full: bool,
-    /// The time until the next search, if this one has left out some priorities or jobs, or may have left locked ones.
+    fullness: Fullness,
+    coverage: Coverage,
+    surplus: Surplus,
+    /// The time until the next search, if this one has left out jobs or may have left locked ones.
     again_in: Option<Duration>,
-    /// It may have passed over jobs that it does not report.
-    is_inexact: bool,
+    /// How long the server has read the index, if that says something about dead entries.
     took: Option<Duration>,
-    /// The jobs that it has left for lack of slots are probably those of the outbox.
-    is_stream: bool,
+}
+
+/// Whether a search may have passed over jobs on its way.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Coverage {
+    /// It has reported each job that it has passed over.
+    Exact,
+    /// It may have passed over some in silence: locked ones, suspects, or those off the fast path.
+    Inexact,
+    /// It has left out jobs on purpose: those above its priority floor, or those that yield.
+    Restricted,
+}
+
+/// What it means if a search finds more jobs than it has slots.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Surplus {
+    Backlog,
+    /// They are probably new jobs whose notifications wait in the outbox. A claim by ID will get
+    /// them within a time slice.
+    Outbox,
 }
 
 /// The jobs of one kind that a search may have left.
-#[derive(Clone, Copy)]
-struct Rest {
-    /// It has stopped before their end.
-    is_cut: bool,
-    /// When those may start that it has passed over.
-    retry_at: Option<Instant>,
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Rest {
+    Nothing,
+    /// It has stopped before their end, so the next ones may start now.
+    Unread,
+    /// It has passed over jobs that may start at this time.
+    PassedOver(Instant),
+}
+
+impl Rest {
+    fn passed_over_until(at: Option<Instant>) -> Self {
+        at.map_or(Self::Nothing, Self::PassedOver)
+    }
 }
 
 impl Claimer {
@@ -55,46 +97,38 @@ impl Claimer {
         sent: &Claim,
         reply: &ClaimReply,
     ) -> Vec<usize> {
+        // A plain search has found lanes or limits, and has taken nothing.
         if !reply.lane_kinds.is_empty() {
-            indexes(cx, &reply.lane_kinds).for_each(|kind| self.use_lanes(kind));
-            scope.kinds.iter().for_each(|it| self.expect_jobs_of(cx, it.kind));
-            // Their new limits may have a rate.
-            self.ahead.end();
+            self.repeat_through_lanes(cx, scope, &reply.lane_kinds);
             return Vec::new();
         }
-        let is_stream = !self.note_backlog(cx, reply) && self.is_outbox_open && scope.class.batch().is_none();
-        let (took, locked) = match &reply.lanes {
-            Some(seen) => {
-                self.lanes.searched(sent, reply, seen);
-                (self.searched_lanes(cx, scope, seen, is_stream), None)
-            }
-            None => (reply.looked_for.map(seconds), self.contention.searched(sent, reply)),
-        };
-        let is_narrow = !scope.priority_floor.is_none() || scope.yielded;
-        let end = SearchEnd {
-            is_full: reply.size() >= scope.want,
-            again_in: if is_narrow { Some(Duration::ZERO) } else { locked },
-            is_inexact: is_narrow
-                || took.is_none()
-                || sent.passes_busy
-                || sent.past_locked
-                || scope.class.batch().is_some(),
-            took: took.filter(|_| scope.priority_floor.is_none()),
-            is_stream,
-        };
+        let end = self.end_of(cx, scope, sent, reply);
         self.count_for_quotas(cx, scope, sent, reply);
-        self.searched_for_window(cx, scope, reply, matches!(self.last, Last::Full) && !is_stream);
-        if end.is_full && !end.is_stream && scope.class == Class::FreeSlots {
-            self.search_plain_kinds(cx);
-        }
-        if !end.is_full {
-            self.batch_priority_floor = PriorityFloor::None;
-            if scope.priority_floor.is_none() && scope.yielded {
-                self.yielding.0.clear();
+        let leaves_backlog = self.last_search.was_full() && end.surplus == Surplus::Backlog;
+        self.searched_for_window(cx, scope, reply, leaves_backlog);
+
+        match end.fullness {
+            Fullness::Full if end.surplus == Surplus::Backlog && scope.class == Class::FreeSlots => {
+                self.search_plain_kinds(cx);
+            }
+            Fullness::Full => {}
+            Fullness::Partial => {
+                // The lower priorities have no more jobs, so any job may fill the open batches.
+                self.batch_priority_floor = PriorityFloor::None;
+                // No job is left to which the yielding ones could give way.
+                if scope.priority_floor.is_none() && scope.skips_yielding {
+                    self.yielding.clear();
+                }
             }
         }
-        let exhausted = scope.kinds.iter().filter(|it| !self.learn_of_kind(cx, it, scope, reply, end));
-        let exhausted: Vec<usize> = exhausted.map(|it| it.kind).collect();
+
+        let mut exhausted = Vec::new();
+        for searched in &scope.kinds {
+            let may_be_more = self.learn_of_kind(cx, searched, scope, reply, end);
+            if !may_be_more {
+                exhausted.push(searched.kind);
+            }
+        }
         if exhausted.len() < scope.kinds.len() {
             self.rescan.set_sooner(cx.after(RESCAN_EVERY));
         } else if (0..cx.rules.kinds.len()).all(|kind| self.readiness.state(kind, cx.now) != State::Backlog) {
@@ -103,173 +137,288 @@ impl Claimer {
         exhausted
     }
 
-    /// Returns true if there are signs of a backlog that no limit explains.
-    fn note_backlog(&mut self, cx: &WorkerContext, reply: &ClaimReply) -> bool {
+    fn repeat_through_lanes(&mut self, cx: &WorkerContext, scope: &Scope, lane_kinds: &[String]) {
+        for kind in indexes(cx, lane_kinds) {
+            self.use_lanes(kind);
+        }
+        for searched in &scope.kinds {
+            self.expect_jobs_of(cx, searched.kind);
+        }
+        // Their new limits may have a rate, which forbids fetching ahead.
+        self.ahead.end();
+    }
+
+    /// Lets `lanes.rs` or `contention.rs` learn from the reply, and sums it up.
+    fn end_of(&mut self, cx: &WorkerContext, scope: &Scope, sent: &Claim, reply: &ClaimReply) -> SearchEnd {
+        self.note_old_jobs(cx, reply);
+        // An open batch has its slot, and takes whatever jobs there are.
+        let is_for_batch = scope.class.batch().is_some();
+        let has_only_new_jobs = self.is_outbox_open && !self.backlog.is_running(cx.now) && !is_for_batch;
+        let surplus = if has_only_new_jobs { Surplus::Outbox } else { Surplus::Backlog };
+
+        let mut again_in = None;
+        let took = if let Some(seen) = &reply.lanes {
+            self.lanes.searched(sent, reply, seen);
+            self.pass_on_wakes(cx, scope, seen, surplus);
+            if seen.one_backlog {
+                // A claim for a lower priority would come back empty.
+                self.priorities.forgive();
+            }
+            time_to_read_all_queues(seen)
+        } else {
+            again_in = self.contention.searched(sent, reply);
+            reply.looked_for.map(seconds)
+        };
+
+        let coverage = if !scope.priority_floor.is_none() || scope.skips_yielding {
+            Coverage::Restricted
+        } else if took.is_none() || sent.passes_busy || sent.past_locked || is_for_batch {
+            Coverage::Inexact
+        } else {
+            Coverage::Exact
+        };
+        SearchEnd {
+            fullness: Fullness::of(reply.size(), scope.want),
+            coverage,
+            surplus,
+            again_in: if coverage == Coverage::Restricted { Some(Duration::ZERO) } else { again_in },
+            // With a priority floor, the search may not have met the dead entries.
+            took: if scope.priority_floor.is_none() { took } else { None },
+        }
+    }
+
+    /// A job that has waited long shows that slots are scarce, unless its limit explains the wait.
+    fn note_old_jobs(&mut self, cx: &WorkerContext, reply: &ClaimReply) {
         let old_jobs = reply.jobs.iter().filter(|job| job.waited() >= BACKLOG_AGE);
         let mut kinds = old_jobs.filter_map(|job| cx.rules.kind_index(&job.kind));
         if kinds.any(|kind| !self.limits.of(kind).is_paced(cx, kind)) {
             self.backlog.set(cx.after(BACKLOG_AGE));
         }
-        self.backlog.is_running(cx.now)
     }
 
-    /// Returns the time of its survey, unless it has gone on with a backlog instead.
-    fn searched_lanes(
-        &mut self,
-        cx: &WorkerContext,
-        scope: &Scope,
-        seen: &LanesReply,
-        is_stream: bool,
-    ) -> Option<Duration> {
-        // Without former names, a wake of all kinds is for a shared lane that was locked. The next search will probably get it.
+    /// Adds the kinds without lanes to the next search of a backlog. So priority and age also count
+    /// for jobs that this worker has not heard of.
+    fn search_plain_kinds(&mut self, cx: &WorkerContext) {
+        for (kind, rule) in cx.rules.kinds.iter().enumerate() {
+            // Reserved slots and lingers would cost a call of their own, and lanes a dearer search.
+            if rule.reserved == 0 && !self.limits.of(kind).uses_lanes() && !self.lingering.holds(kind) {
+                self.readiness.search_at(kind, cx.now);
+            }
+        }
+    }
+
+    /// A search may find lanes whose jobs it does not start. Only this worker knows of them, so it
+    /// has to tell the workers of the kinds in `seen.wakes`, at once or a little later.
+    fn pass_on_wakes(&mut self, cx: &WorkerContext, scope: &Scope, seen: &LanesReply, surplus: Surplus) {
+        // A wake of all kinds is for a shared lane that was locked, or for the other names of a
+        // renamed kind, which has one permit. If this worker searches again, it will probably get
+        // that lane. That is much cheaper than a search of all kinds by all workers.
         let tries_again = (seen.busy || seen.more) && !seen.permits.contains(&Some(1));
-        let is_deferred = |name: &&String| tries_again && *name == ALL;
-        if seen.wakes.iter().any(|name| is_deferred(&name)) {
-            self.handover.keep_shared_lane(cx);
+        let keeps_shared_lane = tries_again && seen.wakes.iter().any(|name| name == ALL);
+        if keeps_shared_lane {
+            self.announcer.keep_shared_lane(cx);
         } else if !seen.one_backlog {
-            self.handover.forget_shared_lane();
+            // This search has read the shared lanes, which the fast path does not.
+            self.announcer.forget_shared_lane();
         }
-        for name in seen.wakes.iter().filter(|name| !is_deferred(name)) {
-            let kind = cx.rules.kind_index(name);
-            let is_searched = scope.kinds.iter().any(|it| Some(it.kind) == kind);
-            match kind {
-                // Under `in_all`, the job may now wait for the end of one that another worker runs.
-                Some(kind) if is_searched && is_stream && !self.limits.of(kind).counts() => {
-                    self.handover.keep_new_turn(cx, kind)
-                }
-                _ => self.handover.announce(name),
+
+        for name in &seen.wakes {
+            if keeps_shared_lane && name == ALL {
+                continue;
             }
-            if let Some(kind) = kind.filter(|_| !is_searched) {
+            let Some(kind) = cx.rules.kind_index(name) else {
+                self.announcer.announce(name);
+                continue;
+            };
+            if scope.kinds.iter().all(|searched| searched.kind != kind) {
+                self.announcer.announce(name);
                 self.expect_jobs_of(cx, kind);
+            } else if surplus == Surplus::Outbox && !self.limits.of(kind).counts_jobs() {
+                // Under a steady load, most searches find a new lane. This worker will serve it.
+                self.announcer.keep_new_turn(cx, kind);
+            } else {
+                // A backlog needs all workers. And under `in_all`, the job may now wait for the end
+                // of one that another worker runs.
+                self.announcer.announce(name);
             }
         }
-        if seen.one_backlog {
-            // A claim for a lower priority would come back empty.
-            self.priorities.forgive();
-        }
-        seen.took.map(seconds).or((!seen.one_backlog).then_some(Duration::ZERO))
     }
 
     /// Sets the next search of a kind and its bounds. Returns true if more of its jobs may start now.
     fn learn_of_kind(
         &mut self,
         cx: &WorkerContext,
-        it: &Searched,
+        searched: &Searched,
         scope: &Scope,
         reply: &ClaimReply,
         end: SearchEnd,
     ) -> bool {
-        let kind = it.kind;
-        let is_of_kind = |name: &str| cx.rules.names_of(kind).any(|it| it == name);
-        let jobs: Vec<&ClaimedJob> = reply.jobs.iter().filter(|job| is_of_kind(&job.kind)).collect();
-        let is_at_cap = jobs.len() + reply.malformed.len() >= it.slots;
+        let kind = searched.kind;
+        let is_of_kind = |job: &&ClaimedJob| cx.rules.names_of(kind).any(|name| name == &*job.kind);
+        let jobs: Vec<&ClaimedJob> = reply.jobs.iter().filter(is_of_kind).collect();
         if let Some(took) = end.took {
-            self.scans.took(kind, it.reach, scope.kinds.len(), took, cx.now);
+            self.scans.took(kind, searched.reach, scope.kinds.len(), took, cx.now);
         }
-        if end.is_inexact {
+        if end.coverage != Coverage::Exact {
             self.scans.owe(kind);
         }
-        let mut rest = Rest { is_cut: is_at_cap || end.is_full, retry_at: end.again_in.map(|wait| cx.after(wait)) };
-        if let Some(seen) = &reply.lanes {
-            rest = self.rest_in_lanes(cx, kind, &jobs, seen, rest);
-            self.scans.set(kind, self.lanes.job_bounds(cx, kind));
+        let rest = match &reply.lanes {
+            Some(seen) => self.rest_in_lanes(cx, searched, &jobs, reply, seen, end),
+            None => self.rest_without_lanes(cx, searched, &jobs, reply, scope, end),
+        };
+
+        let may_be_more = rest == Rest::Unread || end.again_in == Some(Duration::ZERO);
+        self.lingering.searched(searched, &jobs, may_be_more);
+        self.keep_known_ids(cx, searched, &jobs, may_be_more);
+        let next_search = if rest == Rest::Unread && end.surplus == Surplus::Outbox && end.again_in.is_none() {
+            // New jobs keep coming. They would fill each next search, and searches would never end.
+            Some(cx.after(OUTBOX_PAUSE))
+        } else if may_be_more || scope.class.batch().is_some() {
+            // A claim for a batch takes no suspect, so another one has to follow in any case.
+            Some(cx.now)
         } else {
-            let last = if is_at_cap { jobs.last().copied() } else { reply.jobs.last().filter(|_| end.is_full) };
-            if reply.saw_more() && !end.is_full {
-                self.scans.lower(kind, reply.oldest);
-            } else {
-                self.scans.advance(kind, reply, scope.priority_floor.code(), &jobs, last);
-            }
-            if rest.is_cut || reply.saw_more() {
-                self.scans.owe(kind);
-            }
-        }
-        let may_be_more = rest.is_cut || end.again_in == Some(Duration::ZERO);
-        self.lingering.searched(it, &jobs, may_be_more);
-        self.keep_known_ids(cx, it, &jobs, may_be_more);
-        // A claim for a batch takes no suspect, so another one has to follow.
-        let goes_on = may_be_more || scope.class.batch().is_some();
-        self.readiness.search_at(kind, self.next_search(cx, kind, goes_on, rest, end));
-        if !may_be_more && rest.retry_at.is_none() {
-            self.handover.forget_kind(kind);
+            self.later_search(cx, kind, rest, end)
+        };
+        self.readiness.search_at(kind, next_search);
+        if !may_be_more && rest == Rest::Nothing {
+            self.announcer.forget_kind(kind);
         }
         may_be_more
     }
 
-    /// Corrects what the slots alone say about the rest of a kind, by what a claim through lanes has seen.
+    /// What a plain search has left of a kind. It also moves the bounds of that kind.
+    fn rest_without_lanes(
+        &mut self,
+        cx: &WorkerContext,
+        searched: &Searched,
+        jobs: &[&ClaimedJob],
+        reply: &ClaimReply,
+        scope: &Scope,
+        end: SearchEnd,
+    ) -> Rest {
+        let kind = searched.kind;
+        let is_at_cap = is_at_cap(searched, jobs, reply);
+        if reply.saw_more() && end.fullness == Fullness::Partial {
+            // Its candidates were locked. The next search has to read them again.
+            self.scans.lower(kind, reply.oldest);
+        } else {
+            let stopped_at = match end.fullness {
+                _ if is_at_cap => jobs.last().copied(),
+                // That may be a job of another kind. All older ones of this kind were read.
+                Fullness::Full => reply.jobs.last(),
+                Fullness::Partial => None,
+            };
+            self.scans.advance(kind, reply, scope.priority_floor, jobs, stopped_at);
+        }
+
+        let has_stopped = is_at_cap || end.fullness == Fullness::Full;
+        // A job that commits late may lie before the new bound.
+        if has_stopped || reply.saw_more() {
+            self.scans.owe(kind);
+        }
+        if has_stopped { Rest::Unread } else { Rest::passed_over_until(end.again_in.map(|wait| cx.after(wait))) }
+    }
+
+    /// What a search through lanes has left of a kind. It also moves the bounds of that kind.
     fn rest_in_lanes(
         &mut self,
         cx: &WorkerContext,
-        kind: usize,
+        searched: &Searched,
         jobs: &[&ClaimedJob],
+        reply: &ClaimReply,
         seen: &LanesReply,
-        rest: Rest,
-    ) -> Rest {
-        let free_at = self.limits.searched(cx, kind, jobs, rest.is_cut, seen);
-        let limit = self.limits.of(kind);
-        // Other kinds have filled all slots, and it had no work in lanes. Without limits, it may still have jobs without a lane.
-        let pauses = rest.is_cut && !seen.served && jobs.is_empty() && limit.uses_lanes;
-        let is_cut = seen.more || rest.is_cut && !pauses;
-        if is_cut || rest.retry_at.is_some() {
-            return Rest { is_cut, ..rest };
-        }
-        let backoff = self.lanes.backoff.filter(|_| has_left_jobs(cx, kind, seen));
-        let pause = (pauses && !limit.is_limited).then_some(FAST_PATH_LASTS);
-        let wait = backoff.into_iter().chain(pause).min();
-        Rest { is_cut, retry_at: sooner(free_at, wait.map(|wait| cx.after(wait).max(limit.refill_at(cx, kind)))) }
-    }
-
-    /// `None` means that only news lead to another search of this kind.
-    fn next_search(
-        &self,
-        cx: &WorkerContext,
-        kind: usize,
-        goes_on: bool,
-        rest: Rest,
         end: SearchEnd,
-    ) -> Option<Instant> {
-        if rest.is_cut && end.is_stream && end.again_in.is_none() {
-            Some(cx.after(STREAM_PAUSE))
-        } else if goes_on {
-            Some(cx.now)
-        } else {
-            sooner(rest.retry_at, self.scans.owed_at(kind, cx.now).filter(|_| end.again_in.is_none()))
+    ) -> Rest {
+        let kind = searched.kind;
+        let fullness = if is_at_cap(searched, jobs, reply) { Fullness::Full } else { end.fullness };
+        self.scans.set(kind, self.lanes.job_bounds(cx, kind));
+        let free_at = self.limits.searched(cx, kind, jobs, fullness, seen);
+        let limit = self.limits.of(kind);
+
+        // Other kinds have filled all slots, and this one has no work in lanes. If it stayed in the
+        // next searches, their plain backlog would have to go through lanes.
+        let steps_aside = fullness == Fullness::Full && !seen.served && jobs.is_empty() && limit.uses_lanes();
+        if seen.more || fullness == Fullness::Full && !steps_aside {
+            return Rest::Unread;
         }
+        if let Some(wait) = end.again_in {
+            return Rest::PassedOver(cx.after(wait));
+        }
+
+        // Other transactions have held its lanes.
+        let backoff = if has_left_jobs(cx, kind, seen) { self.lanes.backoff } else { None };
+        // Without limits, `served` says nothing of its jobs without a lane.
+        let pause = (steps_aside && !limit.is_limited).then_some(FAST_PATH_LASTS);
+        let shortest_wait = backoff.into_iter().chain(pause).min();
+        let retry_at = shortest_wait.map(|wait| cx.after(wait).max(limit.refill_at(cx, kind)));
+        Rest::passed_over_until(sooner(free_at, retry_at))
     }
 
-    /// The named jobs that a search has not got may lie before its bounds.
-    fn keep_known_ids(&mut self, cx: &WorkerContext, it: &Searched, got: &[&ClaimedJob], may_be_more: bool) {
-        let mut missing = it.known_ids.iter().filter(|known| got.iter().all(|job| job.id.job != **known));
-        if it.reach.starts().is_some() {
-            missing
-                .for_each(|job| self.add_known_id(cx, it.kind, *job, it.known_ids_due.after(cx.now).unwrap_or(cx.now)));
+    /// When to search a kind in which no job may start now. `None` means after a notification.
+    fn later_search(&self, cx: &WorkerContext, kind: usize, rest: Rest, end: SearchEnd) -> Option<Instant> {
+        let retry_at = if let Rest::PassedOver(at) = rest { Some(at) } else { None };
+        // An owed scan would only meet the same locked rows, so it waits for their retry.
+        if end.again_in.is_some() {
+            return retry_at;
+        }
+        sooner(retry_at, self.scans.owed_at(kind, cx.now))
+    }
+
+    /// Makes sure that no announced job is forgotten which the search has not got.
+    fn keep_known_ids(&mut self, cx: &WorkerContext, searched: &Searched, got: &[&ClaimedJob], may_be_more: bool) {
+        let mut missing = searched.known_ids.iter().filter(|known| got.iter().all(|job| job.id.job != **known));
+        if searched.reach.starts().is_some() {
+            // They may lie before the bounds of the search, so a claim by ID has to check them.
+            let due = searched.known_ids_due.after(cx.now).unwrap_or(cx.now);
+            for job in missing {
+                self.add_known_id(cx, searched.kind, *job, due);
+            }
         } else if may_be_more && missing.next().is_some() {
             // A full scan that has stopped early has not seen all priorities.
             self.lanes.must_read_all_queues = true;
-            self.scans.owe_full(it.kind);
+            self.scans.owe_full(searched.kind);
         }
     }
 
-    /// Counts the jobs for the shares of the priorities.
+    /// Counts the jobs for the shares of the priorities, and notes if slots are scarce.
     fn count_for_quotas(&mut self, cx: &WorkerContext, scope: &Scope, sent: &Claim, reply: &ClaimReply) {
+        // The quotas only divide the common slots.
         match scope.class {
             Class::Batch(kind) => return self.boosts.batch_claimed(cx, kind, sent, reply),
             Class::Reserved => return,
             Class::FreeSlots => {}
         }
         let got = reply.size();
-        let is_full = got >= scope.want;
+        let fullness = Fullness::of(got, scope.want);
         let mut rules = reply.jobs.iter().filter_map(|job| cx.rules.kind(cx.rules.kind_index(&job.kind)));
-        if is_full && rules.any(|rule| rule.batch.is_some()) {
+        if fullness == Fullness::Full && rules.any(|rule| rule.batch.is_some()) {
             self.boosts.batch_begun(cx.rules.config.concurrency);
         } else {
-            self.boosts.slots_claimed(scope.priority_floor, is_full);
+            self.boosts.slots_claimed(scope.priority_floor, fullness);
         }
-        if !scope.is_drawn && scope.purpose == Purpose::FreeSlots {
+        // A worker that fetches ahead counts those claims in `ahead.rs`.
+        if scope.priorities_by == PrioritiesBy::Quotas && scope.purpose == Purpose::FreeSlots {
             self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), scope.priority_floor);
         }
-        // Jobs were left waiting, so less urgent ones need their turns.
-        let others_wait = is_full || got > 0 && reply.lanes.as_ref().is_some_and(|seen| seen.more);
-        self.last = if others_wait { Last::Full } else { Last::Partial };
+        // A claim through lanes may be partial only because it has reached its bound on locks.
+        let has_stopped_early = got > 0 && reply.lanes.as_ref().is_some_and(|seen| seen.more);
+        self.last_search =
+            if fullness == Fullness::Full || has_stopped_early { LastSearch::Full } else { LastSearch::Partial };
+    }
+}
+
+/// True if the search has got as many jobs of this kind as it may start. Rows that can't be read
+/// may be of any kind.
+fn is_at_cap(searched: &Searched, jobs: &[&ClaimedJob], reply: &ClaimReply) -> bool {
+    jobs.len() + reply.malformed.len() >= searched.slots
+}
+
+/// `None` if the search was on the fast path, or leads to it.
+fn time_to_read_all_queues(seen: &LanesReply) -> Option<Duration> {
+    match seen.took {
+        Some(took) => Some(seconds(took)),
+        None if seen.one_backlog => None,
+        // The server only reports a time that is long.
+        None => Some(Duration::ZERO),
     }
 }

@@ -1,14 +1,25 @@
-//! Takes shared slots and gives them back. `shared_slots.rs` decides how many a worker may have.
+//! Takes slots from a pool that several workers of a program share, and gives them back.
+//!
+//! A slot counts as taken from the moment when a claim is sent for it, because the worker has to
+//! run whatever that claim brings. Say two workers share 16 slots. If one took all 16 for a claim
+//! that brings one job, the other could not claim during that round trip.
+//!
+//! So a worker asks only for as many slots as its next claim is likely to fill. That is one at
+//! first, and doubles after each full claim, as in TCP's slow start: 1, 2, 4, 8.
+//!
+//! This file is one worker's side. `shared_slots.rs` decides how many slots each may have.
 
 use std::time::Duration;
 
+use super::Fullness;
 use crate::time::later;
 use crate::worker::context::WorkerContext;
 use crate::worker::shared_slots::{Membership, Usage};
 use crate::worker::timer::Timer;
 use crate::worker::{ConnectionId, Rules};
 
-/// How long others leave slots to this worker while it waits for the server. A healthy server replies earlier.
+/// How long others leave slots to this worker while it waits for the server. A healthy server
+/// replies earlier.
 const TIMEOUT: Duration = Duration::from_millis(20);
 
 pub(super) struct Sharing {
@@ -22,10 +33,13 @@ pub(super) struct Sharing {
 }
 
 impl Sharing {
+    /// `None` if this worker shares no slots.
     pub(super) fn new(rules: &Rules, wake: impl Fn() + Send + Sync + 'static) -> Option<Self> {
         let membership = rules.config.shared_slots.as_ref()?.join(wake);
-        let caps = rules.kinds.iter().map(|kind| kind.cap.unwrap_or(usize::MAX)).fold(0, usize::saturating_add);
-        Some(Self { membership, most: caps.min(rules.config.concurrency), likely: 1, ended: 0 })
+        // If all its kinds have caps, it can't use more slots than their sum.
+        let caps = rules.kinds.iter().map(|kind| kind.cap.unwrap_or(usize::MAX));
+        let most = caps.fold(0, usize::saturating_add).min(rules.config.concurrency);
+        Some(Self { membership, most, likely: 1, ended: 0 })
     }
 
     /// When it expires, other workers no longer leave slots to this one.
@@ -43,23 +57,25 @@ impl Sharing {
     }
 
     /// Learns from a claim how many jobs there may be.
-    pub(super) fn claimed(&mut self, was_full: bool, claims_again: bool) {
-        if was_full {
-            self.likely = self.likely.saturating_mul(2);
-        } else if !claims_again {
-            self.likely = 1;
+    pub(super) fn claimed(&mut self, fullness: Fullness, may_be_more: bool) {
+        match fullness {
+            Fullness::Full => self.likely = self.likely.saturating_mul(2),
+            // A claim for a lower priority may be empty in the middle of a backlog.
+            Fullness::Partial if may_be_more => {}
+            Fullness::Partial => self.likely = 1,
         }
     }
 
-    /// Tells the other workers what this one has, and how many more slots it could fill at once. `capacity` is `None` if it doesn't
-    /// want to claim.
+    /// Tells the other workers what this one has, and how many more slots it could fill at once.
+    /// `capacity` is `None` if it doesn't want to claim.
     pub(super) fn report(&mut self, cx: &WorkerContext, claiming: usize, capacity: Option<usize>) {
         let taken = cx.runs.handlers() + claiming;
         let wanted = match capacity {
             Some(slots) if cx.connections.is_idle(ConnectionId::Work) => slots,
             // The slots of the results in flight will be free.
             Some(_) if Self::timeout(cx).is_running(cx.now) => self.most.saturating_sub(taken),
-            _ => 0,
+            // A slow server must not keep slots from the workers of other databases.
+            Some(_) | None => 0,
         };
         let hung = if cx.runs.all_hang(cx.now) { cx.runs.handlers() } else { 0 };
         self.membership.report(Usage { taken, wanted: wanted.min(self.likely), hung, ended: self.ended });

@@ -1,39 +1,59 @@
 //! Lets the jobs of a stream of notifications share a claim.
 //!
-//! A producer that enqueues 1,000 jobs a second, one by one, would get a claim and a settlement for each. These cost the
-//! server twice as much as the enqueues. So once two notifications have come before one claim, the next claim waits for
-//! a moment. A claim for a single notification ends the stream, and the next job starts at once.
+//! A producer that enqueues 1,000 jobs a second, one by one, would get a claim and a settlement for
+//! each. These cost the server twice as much as the enqueues.
+//!
+//! So once two notifications have come before one claim, the next claim waits for 5 ms, and then
+//! takes 5 jobs. A claim for a single notification ends the stream, and the next job starts at
+//! once. As with a network card's adaptive interrupt coalescing, a lone job never pays for this.
 
 use std::time::{Duration, Instant};
 
 use crate::worker::prelude::*;
 
-/// The least time between two claims in a stream. So a stream lasts while it has 400 notifications a second.
+/// The least time between two claims in a stream. So a stream lasts while it has 400 notifications
+/// a second.
 const PAUSE: Duration = Duration::from_millis(5);
 
 #[derive(Default)]
 pub(super) struct Stream {
-    /// When the first notification since the last claim came.
-    first: Option<Instant>,
-    has_second: bool,
+    heard: Heard,
     pause: Timer,
+}
+
+/// The notifications since the last claim.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Heard {
+    #[default]
+    Nothing,
+    OneAt(Instant),
+    Several,
 }
 
 impl Stream {
     /// Returns when to claim a new job that is this worker's to claim.
     pub(super) fn heard_of_job(&mut self, cx: &WorkerContext) -> Instant {
-        // The jobs of one notification come at the same instant.
-        self.has_second |= *self.first.get_or_insert(cx.now) < cx.now;
+        self.heard = match self.heard {
+            Heard::Nothing => Heard::OneAt(cx.now),
+            // The jobs of one notification come at the same instant.
+            Heard::OneAt(first) if first >= cx.now => Heard::OneAt(first),
+            Heard::OneAt(_) | Heard::Several => Heard::Several,
+        };
         cx.after(self.rest_of_pause(cx))
     }
 
     pub(super) fn claims_by_id(&mut self, cx: &WorkerContext) {
-        *self = Self { pause: Timer::at(self.has_second.then(|| cx.after(PAUSE))), ..Self::default() };
+        if self.heard == Heard::Several {
+            self.pause.set(cx.after(PAUSE));
+        } else {
+            self.pause.stop();
+        }
+        self.heard = Heard::Nothing;
     }
 
-    /// A search takes the named jobs, too.
+    /// A search takes the announced jobs, too.
     pub(super) fn searches(&mut self) {
-        (self.first, self.has_second) = (None, false);
+        self.heard = Heard::Nothing;
     }
 
     pub(super) fn rest_of_pause(&self, cx: &WorkerContext) -> Duration {

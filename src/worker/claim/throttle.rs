@@ -1,4 +1,11 @@
-//! Pauses claims while runs are thrown away before they start, because more jobs would not help.
+//! Pauses claims while the worker can't start the jobs that it claims.
+//!
+//! The system may refuse a new thread, or the application's spawner may drop a future because its
+//! executor has shut down. Such a job is released, and is ready again at once. Without a pause, the
+//! worker would claim and release the same jobs hundreds of times a second.
+//!
+//! So claims pause with exponential backoff: for 0.2, 0.4, 0.8 s and so on, up to 5 s. Any run that
+//! starts ends that. A spawner that drops the runs of 6 claims in a row ends the worker with an error.
 
 use std::time::Duration;
 
@@ -7,17 +14,15 @@ use crate::worker::context::WorkerContext;
 use crate::worker::notice::{Directive, Stop};
 use crate::worker::timer::Timer;
 
-/// The pause doubles each time.
 const FIRST_PAUSE: Duration = Duration::from_millis(200);
 const MAX_PAUSE: Duration = Duration::from_secs(5);
 
-/// After this many claims in a row whose runs the spawner threw away, the worker ends with an error. The pauses between
-/// them give the spawner about six seconds to recover.
+/// The pauses between so many claims give the spawner about six seconds to recover.
 const MAX_DISCARDED: u32 = 6;
 
 #[derive(Default)]
 pub(super) struct Throttle {
-    /// Claims in a row whose runs were thrown away.
+    /// Claims in a row whose runs have not started.
     wasted: u32,
     pause: Timer,
 }
@@ -30,11 +35,15 @@ impl Throttle {
     pub(super) fn handler_stopped(&mut self, cx: &WorkerContext, how: Stop) {
         if !matches!(how, Stop::NotStarted | Stop::Discarded) {
             self.wasted = 0;
-        } else if !self.pause.is_running(cx.now) {
-            // Runs of the same claim count once.
-            self.pause.set(cx.after(FIRST_PAUSE.saturating_mul(1 << self.wasted.min(5)).min(MAX_PAUSE)));
+            return;
+        }
+        // No claim is sent during a pause, so the runs of one claim count once.
+        if !self.pause.is_running(cx.now) {
+            let pause = FIRST_PAUSE.saturating_mul(2_u32.saturating_pow(self.wasted));
+            self.pause.set(cx.after(pause.min(MAX_PAUSE)));
             self.wasted = self.wasted.saturating_add(1);
         }
+        // A lack of threads may pass, but an executor that has shut down does not come back.
         if how == Stop::Discarded && self.wasted >= MAX_DISCARDED {
             let what = "the spawner threw away several runs in a row without running them; \
                         check that its executor is running where `run` is polled";
