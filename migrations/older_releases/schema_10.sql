@@ -51,21 +51,3 @@ BEGIN
   SELECT least(r.places, r.starts, 2147483647), r.free_at INTO room, free_at FROM room_under_names(names_of(rule.kind), rule, at, at) r;
 END
 $venturi_room_in_kind$;
-
--- The wait that these workers write into the note of a pause. The trigger `entry_added` stores it.
--- `seconds` is the length of that pause, if it is known. A wait with "old" takes its length from the handler.
-CREATE OR REPLACE FUNCTION {schema}.waits_in_note(note text, seconds numeric) RETURNS jsonb
-LANGUAGE plpgsql STABLE
-AS $venturi_waits_in_note$
-DECLARE
-  wait CONSTANT jsonb := CASE left(note, greatest(strpos(note, ': ') - 1, 0))
-    WHEN 'sleeps' THEN CASE WHEN seconds IS NULL THEN '{"for": "sleep", "old": true}'
-      ELSE jsonb_build_object('for', 'sleep', 'seconds', least(greatest(seconds, 0), 3153600000)) END
-    -- Such a pause lasts an hour at most, so only the handler knows the timeout.
-    WHEN 'waits for signal' THEN '{"for": "signal", "old": true}'
-    WHEN 'waits for children' THEN '{"for": "children"}'
-    WHEN 'waits for children or a dead one' THEN '{"for": "children", "or_dead": true}' END;
-BEGIN
-  RETURN CASE WHEN wait IS NOT NULL THEN jsonb_build_array(wait || jsonb_build_object('name', substr(note, strpos(note, ': ') + 2))) END;
-END
-$venturi_waits_in_note$;

@@ -4,19 +4,6 @@
 -- for them, with the limits that were written last. Their claims renew it. Its declaration stays after
 -- it has expired, so that a claim can revive it.
 
--- Stores or renews a placeholder. Without `held_until`, it lasts as long as a heartbeat does.
-CREATE OR REPLACE FUNCTION {schema}.renew_older_worker(who text, kind text, held_until timestamptz)
-RETURNS void
-LANGUAGE plpgsql
-AS $venturi_renew_older_worker$
-BEGIN
-  INSERT INTO worker (name, version, kinds, expires_at)
-  VALUES (who, 'schema 10', ARRAY[kind], coalesce(held_until, now() + interval '90 seconds'))
-  ON CONFLICT (name) DO UPDATE
-  SET seen_at = now(), expires_at = excluded.expires_at, remove_at = NULL;
-END
-$venturi_renew_older_worker$;
-
 -- Stores a declaration instead of the write. A DELETE declares that the kind has no limits: all fields of NEW are NULL.
 CREATE OR REPLACE FUNCTION {schema}.older_worker_declares() RETURNS trigger
 LANGUAGE plpgsql

@@ -7,30 +7,6 @@ LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_store_first_signal$ SELECT * FROM store_signal(id, kinds, key, name, value, false, NULL) $venturi_store_first_signal$;
 
--- A worker of schema 31 reads only the first signal of a name. If it can't decode that one, it moves it to a note that ends
--- with "(refused, entry 7)". Then it gets a copy of the next value that it has not refused, as a newer worker would take that one.
-CREATE OR REPLACE FUNCTION {schema}.replace_refused_signal(job bigint, run int, name text, refused json) RETURNS void
-LANGUAGE plpgsql VOLATILE
-AS $venturi_replace_refused_signal$
-DECLARE
-  nth  int := 2;
-  next record;
-BEGIN
-  LOOP
-    next := named_entry(job, signal_note(name, nth), true);
-    IF next.value IS NULL OR next.is_pushed THEN
-      RETURN;
-    END IF;
-    EXIT WHEN next.value::text <> refused::text AND NOT EXISTS (
-      SELECT FROM journal e
-      WHERE e.job_id = job AND e.event + 0 = {event.signal} AND e.note ^@ (name || ' (refused, entry ') AND e.attachment::text = next.value::text);
-    nth := nth + 1;
-  END LOOP;
-  INSERT INTO journal (job_id, run_no, event, at, note, attachment) VALUES (job, run, {event.signal}, next.at, name, next.value)
-    ON CONFLICT DO NOTHING;
-END
-$venturi_replace_refused_signal$;
-
 -- Tells the statement `limits_for` of version 31 that each stored rule applies.
 CREATE OR REPLACE FUNCTION {schema}.is_undone_copy(kind text, lane text, changed_at timestamptz, cools_until timestamptz) RETURNS boolean
 LANGUAGE sql STABLE

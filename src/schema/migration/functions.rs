@@ -76,13 +76,19 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/lanes/erasure.sql"),
     include_str!("../../../migrations/functions/histograms.sql"),
     include_str!("../../../migrations/functions/citus/placement.sql"),
+    include_str!("../../../migrations/functions/older_rows/once.sql"),
+    include_str!("../../../migrations/functions/older_rows/erasure.sql"),
+    include_str!("../../../migrations/functions/older_rows/journal.sql"),
+    include_str!("../../../migrations/functions/older_rows/workers.sql"),
+];
+
+/// What only the programs of older releases call.
+const FOR_OLDER_RELEASES: &[&str] = &[
     include_str!("../../../migrations/older_releases/schema_10.sql"),
     include_str!("../../../migrations/older_releases/schema_10_limits.sql"),
     include_str!("../../../migrations/older_releases/schema_31.sql"),
     include_str!("../../../migrations/older_releases/schema_37.sql"),
     include_str!("../../../migrations/older_releases/schema_42.sql"),
-    include_str!("../../../migrations/older_releases/schema_42_once.sql"),
-    include_str!("../../../migrations/older_releases/schema_42_erasure.sql"),
     include_str!("../../../migrations/older_releases/schema_46.sql"),
 ];
 
@@ -149,7 +155,8 @@ pub(super) const FOR_CLUSTER: [&str; 27] = [
 /// The template of the script that installs the functions of each server.
 pub(crate) fn definitions() -> String {
     // Functions name their tables without the schema, as their copies for Citus expect.
-    let functions = ["{finish}", "{kept_columns}"].into_iter().fold(FILES.join("\n"), |functions, part| {
+    let files = [FILES, FOR_OLDER_RELEASES].concat().join("\n");
+    let functions = ["{finish}", "{kept_columns}"].into_iter().fold(files, |functions, part| {
         with_part(&functions, part, &with_parts(part.to_owned()).replace("{schema}.", ""))
     });
     // Most functions rely on the `search_path` of their caller, so the server can't check their bodies here.
@@ -178,17 +185,52 @@ mod tests {
                 paths.extend(fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()));
             } else if path.extension().is_some_and(|it| it == "sql") && !path.ends_with("tables.sql") {
                 let text = fs::read_to_string(&path).unwrap();
-                assert!(FILES.iter().chain(&ADJUSTMENTS).any(|file| *file == text), "{}", path.display());
+                assert!([FILES, FOR_OLDER_RELEASES, &ADJUSTMENTS].concat().contains(&&*text), "{}", path.display());
             }
         }
     }
 
+    fn functions_in(script: &str) -> BTreeSet<&str> {
+        let definitions = script.split("CREATE OR REPLACE FUNCTION ").skip(1);
+        definitions.filter_map(|rest| rest.split(['.', '(']).nth(1)).collect()
+    }
+
     #[test]
     fn each_function_for_citus_is_listed() {
-        let script = adjustments();
-        let made = script.split("CREATE OR REPLACE FUNCTION ").skip(1).filter_map(|rest| rest.split(['.', '(']).nth(1));
         let listed = FOR_CITUS.iter().filter_map(|signature| signature.split('(').next()).chain(FOR_CLUSTER);
-        assert_eq!(BTreeSet::from_iter(made), BTreeSet::from_iter(listed));
+        assert_eq!(functions_in(&adjustments()), BTreeSet::from_iter(listed));
+    }
+
+    /// It goes by names, so it does not check the older signatures of today's functions.
+    #[test]
+    fn todays_functions_and_statements_call_nothing_of_older_releases() {
+        let (todays, older) = (FILES.join("\n"), FOR_OLDER_RELEASES.join("\n"));
+        let only_older = &functions_in(&older) - &functions_in(&todays);
+        assert!(only_older.contains("choose_jobs"));
+        let statements = crate::sql::tests::sql_files().into_values();
+        for sql in statements.chain([todays.clone(), adjustments()]) {
+            for line in sql.lines().filter(|line| !line.trim_start().starts_with("--")) {
+                let before_brackets = line.split_inclusive('(').filter_map(|text| text.strip_suffix('('));
+                let mut called = before_brackets.filter_map(|text| text.rsplit([' ', '.']).next());
+                assert!(!called.any(|name| only_older.contains(name)), "{line}");
+            }
+        }
+    }
+
+    /// `citus/copies.sql` renames each word before a dot that is the name of a function.
+    #[test]
+    fn no_alias_has_the_name_of_a_function() {
+        let script = definitions();
+        let functions = functions_in(&script);
+        for definition in script.split("CREATE OR REPLACE FUNCTION ").skip(1) {
+            // A function may name its own parameters in this way.
+            let own_name = definition.split(['.', '(']).nth(1);
+            for line in definition.lines().filter(|line| !line.trim_start().starts_with("--")) {
+                let words = line.split(|it: char| !it.is_alphanumeric() && !"_.{".contains(it));
+                let mut aliases = words.filter_map(|word| Some(word.split_once('.')?.0));
+                assert!(!aliases.any(|alias| functions.contains(alias) && Some(alias) != own_name), "{line}");
+            }
+        }
     }
 
     #[test]
