@@ -149,6 +149,12 @@ impl Server {
         })
     }
 
+    fn sees_limited_job(&self, claim: &Claim) -> bool {
+        let limited_kinds = claim.kinds.iter().filter(|kind| self.has_limits(kind));
+        let mut jobs = limited_kinds.flat_map(|kind| self.behind_cursor(claim, kind, claim.priority_floor));
+        jobs.any(|(_, row)| self.capacity(row.kind, row.lane.as_deref().unwrap_or_default(), &mut Vec::new()) > 0)
+    }
+
     /// The jobs that such a claim takes.
     pub(super) fn choose_in_lanes(&self, claim: &Claim, round: &Round) -> (Vec<i64>, LanesReply) {
         let want = usize::try_from(claim.want).unwrap();
@@ -194,14 +200,8 @@ impl Server {
             })
         };
         found.sort_by_key(|(priority, age, _)| (!is_favoured(*priority, *age), *priority, *age));
-        let mut limited_jobs = claim
-            .kinds
-            .iter()
-            .filter(|kind| self.has_limits(kind))
-            .flat_map(|kind| self.behind_cursor(claim, kind, claim.priority_floor).map(|(_, row)| row));
-        let is_seen = |row: &Row| self.capacity(row.kind, row.lane.as_deref().unwrap_or_default(), &mut Vec::new()) > 0;
         let served =
-            found.iter().any(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id])) || limited_jobs.any(is_seen);
+            found.iter().any(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id])) || self.sees_limited_job(claim);
         let (mut capacities, mut starting, mut more) = (claim.encoded_capacities(), Vec::new(), false);
         found.retain(|(_, _, (nth, _, id))| {
             let index = usize::try_from(-capacities[*nth] - 1).unwrap_or(*nth);
