@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use super::notice::{Directive, Notice, Outage, Outbox};
+use super::notice::{Directive, Mailbox, Notice, Outage};
 use super::server_clock::ServerClock;
 use super::timer::Timer;
 use super::{ConnectionId, Output, Rules};
@@ -57,11 +57,11 @@ pub(crate) struct Connections {
     /// After a reply that takes this long, other workers may have lost their leases.
     too_slow: Duration,
     clock: ServerClock,
-    out: Outbox,
+    out: Mailbox,
 }
 
 impl Connections {
-    pub(super) fn new(rules: &Rules, out: &Outbox, now: Instant) -> Self {
+    pub(super) fn new(rules: &Rules, out: &Mailbox, now: Instant) -> Self {
         let states = [0, 16, 32].map(|bits| ConnectionState::new(rules.seed.rotate_left(bits), now));
         Self {
             all: states.map(|state| Connection {

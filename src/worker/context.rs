@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use super::ConnectionId;
 use super::Rules;
 use super::connections::Connections;
-use super::notice::{Announcement, Notice, Outbox};
+use super::notice::{Announcement, Mailbox, Notice};
 use super::runs::Runs;
 use super::shutdown::Shutdown;
 use super::time_slices::Ranks;
@@ -23,12 +23,12 @@ pub(crate) struct WorkerContext {
     pub(crate) runs: Runs,
     pub(crate) ranks: Ranks,
     pub(crate) shutdown: Shutdown,
-    pub(crate) out: Outbox,
+    pub(crate) out: Mailbox,
 }
 
 impl WorkerContext {
     pub(super) fn new(rules: Rules, now: Instant) -> Self {
-        let (rules, out) = (Rc::new(rules), Outbox::default());
+        let (rules, out) = (Rc::new(rules), Mailbox::default());
         let (runs, shutdown) = (Runs::new(&rules, &out), Shutdown::new(&rules, &out));
         Self {
             now,

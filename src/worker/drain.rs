@@ -10,7 +10,7 @@
 use std::sync::Arc;
 
 use super::Rules;
-use super::notice::{Notice, Outbox};
+use super::notice::{Mailbox, Notice};
 use super::runs::result::CountsAs;
 use crate::job::filter::JobFilter;
 use crate::job::id::JobId;
@@ -94,7 +94,7 @@ impl DrainProgress {
     }
 
     /// For a worker without runs. `is_quiet` means that no duty expects jobs.
-    pub(super) fn is_over(&mut self, out: &Outbox, is_quiet: bool) -> bool {
+    pub(super) fn is_over(&mut self, out: &Mailbox, is_quiet: bool) -> bool {
         let is_over = self.left == 0 || is_quiet && self.confirmed;
         if is_quiet && !is_over {
             self.confirmed = true;

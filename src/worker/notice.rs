@@ -201,12 +201,12 @@ pub(super) enum Directive {
 
 /// Takes the messages of all parts, and their instructions to the driver. Clones share them.
 #[derive(Clone, Default)]
-pub(crate) struct Outbox {
+pub(crate) struct Mailbox {
     directives: Rc<RefCell<VecDeque<Directive>>>,
     outputs: Rc<RefCell<VecDeque<Output>>>,
 }
 
-impl Outbox {
+impl Mailbox {
     pub(crate) fn notice(&self, notice: Notice) {
         self.direct(Directive::Notice(notice));
     }

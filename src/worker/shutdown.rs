@@ -9,7 +9,7 @@ use std::rc::Rc;
 use std::time::Instant;
 
 use super::drain::DrainProgress;
-use super::notice::{Notice, Outbox};
+use super::notice::{Mailbox, Notice};
 use super::runs::Runs;
 use super::runs::result::CountsAs;
 use super::runs::run::{HandlerState, RowState};
@@ -35,11 +35,11 @@ pub(crate) struct Shutdown {
     /// Only a worker of tests has this.
     drain: Option<DrainProgress>,
     rules: Rc<Rules>,
-    out: Outbox,
+    out: Mailbox,
 }
 
 impl Shutdown {
-    pub(super) fn new(rules: &Rc<Rules>, out: &Outbox) -> Self {
+    pub(super) fn new(rules: &Rc<Rules>, out: &Mailbox) -> Self {
         let (drain, report) = (rules.config.drain.as_ref().map(DrainProgress::new), ShutdownReport::default());
         Self { phase: Phase::Running, failure: None, report, drain, rules: Rc::clone(rules), out: out.clone() }
     }

@@ -18,7 +18,7 @@ use super::Fullness;
 use super::priority_floor::PriorityFloor;
 use crate::worker::capacity::{Capacity, Class};
 use crate::worker::context::WorkerContext;
-use crate::worker::queries::claim::{Claim, Favour};
+use crate::worker::queries::claim::{Boost, Claim};
 use crate::worker::queries::claim_reply::ClaimReply;
 
 pub(super) struct Boosts {
@@ -69,9 +69,9 @@ impl Boosts {
 
     /// The boost for a claim through lanes. The draw is not used up until a job starts, because
     /// many such claims find all limits exhausted.
-    pub(super) fn in_lanes(&self, class: Class) -> Option<Favour> {
+    pub(super) fn in_lanes(&self, class: Class) -> Option<Boost> {
         let priority_floor = self.draw(class)?;
-        Some(Favour { priority_floor: priority_floor.code(), passed_at: self.last_start? })
+        Some(Boost { priority_floor: priority_floor.code(), passed_at: self.last_start? })
     }
 
     /// The draw for a plain claim, if it needs one.
@@ -137,10 +137,10 @@ impl Boosts {
         self.short_batches.contains(&kind)
     }
 
-    pub(super) fn claimed(&mut self, favour: Option<Favour>, reply: &ClaimReply) {
+    pub(super) fn claimed(&mut self, boost: Option<Boost>, reply: &ClaimReply) {
         let Some(job) = reply.jobs.first() else { return };
         self.last_start = Some(job.claimed_at);
-        if favour.is_some() {
+        if boost.is_some() {
             self.advance();
         }
     }

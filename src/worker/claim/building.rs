@@ -248,8 +248,8 @@ impl Claimer {
     /// Lets a draw choose the priorities of this search, if `boosts.rs` has one for it.
     fn boost(&mut self, claim: &mut Claim, scope: &mut Scope, capacity: &Capacity<'_>) {
         if let Some(round) = &mut claim.round {
-            round.favour = self.boosts.in_lanes(capacity.class);
-            if round.favour.is_some() {
+            round.boost = self.boosts.in_lanes(capacity.class);
+            if round.boost.is_some() {
                 scope.priorities_by = PrioritiesBy::Boosts;
             }
         } else if let Some(drawn) = self.boosts.priority_floor(capacity) {

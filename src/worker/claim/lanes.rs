@@ -57,7 +57,7 @@ impl Lanes {
         claim.round = Some(Round {
             cursor: Some(self.cursor_for(cx, kinds)),
             fast_path_lasts: self.take_fast_path_time(cx),
-            favour: None,
+            boost: None,
             lingers,
         });
     }

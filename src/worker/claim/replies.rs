@@ -43,7 +43,7 @@ impl Claimer {
         self.ahead.set_growth(connection, 0);
         self.size.answered(got, cx.since(sent_at));
         self.poll.claim_checked(cx, sent_at, sent.look_back, reply.stale);
-        self.boosts.claimed(sent.round.as_ref().and_then(|round| round.favour), &reply);
+        self.boosts.claimed(sent.round.as_ref().and_then(|round| round.boost), &reply);
         self.note_jobs(cx, &reply);
 
         let scope = self.in_flight.take_if(|_| connection == ConnectionId::Work);

@@ -150,7 +150,7 @@ pub(crate) struct Round {
     pub(crate) cursor: Option<String>,
     /// For so long after a read of all queues, a claim with a cursor may go on with the only backlog.
     pub(crate) fast_path_lasts: Duration,
-    pub(crate) favour: Option<Favour>,
+    pub(crate) boost: Option<Boost>,
     /// The names whose batches linger. A rate saves its starts for them.
     pub(crate) lingers: Vec<(&'static str, Batch)>,
 }
@@ -164,8 +164,8 @@ impl Round {
 
 /// The jobs that a claim takes before more urgent ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Favour {
-    /// The code of their most urgent priority; 0 favours none.
+pub(crate) struct Boost {
+    /// The code of their most urgent priority; 0 boosts none.
     pub(crate) priority_floor: i32,
     /// They are older than this.
     pub(crate) passed_at: SystemTime,
@@ -257,8 +257,8 @@ impl Claim {
             params.extend([
                 param(round.cursor.as_deref()),
                 param(round.fast_path_lasts.as_secs_f64()),
-                param(round.favour.map(|it| it.priority_floor)),
-                param(round.favour.map(|it| Stamp::from(it.passed_at))),
+                param(round.boost.map(|it| it.priority_floor)),
+                param(round.boost.map(|it| Stamp::from(it.passed_at))),
                 param(round.lingers_as_json()),
                 param(self.purpose == Purpose::Ahead),
                 param(self.purpose == Purpose::Probe),

@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use super::notice::{Directive, Notice, Outbox, Stop, Stopped};
+use super::notice::{Directive, Mailbox, Notice, Stop, Stopped};
 use super::timer::Timer;
 use super::{Output, Rules, Start};
 use crate::events::observer::Event;
@@ -53,7 +53,7 @@ pub(crate) struct Runs {
     told: Told,
     thread_returned_at: Option<Instant>,
     rules: Rc<Rules>,
-    out: Outbox,
+    out: Mailbox,
 }
 
 /// The last instruction of the shutdown to the handlers.
@@ -65,7 +65,7 @@ enum Told {
 }
 
 impl Runs {
-    pub(super) fn new(rules: &Rc<Rules>, out: &Outbox) -> Self {
+    pub(super) fn new(rules: &Rc<Rules>, out: &Mailbox) -> Self {
         let (runs, per_kind, told) = (BTreeMap::new(), vec![0; rules.kinds.len()], Told::Nothing);
         let (rules, out) = (Rc::clone(rules), out.clone());
         Self {

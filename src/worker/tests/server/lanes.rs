@@ -165,7 +165,7 @@ impl Server {
             }
             let mut slots = want.min(usize::try_from(*capacity).unwrap()).min(self.kind_capacity(kind, &mut free_at));
             let mut tiers = [Priority::High, Priority::Normal, Priority::Low];
-            tiers.rotate_left(round.favour.map_or(0, |it| it.priority_floor.try_into().unwrap()));
+            tiers.rotate_left(round.boost.map_or(0, |it| it.priority_floor.try_into().unwrap()));
             let mut by_priority =
                 if slots > 0 || self.has_limits(kind) { self.ready_in_lanes(claim, kind) } else { Default::default() };
             for priority in tiers {
@@ -194,12 +194,12 @@ impl Server {
                 found.extend(ages.into_iter().zip(jobs).map(|(age, job)| (priority, age, job)));
             }
         }
-        let is_favoured = |priority: Priority, age| {
-            round.favour.is_some_and(|it| {
+        let is_boosted = |priority: Priority, age| {
+            round.boost.is_some_and(|it| {
                 (1..=priority.code().into()).contains(&it.priority_floor) && std::time::UNIX_EPOCH + age < it.passed_at
             })
         };
-        found.sort_by_key(|(priority, age, _)| (!is_favoured(*priority, *age), *priority, *age));
+        found.sort_by_key(|(priority, age, _)| (!is_boosted(*priority, *age), *priority, *age));
         let served =
             found.iter().any(|(_, _, (_, _, id))| self.needs_lanes(&self.live[id])) || self.sees_limited_job(claim);
         let (mut capacities, mut starting, mut more) = (claim.encoded_capacities(), Vec::new(), false);
