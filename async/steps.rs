@@ -276,7 +276,8 @@ pub trait Steps {
     ///
     /// # Errors
     /// As [`sleep`](Self::sleep). [`ErrorKind::Payload`](crate::ErrorKind::Payload) when the value is no `T`. A pushed signal then keeps its
-    /// position, so each run fails until the code can read it, or until `set_signal_aside` of a queue takes it out of the series.
+    /// position, so each run fails until the code can read it, or until `set_signal_aside` of a
+    /// queue takes it out of the series.
     fn next_signal<T: DeserializeOwned + Send>(
         &self,
         name: &str,

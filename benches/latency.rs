@@ -12,9 +12,9 @@
 //! `due in 1 s` measures how late a job with a delay of one second starts. The worker's `poll_max` is a minute.
 //!
 //! The reference is LISTEN and a loop that claims a job, runs it and stores the result. `idle` has one loop, which is
-//! the best case for it. `half load` has one loop for each slot. Reference and front-ends alternate within each round.
-//! Percentiles are over all rounds, and the ratio is the median of the rounds' ratios of p50. The time includes the
-//! enqueueing itself, with commit and notification.
+//! the best case for it. `half load` has one loop for each slot. Reference and front-ends alternate
+//! within each round. Percentiles are over all rounds, and the ratio is the median of the rounds'
+//! ratios of p50. The time includes the enqueueing itself, with commit and notification.
 //!
 //! Settings: `SAMPLES` (in a round, idle), `SECONDS` (of a round, under load), `SLOTS`, `NAP_MS`, `SOURCES`, `ROUNDS`.
 //! The server is private, with `fsync = on`, unless `DATABASE_URL` names another one. The last line is JSON. Without

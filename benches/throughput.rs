@@ -6,9 +6,9 @@
 //! JOBS=1000000 ROUNDS=1 cargo bench --features blocking,async --bench throughput -- async/256/1    # memory
 //! ```
 //!
-//! Each round runs every case once, and alternates between references and front-ends. So a disturbance of the machine affects all
-//! alike. Ratios are taken within a round, and the numbers are medians over the rounds. A reference has a process of
-//! its own, and so has each worker.
+//! Each round runs every case once, and alternates between references and front-ends. So a
+//! disturbance of the machine affects all alike. Ratios are taken within a round, and the numbers
+//! are medians over the rounds. A reference has a process of its own, and so has each worker.
 //!
 //! There are three references:
 //!

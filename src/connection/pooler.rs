@@ -1,12 +1,14 @@
 //! Decides whether a pooler is in session mode, so that a worker may listen there.
 //!
 //! A pooler does not say its mode. Trying a `LISTEN` is no option, because in transaction mode we could not take it back. So a
-//! second client connects, asks for its process id, and leaves. Our connection watches that process.
+//! second client connects, asks for its process id, and leaves. Our connection watches that
+//! process.
 //!
 //! It is not enough that the two have different processes, because a load balancer may have sent them to two poolers. Only
 //! these count for session mode:
 //!
-//! * The second client's session is untouched while it stays, and is reset or closed when it leaves.
+//! * The second client's session is untouched while it stays, and is reset or closed when it
+//!   leaves.
 //! * The second client waits for a session although ours is idle. The pool is full then.
 //!
 //! Any doubt counts for transaction mode, where the worker polls.
@@ -21,7 +23,8 @@ pub(crate) const LISTEN_ELSEWHERE: &str = "Set Database::listen_on to an address
 
 /// The time before each look at the second client.
 pub(crate) const PAUSE: Duration = Duration::from_millis(20);
-/// How many looks the pooler has to serve the second client, or to reset its session. That is at least two seconds.
+/// How many looks the pooler has to serve the second client, or to reset its session. That is at
+/// least two seconds.
 pub(crate) const LOOKS: usize = 100;
 /// The time for all visits.
 pub(crate) const DETECTION_TIMEOUT: Duration = Duration::from_secs(30);
@@ -65,7 +68,8 @@ pub(crate) enum Visit {
 }
 
 impl Visit {
-    /// `next` is the next statement in the session that the second client has left. `None` means that the session has ended.
+    /// `next` is the next statement in the session that the second client has left. `None` means
+    /// that the session has ended.
     pub(crate) fn followed_by(next: Option<&str>) -> Self {
         let resets = |next: &str| next.trim_end_matches([';', ' ']).eq_ignore_ascii_case("DISCARD ALL");
         if next.is_none_or(resets) { Self::Reset } else { Self::Unclear }

@@ -102,7 +102,8 @@ impl<P: Purpose> ConnectionState<P> {
         matches!(self.status, ConnectionStatus::Up { .. })
     }
 
-    /// `true` when the connection is up, has no statement in flight, and does not wait after a failure.
+    /// `true` when the connection is up, has no statement in flight, and does not wait after a
+    /// failure.
     pub(crate) fn is_idle(&self) -> bool {
         matches!(self.status, ConnectionStatus::Up { in_flight: None, paused_until: None })
     }

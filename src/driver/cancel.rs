@@ -16,10 +16,12 @@ use crate::panic_boundary::{GuardedFuture, log_safely};
 
 use super::host::{Address, Stream, within};
 
-/// How long a request may take. It ends before the next statement on the same connection can time out.
+/// How long a request may take. It ends before the next statement on the same connection can time
+/// out.
 const CANCEL_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How many requests may run at once. Each takes a thread, for up to `CANCEL_TIMEOUT` if the server hangs.
+/// How many requests may run at once. Each takes a thread, for up to `CANCEL_TIMEOUT` if the server
+/// hangs.
 const MOST: usize = 16;
 
 static REQUESTS: LazyLock<Arc<()>> = LazyLock::new(Arc::default);

@@ -44,8 +44,8 @@ macro_rules! migrate_functions {
         /// Creates venturi's tables, or brings them to the version that this code needs.
         ///
         /// Run it before you start workers and queues of a new version. Everything happens in one transaction, so a
-        /// failure changes nothing. You may run it again, and several programs may run it at the same time: they run
-        /// one after another, and the later ones find nothing left to do.
+        /// failure changes nothing. You may run it again, and several programs may run it at the
+        /// same time: they run one after another, and the later ones find nothing left to do.
         ///
         /// Run it as the role that shall own the tables. `docs/operate/security.md` lists the privileges other roles need then.
         ///

@@ -10,7 +10,8 @@ use crate::sql::session::{last_statement, own_process};
 use super::connection::Connection;
 use super::host::within;
 
-/// `log_in` connects a second client to the same address. An error means that our own connection is lost.
+/// `log_in` connects a second client to the same address. An error means that our own connection is
+/// lost.
 pub(super) async fn find<F>(ours: &mut Connection, log_in: impl Fn() -> F) -> Result<Route, Fault>
 where
     F: Future<Output = Result<Connection, Fault>>,
@@ -42,7 +43,8 @@ struct Watcher<'a> {
 }
 
 struct Seen {
-    /// The last statement of the second client's process. `None` means that there is no such process.
+    /// The last statement of the second client's process. `None` means that there is no such
+    /// process.
     statement: Option<String>,
 }
 
@@ -73,7 +75,8 @@ impl Watcher<'_> {
         Ok(Visit::Shared)
     }
 
-    /// In transaction mode, a second client that waits would get our session during one of the pauses.
+    /// In transaction mode, a second client that waits would get our session during one of the
+    /// pauses.
     async fn overtake(&mut self) -> Result<Visit, Fault> {
         for _ in 0..LOOKS {
             if self.look(None).await?.is_none() {

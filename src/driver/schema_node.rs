@@ -1,4 +1,5 @@
-//! Connects to the schema's node: the server on which Citus has put the schema. `docs/internals/citus.md` has the design.
+//! Connects to the schema's node: the server on which Citus has put the schema.
+//! `docs/internals/citus.md` has the design.
 
 use std::time::Duration;
 
@@ -14,11 +15,13 @@ use super::connection::Connection;
 use super::host::Host;
 use super::search::{Sighting, ask, find};
 
-/// A connection that has not found the schema's node looks again after this time, and then ever more rarely.
+/// A connection that has not found the schema's node looks again after this time, and then ever
+/// more rarely.
 const FIRST_PAUSE: Duration = Duration::from_secs(2);
 const LONGEST_PAUSE: Duration = Duration::from_secs(30);
 
-/// A single host that has not led to the schema's node is most likely the coordinator, and no load balancer.
+/// A single host that has not led to the schema's node is most likely the coordinator, and no load
+/// balancer.
 const LONGEST_PAUSE_FOR_ONE_HOST: Duration = Duration::from_secs(300);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,7 +34,8 @@ pub(crate) enum Node {
     Anywhere,
 }
 
-/// As [`Connection::open_for`], but to the schema's node if there is one, and the settings lead there.
+/// As [`Connection::open_for`], but to the schema's node if there is one, and the settings lead
+/// there.
 pub(crate) async fn open(database: &Database, listening: bool) -> Result<(Connection, Node), Fault> {
     let mut first = Connection::open_for(database, listening).await?;
     if first.route != Route::Direct || !is_distributed(&mut first, database).await? {
@@ -49,7 +53,8 @@ pub(crate) async fn open(database: &Database, listening: bool) -> Result<(Connec
     Ok((connection, Node::OfSchema))
 }
 
-/// Changes to the coordinator if the schema's node has a clone. Without a way there, each statement fails and says why.
+/// Changes to the coordinator if the schema's node has a clone. Without a way there, each statement
+/// fails and says why.
 async fn for_passing_on(mut first: Connection, database: &Database) -> Result<Connection, Fault> {
     Ok(match ask(&mut first, database, MAY_PASS_ON).await? {
         Sighting::Other { .. } => find(database, MAY_PASS_ON).await.unwrap_or(first),
@@ -57,7 +62,8 @@ async fn for_passing_on(mut first: Connection, database: &Database) -> Result<Co
     })
 }
 
-/// Ends when the settings lead to the schema's node. It may have been down, or may move to one of their hosts.
+/// Ends when the settings lead to the schema's node. It may have been down, or may move to one of
+/// their hosts.
 pub(super) async fn comes_in_reach(database: Database) {
     let longest = if Host::all(&database).len() > 1 { LONGEST_PAUSE } else { LONGEST_PAUSE_FOR_ONE_HOST };
     let mut pause = FIRST_PAUSE;

@@ -145,8 +145,9 @@ impl Limits {
 
     /// Runs the jobs of each lane one at a time, in the order in which they were enqueued. Their priorities don't matter.
     ///
-    /// A job that waits for its next try keeps its position, so no later job overtakes it. Only jobs with an earlier due time
-    /// may overtake a delayed job. If two transactions are open at the same time, their jobs have no order.
+    /// A job that waits for its next try keeps its position, so no later job overtakes it. Only
+    /// jobs with an earlier due time may overtake a delayed job. If two transactions are open at
+    /// the same time, their jobs have no order.
     ///
     /// Jobs without a lane have no order.
     ///

@@ -19,7 +19,8 @@ thread_local! {
 
 /// Installs the hook, once for the process. It calls the hook that was there before.
 ///
-/// If the application relocations it, panics have no location. The calling thread must not be panicking.
+/// If the application replaces it, panics have no location. The calling thread must not be
+/// panicking.
 #[cfg_attr(not(feature = "driver"), allow(dead_code, reason = "only a worker installs it"))]
 pub(crate) fn note_locations() {
     static INSTALLED: Once = Once::new();
@@ -49,7 +50,8 @@ fn swap(seen: Option<Box<Seen>>) -> Option<Box<Seen>> {
 pub(super) struct Latest(Option<Box<Seen>>);
 
 impl Latest {
-    /// `call` must not unwind. It may run while another panic unwinds, which keeps its own location.
+    /// `call` must not unwind. It may run while another panic unwinds, which keeps its own
+    /// location.
     pub(super) fn during<T>(call: impl FnOnce() -> T) -> (T, Self) {
         let outer = swap(None);
         let result = call();

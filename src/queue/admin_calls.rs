@@ -1,4 +1,5 @@
-//! The statements of admin calls, such as `cancel` and `stats`. Each is sent alone, alternating with the inserts.
+//! The statements of admin calls, such as `cancel` and `stats`. Each is sent alone, alternating
+//! with the inserts.
 
 use std::time::Instant;
 

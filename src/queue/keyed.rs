@@ -1,7 +1,8 @@
 //! Calls that store a job with a dedup key or a once key: which of them share the next statement, and what its answers mean.
 //!
 //! While a caller decides how to merge its task with a pending job, other calls with the same key wait, because each
-//! would undo the other's decision. They wait for a short time only. A decision that comes too late is made again, and then holds the key for longer.
+//! would undo the other's decision. They wait for a short time only. A decision that comes too late
+//! is made again, and then holds the key for longer.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -86,7 +87,8 @@ impl KeyedCall {
 #[derive(Debug)]
 struct Hold {
     until: Instant,
-    /// During a long hold, only the task with this deadline may store its decision. All requests of a task have the same deadline.
+    /// During a long hold, only the task with this deadline may store its decision. All requests of
+    /// a task have the same deadline.
     only_for: Option<Instant>,
 }
 

@@ -24,8 +24,8 @@ use crate::text::{encode, not_encoded};
 
 use super::call::{KeyedRequest, KeyedResponse};
 
-/// How often a task decides before it gives up. Calls of the same queue wait in line, so only other sessions can change
-/// the pending job that often.
+/// How often a task decides before it gives up. Calls of the same queue wait in line, so only other
+/// sessions can change the pending job that often.
 const MAX_ROUNDS: u32 = 100;
 
 /// How many unreadable pending jobs to skip before the task gets a job of its own.

@@ -1,7 +1,8 @@
 //! Statements for schemas that Citus has put onto one of its nodes, called the schema's node.
 //!
-//! The planner of Citus refuses most of our statements. A connection of our own to the schema's node avoids it, and uses the tables there
-//! directly. All others send a small statement, which passes ours on to the schema's node. `migrations/functions/citus/` has the other half.
+//! The planner of Citus refuses most of our statements. A connection of our own to the schema's
+//! node avoids it, and uses the tables there directly. All others send a small statement, which
+//! passes ours on to the schema's node. `migrations/functions/citus/` has the other half.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,10 +19,12 @@ use crate::sql::text_form::with_room_for_result;
 /// for each execution.
 pub(crate) const SESSION_ON_CITUS: &str = "SET plan_cache_mode = force_custom_plan";
 
-/// For a session on the schema's node. Citus would hide the shards in the catalogues, where the doctor looks for them.
+/// For a session on the schema's node. Citus would hide the shards in the catalogues, where the
+/// doctor looks for them.
 pub(crate) const SESSION_ON_SCHEMA_NODE: &str = "SET citus.override_table_visibility = off";
 
-/// Notifies the workers of this server in a transaction of the application's. The statement before it has notified those on the schema's node.
+/// Notifies the workers of this server in a transaction of the application's. The statement before
+/// it has notified those on the schema's node.
 pub(crate) const TELL: Text = Text::new("tell", || {
     "-- tell: notify workers.\nSELECT pg_notify($1::text, $2::text) WHERE NOT {schema}.is_home()".to_owned()
 });
@@ -36,7 +39,8 @@ pub(crate) const MAY_WORK_HERE: Text = Text::new("may_work_here", || {
     format!("-- may_work_here: is the schema on this server?\nSELECT {{schema}}.may_work_here(), {WHICH_SERVER}")
 });
 
-/// Asks whether this server may pass statements on. While the schema's node has a clone, only the coordinator may.
+/// Asks whether this server may pass statements on. While the schema's node has a clone, only the
+/// coordinator may.
 pub(crate) const MAY_PASS_ON: Text = Text::new("may_pass_on", || {
     format!("-- may_pass_on: are writes through this server safe?\nSELECT {{schema}}.may_pass_on(), {WHICH_SERVER}")
 });
@@ -87,7 +91,8 @@ impl Texts {
         ))
     }
 
-    /// The SQL for a connection on the schema's node, unless it has to be [`guarded`](Self::guarded).
+    /// The SQL for a connection on the schema's node, unless it has to be
+    /// [`guarded`](Self::guarded).
     pub(crate) fn for_any_server(&self, text: Text) -> Option<Arc<str>> {
         let OnCitus::AnyServer(template) = text.on_citus else { return None };
         Some(text.with_template(template).render(&self.schema).into())

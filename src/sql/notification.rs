@@ -16,8 +16,9 @@
 //!
 //! `;wake=17` names a job of these kinds that has a row in the table `wake`. With `;wakes`, a worker that stops leaves some rows there to the others.
 //!
-//! `;job=17,18` names all new jobs. The worker whose rank owns a job claims it at once (`src/worker/time_slices.rs`). With `;left=17,18`, a worker
-//! names jobs that it could not start, and with `;passed=17,18` jobs that it has no slot for. `;peers` says that a worker has gained or
+//! `;job=17,18` names all new jobs. The worker whose rank owns a job claims it at once
+//! (`src/worker/time_slices.rs`). With `;left=17,18`, a worker names jobs that it could not start,
+//! and with `;passed=17,18` jobs that it has no slot for. `;peers` says that a worker has gained or
 //! lost its rank.
 //!
 //! `;commits=1` counts transactions that have enqueued jobs. If they are frequent, a worker opens the outbox, and says so with `;relay=`
@@ -62,7 +63,8 @@ const COMMITS: &str = "commits=";
 /// Says that the outbox is in use. Only workers of schema 37 read the number behind it.
 const RELAY: &str = "relay=";
 
-/// More ready jobs than this are not announced by their IDs, because they are for all workers at once. The SQL function `announce_ids` has the same limit.
+/// More ready jobs than this are not announced by their IDs, because they are for all workers at
+/// once. The SQL function `announce_ids` has the same limit.
 pub(crate) const FEW_JOBS: usize = 16;
 
 /// Instead of kinds that are too many or cannot be written.

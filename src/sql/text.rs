@@ -176,7 +176,8 @@ pub(crate) fn with_parts(template: String) -> String {
     PARTS.iter().fold(template, |sql, (placeholder, part)| with_part(&sql, placeholder, part))
 }
 
-/// Puts a part where its placeholder is. Where the placeholder begins a line, all lines of the part are indented like it.
+/// Puts a part where its placeholder is. Where the placeholder begins a line, all lines of the part
+/// are indented like it.
 pub(crate) fn with_part(sql: &str, placeholder: &str, part: &str) -> String {
     let mut whole = String::with_capacity(sql.len() + part.len());
     let mut rest = sql;

@@ -63,8 +63,8 @@ pub(crate) fn note(text: &str) -> String {
     start
 }
 
-/// Copies as much of `text` as fits into `capacity` bytes, with NULs replaced. Also returns the number of bytes that were
-/// copied from.
+/// Copies as much of `text` as fits into `capacity` bytes, with NULs replaced. Also returns the
+/// number of bytes that were copied from.
 fn fitting(text: &str, capacity: usize) -> (String, usize) {
     let mut out = String::with_capacity(text.len().min(capacity));
     for (at, letter) in text.char_indices() {

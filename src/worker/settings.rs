@@ -18,7 +18,8 @@ pub(crate) const MIN_CONCURRENCY: usize = 1;
 /// A claim of more rows would hold its transaction open for longer than other workers should wait.
 pub(crate) const MAX_CONCURRENCY: usize = 10_000;
 
-/// The fewest results that the second connection carries. An exchange for less costs the server more for each job.
+/// The fewest results that the second connection carries. An exchange for less costs the server
+/// more for each job.
 pub(crate) const LEAST_BESIDE: usize = 64;
 
 pub(crate) const DEFAULT_POLL_MAX: Duration = Duration::from_secs(30);

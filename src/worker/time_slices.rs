@@ -1,7 +1,7 @@
 //! Says whose time slice it is, so that workers don't race for the same jobs.
 //!
-//! The server's clock is divided into equal time slices, which go to the workers in the order of their ranks. A wrong rank costs only time,
-//! because locks decide who gets a job.
+//! The server's clock is divided into equal time slices, which go to the workers in the order of
+//! their ranks. A wrong rank costs only time, because locks decide who gets a job.
 
 use std::time::{Duration, Instant};
 
@@ -90,20 +90,23 @@ impl Rank {
         self.next_slice(cx, slice, cx.after(slice)).min(cx.after(period))
     }
 
-    /// As [`in_own_slice`](Self::in_own_slice), for work of several calls. It leaves the second half of its slice free, so that it ends before the next worker begins.
+    /// As [`in_own_slice`](Self::in_own_slice), for work of several calls. It leaves the second
+    /// half of its slice free, so that it ends before the next worker begins.
     pub(crate) fn early_in_own_slice(self, cx: &WorkerContext, slice: Duration, at: Instant) -> Instant {
         let next = self.next_slice(cx, slice, at);
         if self.is_alone() || next > later(at, slice * self.others + slice / 2) { at } else { next }
     }
 
-    /// `at` itself if it lies in a slice of this worker, or else the start of its next slice. So one worker is on time, and the others follow one by one.
+    /// `at` itself if it lies in a slice of this worker, or else the start of its next slice. So
+    /// one worker is on time, and the others follow one by one.
     pub(crate) fn in_own_slice(self, cx: &WorkerContext, slice: Duration, at: Instant) -> Instant {
         let next = self.next_slice(cx, slice, at);
         if next > later(at, slice * self.others) { at } else { next }
     }
 }
 
-/// By their names, the workers of one host would be neighbours. If that host hung, a job would wait for all their slices.
+/// By their names, the workers of one host would be neighbours. If that host hung, a job would wait
+/// for all their slices.
 fn sort_key(worker: &str) -> (u64, &str) {
     (mix(fnv_1a(worker.as_bytes())), worker)
 }

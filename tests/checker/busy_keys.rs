@@ -25,7 +25,8 @@ use super::{Outcomes, lock};
 
 /// The time that a request works in its transaction, on average.
 const WORK: u64 = 100;
-/// Each request waits for the server, so this many of one client stand for as many rounds of waiting.
+/// Each request waits for the server, so this many of one client stand for as many rounds of
+/// waiting.
 const MOST_REQUESTS: usize = 300;
 /// The jobs of a client that have to start while its requests go on.
 const STARTS: usize = 3;

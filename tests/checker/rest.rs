@@ -10,7 +10,8 @@ use super::workload::Status;
 
 /// After so many rounds with progress, the play goes on beside the busy workers.
 const BUSY_ROUNDS: u32 = 20;
-/// A round with progress makes up for so many without. So workers that start a job only now and then are stuck, too.
+/// A round with progress makes up for so many without. So workers that start a job only now and
+/// then are stuck, too.
 const FORGIVEN_ROUNDS: u32 = 3;
 const IDLE_ROUNDS: u32 = 8;
 /// `waits_for` is costly, so it is checked for about so many jobs.
@@ -23,7 +24,8 @@ pub(super) enum Workers {
     Stuck,
 }
 
-/// A debt becomes a breach when it has stood for more rounds without progress than its timeout allows.
+/// A debt becomes a breach when it has stood for more rounds without progress than its timeout
+/// allows.
 pub(super) fn rest(stage: &Stage<'_>) -> Outcomes<Workers> {
     let (mut ages, mut busy_rounds, since) = (BTreeMap::new(), 0, now());
     while busy_rounds < BUSY_ROUNDS {

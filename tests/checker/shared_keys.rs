@@ -127,7 +127,8 @@ fn may_go_on(job: &JobInfo) -> bool {
     matches!(job.status, JobStatus::Pending | JobStatus::Dead) && job.cancel_requested_at.is_none()
 }
 
-/// Two clients signal the job in transactions that overlap. Returns true if `act` has lasted until they have sent all their signals.
+/// Two clients signal the job in transactions that overlap. Returns true if `act` has lasted until
+/// they have sent all their signals.
 fn beside_senders(dsn: &str, job: JobId, act: impl FnOnce() -> Outcomes) -> Outcomes<bool> {
     let (is_over, sent) = (&AtomicBool::new(false), &AtomicUsize::new(0));
     let send = |nth: u64| -> Outcomes {

@@ -66,10 +66,12 @@ impl<'a> Stage<'a> {
         Ok(snapshot)
     }
 
-    /// Gives the workers one chance to act. Timeouts are counted in rounds, so they grow when the machine is busy.
+    /// Gives the workers one chance to act. Timeouts are counted in rounds, so they grow when the
+    /// machine is busy.
     ///
-    /// A round takes some time. Then it lasts until all workers are connected, and until the server has ended each
-    /// transaction that was open. So nobody has waited for a reply or a lock throughout a round.
+    /// A round takes some time. Then it lasts until all workers are connected, and until the server
+    /// has ended each transaction that was open. So nobody has waited for a reply or a lock
+    /// throughout a round.
     pub(super) fn wait_round(&self) -> Outcomes {
         thread::sleep(self.round);
         self.await_workers()?;

@@ -70,7 +70,8 @@ fn each_way_to_migrate_keeps_all_rows_and_leads_to_the_schema_and_privileges_of_
     ];
     let mut fresh = Frozen::fresh();
     let (pieces, granted) = (inventory(&mut fresh), privileges_of_the_manual(&mut fresh));
-    // All ways run the same steps, and the oldest release needs each step. So each later release gets one of the ways, in rotation.
+    // All ways run the same steps, and the oldest release needs each step. So each later release
+    // gets one of the ways, in rotation.
     let mut later = releases_of_tier();
     let oldest = later.pop_first().expect("a release");
     let later = later.into_iter().zip(ways.into_iter().cycle());

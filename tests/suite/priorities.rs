@@ -138,7 +138,8 @@ pub(crate) fn limits_and_caps_are_shared_like_slots(front: &dyn Front) {
     }
 }
 
-/// Its less urgent jobs compete with those of other lanes, and the lane has capacity only for moments.
+/// Its less urgent jobs compete with those of other lanes, and the lane has capacity only for
+/// moments.
 pub(crate) fn a_full_lane_shares_its_starts_while_others_wait_for_slots(front: &dyn Front) {
     for limits in [Limits::none().per_lane(1), Limits::none().rate_per_lane(20, Duration::from_secs(1))] {
         let stage = Stage::new(front);

@@ -85,8 +85,8 @@ pub(crate) async fn enqueue(server: &Server, contender: &Contender, calls: usize
 
 /// How long jobs wait for an idle worker, from the call to the start of the handler.
 ///
-/// The workers of all queues are idle side by side, and get a job one after another. So each has been idle for over 0.1 s, after
-/// which all of them send notifications again.
+/// The workers of all queues are idle side by side, and get a job one after another. So each has
+/// been idle for over 0.1 s, after which all of them send notifications again.
 pub(crate) async fn latencies(server: &Server, contenders: &[Contender], samples: usize) -> Result<Vec<Vec<Duration>>> {
     let mut idle = Vec::new();
     for (nth, contender) in contenders.iter().enumerate() {

@@ -91,8 +91,8 @@ fn settings(shape: &str) -> (&str, &str) {
     shape.split_once(" SET ").unwrap_or((shape, "none"))
 }
 
-/// A statement that names a table also finds the rows of its children. Their positions in the file are the same as those
-/// of our rows, and we identify rows by position.
+/// A statement that names a table also finds the rows of its children. Their positions in the file
+/// are the same as those of our rows, and we identify rows by position.
 fn children(differences: &Differences) -> Option<Finding> {
     let children: Vec<&Piece> = differences.extra.iter().filter(|piece| piece.class == Class::Child).collect();
     (!children.is_empty()).then(|| {

@@ -80,9 +80,10 @@ impl crate::r#async::Queue {
     ///
     /// **A completed job repeats all its effects.** For a job that has failed, prefer [`retry`](Self::retry).
     ///
-    /// The job keeps its ID, its age, and so its position in the order. Its runs are counted on, its failures
-    /// start from 0. A dead or cancelled job continues from its carry. A completed one starts from the beginning. Its
-    /// former end becomes an entry of its journal, followed by an entry `requeued`.
+    /// The job keeps its ID, its age, and so its position in the order. Its runs are counted on,
+    /// its failures start from 0. A dead or cancelled job continues from its carry. A completed one
+    /// starts from the beginning. Its former end becomes an entry of its journal, followed by an
+    /// entry `requeued`.
     ///
     /// A job with a dedup key stays as it is while another pending job of its kind has the key, and has no step or signal yet. The result is
     /// [`RequeueOutcome::Conflict`](crate::RequeueOutcome::Conflict) then. The same goes for a [unique job](crate::Submit::once_until_ended) while another one has its key.
@@ -113,8 +114,8 @@ impl crate::r#async::Queue {
 
     /// Makes a job ready that waits for its due time or its next try, and wakes a worker.
     ///
-    /// The job keeps its age, and so its position in the order. It also keeps its failures and its carry. If its kind
-    /// is paused, it runs when the kind is resumed.
+    /// The job keeps its age, and so its position in the order. It also keeps its failures and its
+    /// carry. If its kind is paused, it runs when the kind is resumed.
     ///
     /// It also ends the sleep of a workflow. A job that waits for a signal or for children runs, and waits on.
     /// If the job has continued as a new one, the call is for the [current job](Self::current_job) of its chain.
@@ -238,9 +239,10 @@ impl crate::blocking::Queue {
     ///
     /// **A completed job repeats all its effects.** For a job that has failed, prefer [`retry`](Self::retry).
     ///
-    /// The job keeps its ID, its age, and so its position in the order. Its runs are counted on, its failures
-    /// start from 0. A dead or cancelled job continues from its carry. A completed one starts from the beginning. Its
-    /// former end becomes an entry of its journal, followed by an entry `requeued`.
+    /// The job keeps its ID, its age, and so its position in the order. Its runs are counted on,
+    /// its failures start from 0. A dead or cancelled job continues from its carry. A completed one
+    /// starts from the beginning. Its former end becomes an entry of its journal, followed by an
+    /// entry `requeued`.
     ///
     /// A job with a dedup key stays as it is while another pending job of its kind has the key, and has no step or signal yet. The result is
     /// [`RequeueOutcome::Conflict`](crate::RequeueOutcome::Conflict) then. The same goes for a [unique job](crate::Submit::once_until_ended) while another one has its key.
@@ -271,8 +273,8 @@ impl crate::blocking::Queue {
 
     /// Makes a job ready that waits for its due time or its next try, and wakes a worker.
     ///
-    /// The job keeps its age, and so its position in the order. It also keeps its failures and its carry. If its kind
-    /// is paused, it runs when the kind is resumed.
+    /// The job keeps its age, and so its position in the order. It also keeps its failures and its
+    /// carry. If its kind is paused, it runs when the kind is resumed.
     ///
     /// It also ends the sleep of a workflow. A job that waits for a signal or for children runs, and waits on.
     /// If the job has continued as a new one, the call is for the [current job](Self::current_job) of its chain.

@@ -1,7 +1,8 @@
 //! The positions that a carry may let later runs skip.
 //!
-//! A replay does not come to such a position, although the job is past it. To `changed` it would look like a position beyond the marker.
-//! So whenever a run stores its carry, it also stores which positions it had come to when it changed that carry.
+//! A replay does not come to such a position, although the job is past it. To `changed` it would
+//! look like a position beyond the marker. So whenever a run stores its carry, it also stores which
+//! positions it had come to when it changed that carry.
 
 use std::mem::take;
 

@@ -1,14 +1,16 @@
 //! Says whether an earlier run has come further than this one is now. That is the answer of `changed`.
 //!
-//! A position is a step or a wait. A replay comes to the stored positions again. So if the journal has one that this run has not
-//! come to, after the last one that it has come to, then the job has been past this point. Earlier entries don't count. They belong to
-//! steps that the code no longer has, or to steps within a stored one.
+//! A position is a step or a wait. A replay comes to the stored positions again. So if the journal
+//! has one that this run has not come to, after the last one that it has come to, then the job has
+//! been past this point. Earlier entries don't count. They belong to steps that the code no longer
+//! has, or to steps within a stored one.
 //!
-//! New code may store a step before positions that the job has passed. Its entry is then the last one, although its position is not. So such a
-//! run also stores which position is still ahead.
+//! New code may store a step before positions that the job has passed. Its entry is then the last
+//! one, although its position is not. So such a run also stores which position is still ahead.
 //!
-//! A replay skips the work of a stored step, and repeated work may take another way. So the journal also says which positions are nested,
-//! and a run has come past these when the step around them has ended.
+//! A replay skips the work of a stored step, and repeated work may take another way. So the journal
+//! also says which positions are nested, and a run has come past these when the step around them
+//! has ended.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;

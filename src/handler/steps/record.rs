@@ -258,7 +258,8 @@ fn taken_by(entry: &StepEntry) -> Option<(String, u32)> {
     }
 }
 
-/// The name of the signal, if the entry is a receipt that was written long after its wait. Its position in the journal says nothing.
+/// The name of the signal, if the entry is a receipt that was written long after its wait. Its
+/// position in the journal says nothing.
 fn late_receipt(entry: &StepEntry) -> Option<&str> {
     entry.part_of.as_deref().filter(|_| matches!(part(entry), Some(Part::Took { is_late: true, .. })))
 }

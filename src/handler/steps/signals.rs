@@ -26,7 +26,8 @@ pub(super) struct Signals {
     unreadable: BTreeSet<String>,
     /// The notes of pushed ones that a requeue has forgotten, and of those that an operator has set aside.
     forgotten: BTreeSet<String>,
-    /// The waits that have chosen a signal, and take it when they are first in line. A wait may be dropped before that, as in `select!`.
+    /// The waits that have chosen a signal, and take it when they are first in line. A wait may be
+    /// dropped before that, as in `select!`.
     reserved: BTreeMap<Arc<str>, (String, u32)>,
 }
 

@@ -57,7 +57,8 @@ impl Step {
         state.furthest_position().is_some_and(|(_, furthest)| furthest > entry)
     }
 
-    /// Call it before the run stores a position. If the journal has positions that the run has not come to, it stores that they are ahead.
+    /// Call it before the run stores a position. If the journal has positions that the run has not
+    /// come to, it stores that they are ahead.
     ///
     /// It doesn't wait for the answer, because the handler's transaction may hold the last connection of a pooler.
     pub(crate) fn look_ahead(&self) {

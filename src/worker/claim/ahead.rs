@@ -114,7 +114,8 @@ impl FetchingAhead {
 }
 
 impl Claimer {
-    /// How many jobs an exchange should settle and claim. `None` unless the worker fetches ahead now.
+    /// How many jobs an exchange should settle and claim. `None` unless the worker fetches ahead
+    /// now.
     pub(in crate::worker) fn fetch_size(&self, cx: &WorkerContext) -> Option<usize> {
         if !self.ahead.backlog_remains || !self.takes_jobs(cx) {
             return None;
@@ -135,7 +136,8 @@ impl Claimer {
     /// The free slots that jobs from the window must not take.
     pub(in crate::worker) fn kept_slots(&self, cx: &WorkerContext) -> usize {
         match &self.in_flight {
-            // The jobs of an ordinary claim can't wait, so their slots have to be free at its reply.
+            // The jobs of an ordinary claim can't wait, so their slots have to be free at its
+            // reply.
             Some(scope) if scope.purpose != Purpose::Ahead => self.claiming(),
             _ => self.slots_for_probe(cx),
         }

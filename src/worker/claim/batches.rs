@@ -20,8 +20,8 @@ use crate::worker::runs::batches::OpenBatch;
 /// How long a batch waits for the next claim.
 const TIMEOUT: Duration = Duration::from_millis(100);
 
-/// A batch with a linger waits for a tenth of that, up to this time, because the jobs that it leaves
-/// behind would linger again.
+/// A batch with a linger waits for a tenth of that, up to this time, because the jobs that it
+/// leaves behind would linger again.
 const LONGEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Under limits, a claim may always ask for this many jobs.

@@ -9,7 +9,8 @@
 //!
 //! * A claim through lanes takes the boosted jobs first, if an earlier claim has passed them over.
 //!   It also takes any other job.
-//! * A plain claim can't sort that way. It gets a priority floor, which leaves more urgent jobs out.
+//! * A plain claim can't sort that way. It gets a priority floor, which leaves more urgent jobs
+//!   out.
 
 use std::collections::BTreeSet;
 use std::time::SystemTime;

@@ -39,8 +39,8 @@ impl Claimer {
         Some(claim)
     }
 
-    /// `ending` are the kinds in the slots that the results leave. `settled` also counts the results
-    /// without a slot.
+    /// `ending` are the kinds in the slots that the results leave. `settled` also counts the
+    /// results without a slot.
     fn next_claim(
         &mut self,
         cx: &WorkerContext,

@@ -6,8 +6,8 @@
 //! * Beside an old snapshot, each search would step over all deleted rows again. The *cursor* says
 //!   where the last one has ended.
 //! * In an import, each claim would read the heads of all queues, which are 60 for 20 kinds, only
-//!   to find the same backlog. The server's *fast path* skips that read for up to 100 ms. The worker
-//!   forbids it when it hears of other work.
+//!   to find the same backlog. The server's *fast path* skips that read for up to 100 ms. The
+//!   worker forbids it when it hears of other work.
 //! * A search that only meets locked lanes would be repeated at once, and in the same way. It is
 //!   repeated with exponential backoff, after 2, 4, 8 ms and so on, and tries more lanes each time.
 
@@ -111,7 +111,8 @@ impl Lanes {
         names.iter().map(|name| self.cursor.first_change(name)).collect()
     }
 
-    /// The cursor has transaction IDs. After a failover or a move, the server may give out lower ones.
+    /// The cursor has transaction IDs. After a failover or a move, the server may give out lower
+    /// ones.
     pub(super) fn forget_cursor(&mut self) {
         self.cursor = LaneCursor::default();
     }

@@ -1,9 +1,9 @@
 //! Keeps a drain from ending while a job could still start.
 //!
-//! A *drain* is a worker in an application's test, which stops by itself when nothing is left to do.
-//! An empty claim does not prove that, because a limit or a lock may have held a job back. Say a
-//! test enqueues 3 jobs with a rate of one a second. The second claim is empty, and the test would
-//! go on with 2 jobs pending.
+//! A *drain* is a worker in an application's test, which stops by itself when nothing is left to
+//! do. An empty claim does not prove that, because a limit or a lock may have held a job back. Say
+//! a test enqueues 3 jobs with a rate of one a second. The second claim is empty, and the test
+//! would go on with 2 jobs pending.
 //!
 //! So before a drain ends, it asks the tables whether any job may start (`any_startable.sql`). If
 //! so, it claims again after 100 ms.

@@ -1,8 +1,8 @@
 //! Keeps a kind with a linger out of the claims until its next batch is due.
 //!
 //! `Batch::up_to(100).linger(5 s)` asks for a batch when 100 jobs wait, or when the oldest one has
-//! waited for 5 seconds. If workers claimed these jobs as they come, 8 workers would collect 8 small
-//! batches, and each would block a slot meanwhile.
+//! waited for 5 seconds. If workers claimed these jobs as they come, 8 workers would collect 8
+//! small batches, and each would block a slot meanwhile.
 //!
 //! So a job that lingers stays pending. It takes no slot, a crash costs it nothing, and pauses,
 //! cooldowns and dedup keys still reach it. Instead of a claim, the worker sends a read-only
@@ -99,8 +99,8 @@ impl Lingering {
         });
     }
 
-    /// The next search gives away capacity in shared lanes, so the kinds that wait for it take part.
-    /// A question would come too late, and find the lanes full again.
+    /// The next search gives away capacity in shared lanes, so the kinds that wait for it take
+    /// part. A question would come too late, and find the lanes full again.
     pub(super) fn compete_for_shared_lanes(&mut self) {
         for linger in self.kinds.values_mut() {
             if linger.needs_shared_lane {

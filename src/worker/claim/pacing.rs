@@ -82,8 +82,8 @@ impl Limit {
         if self.stand_in.0.is_running(cx.now) { own_slice.min(later(free_at, STAND_IN_EVERY)) } else { own_slice }
     }
 
-    /// The permits of a concurrency limit that is *wide*: it loses little if a free permit waits for
-    /// the next time slice.
+    /// The permits of a concurrency limit that is *wide*: it loses little if a free permit waits
+    /// for the next time slice.
     fn wide_permits(self, cx: &WorkerContext, kind: usize) -> Option<u32> {
         let permits = self.permits?;
         let workers = cx.ranks.of_kind(kind).workers();

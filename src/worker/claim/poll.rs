@@ -6,8 +6,8 @@
 //! lease has expired. With a `poll_max` of 30 s, a lost notification thus costs 30 s at most.
 //!
 //! A busy worker's claims check for expired leases, too, once a second. While an old snapshot keeps
-//! deleted rows in the index, each check steps over them (measured: 1.3 ms for 15,000 rows, beside a
-//! claim of 0.2 ms). So claims only look back to the last check. If polls get slow, most of them
+//! deleted rows in the index, each check steps over them (measured: 1.3 ms for 15,000 rows, beside
+//! a claim of 0.2 ms). So claims only look back to the last check. If polls get slow, most of them
 //! do the same (`look_back.rs`).
 
 use std::time::{Duration, Instant};

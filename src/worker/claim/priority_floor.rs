@@ -1,9 +1,9 @@
 //! How a claim is given to less urgent jobs.
 //!
-//! A claim takes jobs by priority, so it would never reach Low while High has a backlog. A *priority
-//! floor* leaves the more urgent priorities out of one claim. With 1,000 jobs of each priority, a
-//! claim for 4 slots with the floor `Normal` takes 4 Normal jobs. If there were none, it would take
-//! Low ones, but never High ones.
+//! A claim takes jobs by priority, so it would never reach Low while High has a backlog. A
+//! *priority floor* leaves the more urgent priorities out of one claim. With 1,000 jobs of each
+//! priority, a claim for 4 slots with the floor `Normal` takes 4 Normal jobs. If there were none,
+//! it would take Low ones, but never High ones.
 //!
 //! `priority_quotas.rs` and `boosts.rs` decide which claims get a floor.
 

@@ -133,7 +133,8 @@ impl PriorityQuotas {
         self.priority_floor(i64::try_from(fetch_size).unwrap_or(i64::MAX))
     }
 
-    /// As [`claimed`](Self::claimed), for such a worker. Its claim may be much smaller than the fetch size.
+    /// As [`claimed`](Self::claimed), for such a worker. Its claim may be much smaller than the
+    /// fetch size.
     pub(super) fn fetched(&mut self, priority_floor: PriorityFloor, paid: usize, got: usize, fetch_size: usize) {
         let [paid, got, fetch_size] = [paid, got, fetch_size].map(|jobs| u32::try_from(jobs).unwrap_or(u32::MAX));
         (self.asked, self.widest) = (paid, fetch_size);

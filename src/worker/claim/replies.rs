@@ -5,8 +5,8 @@
 //! Otherwise that job would wait for the next poll.
 //!
 //! Say a claim by ID was for jobs 7, 8 and 9. Job 7 is claimed, and starts. The lane of job 8 was
-//! locked, so its ID is tried again after 4 ms. Job 9 has older jobs ahead of it in its lane, so its
-//! kind gets a search. What a search has left is more involved, and is in `searches.rs`.
+//! locked, so its ID is tried again after 4 ms. Job 9 has older jobs ahead of it in its lane, so
+//! its kind gets a search. What a search has left is more involved, and is in `searches.rs`.
 //!
 //! If the server rejects a claim, a single bad row may be the cause. The next claims are half as
 //! large each, as in a binary search. When one for a single job fails, that job is quarantined.
@@ -195,7 +195,8 @@ impl Claimer {
     }
 }
 
-/// These rows are claimed, but can't become runs. Without a result they would wait for their leases.
+/// These rows are claimed, but can't become runs. Without a result they would wait for their
+/// leases.
 fn settle_unusable_rows(cx: &WorkerContext, reply: &ClaimReply) {
     for row in &reply.malformed {
         cx.out.direct(Directive::Settle(RunResult::unreadable(&cx.rules, row)));

@@ -1,8 +1,9 @@
 //! Decides whether the end of a job is worth a search.
 //!
 //! A job that a limit has held back gets no notification when it may start. It can start because
-//! another job has ended, and only the worker of that job knows. Say a lane has `per_lane(1)`, job 1
-//! runs and job 2 waits. If the end of job 1 caused no search, job 2 would wait for the next poll.
+//! another job has ended, and only the worker of that job knows. Say a lane has `per_lane(1)`, job
+//! 1 runs and job 2 waits. If the end of job 1 caused no search, job 2 would wait for the next
+//! poll.
 //!
 //! But most ends free nothing, and a search after each would double the cost of a job. So a worker
 //! searches in two cases:
@@ -26,7 +27,8 @@ use crate::worker::queries::settle::Settlement;
 use crate::worker::runs::result::{CountsAs, RunResult};
 use crate::worker::time_slices::TIME_SLICE;
 
-/// A result that frees a permit waits for a tenth of its run at most, so that the limit stays in use.
+/// A result that frees a permit waits for a tenth of its run at most, so that the limit stays in
+/// use.
 const WAITING_PART: u32 = 10;
 
 impl Claimer {
@@ -57,8 +59,8 @@ impl Claimer {
         self.yielding.run_ended(result);
     }
 
-    /// Results of these kinds are about to be sent. The same exchange claims the jobs that they have
-    /// held back.
+    /// Results of these kinds are about to be sent. The same exchange claims the jobs that they
+    /// have held back.
     pub(in crate::worker) fn settling(&mut self, cx: &WorkerContext, kinds: &BTreeSet<usize>) {
         self.results.stop();
         // The rescan waits for results, because it needs their slots.

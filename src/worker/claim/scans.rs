@@ -5,14 +5,15 @@
 //! from the beginning would step over 900,000 of them.
 //!
 //! So once such a *full scan* was slow, searches go on where the last one has ended, as in keyset
-//! pagination. But a job may become ready before that bound: a retry keeps its age, and a locked job
-//! may be free again. There are three ways to find it:
+//! pagination. But a job may become ready before that bound: a retry keeps its age, and a locked
+//! job may be free again. There are three ways to find it:
 //!
 //! * If its ID is announced, the worker learns its age, and lowers the bound.
 //! * If searches have passed over jobs, the kind *owes* a scan from where they began to do so.
 //! * After a notification without IDs and at the poll, it owes a full scan.
 //!
-//! Owed scans get a tenth of the time. After one of 30 ms, searches keep to their bounds for 300 ms.
+//! Owed scans get a tenth of the time. After one of 30 ms, searches keep to their bounds for 300
+//! ms.
 
 use std::cmp::Ordering;
 use std::time::{Duration, Instant, SystemTime};
@@ -171,8 +172,8 @@ impl Scans {
         }
     }
 
-    /// Moves the bounds after a plain search that has got these jobs of the kind. `stopped_at` is its
-    /// last job if it has run out of slots, and `None` if it has read the kind to its end.
+    /// Moves the bounds after a plain search that has got these jobs of the kind. `stopped_at` is
+    /// its last job if it has run out of slots, and `None` if it has read the kind to its end.
     pub(super) fn advance(
         &mut self,
         kind: usize,

@@ -1,8 +1,8 @@
 //! Learns from the reply to a search when each of its kinds has to be searched again.
 //!
 //! A search makes its kinds idle, and no notification comes for the jobs that it leaves. If the
-//! worker searches again too late, those jobs stall. If it searches too soon, it spins. So this file
-//! works out what may be left of each kind. Say a search has asked for 10 jobs:
+//! worker searches again too late, those jobs stall. If it searches too soon, it spins. So this
+//! file works out what may be left of each kind. Say a search has asked for 10 jobs:
 //!
 //! | it has got | what may be left | the next search |
 //! |---|---|---|

@@ -5,7 +5,8 @@
 //! worker would claim and release the same jobs hundreds of times a second.
 //!
 //! So claims pause with exponential backoff: for 0.2, 0.4, 0.8 s and so on, up to 5 s. Any run that
-//! starts ends that. A spawner that drops the runs of 6 claims in a row ends the worker with an error.
+//! starts ends that. A spawner that drops the runs of 6 claims in a row ends the worker with an
+//! error.
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! Opens the outbox while the application's transactions are frequent, and has it emptied at the start of each time slice of this worker.
+//! Opens the outbox while the application's transactions are frequent, and has it emptied at the
+//! start of each time slice of this worker.
 //!
 //! `migrations/functions/enqueue/relay.sql` has the outbox. Usually a claim empties it, and takes the jobs. If the worker can't send
 //! one in time, this duty sends the notifications instead.
@@ -15,7 +16,8 @@ use crate::worker::time_slices::TIME_SLICE;
 const OPENING_COMMITS: usize = 20;
 const OPENS_WITHIN: Duration = Duration::from_secs(1);
 
-/// How long this worker waits for a claim after its time slice has begun. Meanwhile the next workers take the jobs.
+/// How long this worker waits for a claim after its time slice has begun. Meanwhile the next
+/// workers take the jobs.
 pub(in crate::worker) const CLAIM_WITHIN: Duration = Duration::from_millis(50);
 
 /// The length of a time slice while only long transactions are left.
@@ -27,7 +29,8 @@ pub(in crate::worker) struct OutboxTimer {
     commits: VecDeque<Instant>,
     slice_start: Timer,
     relay: Timer,
-    /// The work connection is at another server than the outbox, so this duty empties it in each time slice.
+    /// The work connection is at another server than the outbox, so this duty empties it in each
+    /// time slice.
     are_claims_elsewhere: bool,
 }
 

@@ -1,7 +1,8 @@
 //! Keeps the ranks of this worker up to date (`src/worker/time_slices.rs`).
 //!
-//! A worker has a rank while it listens and can start jobs. It shows that with a lock of its session, so one that was killed no
-//! longer counts, although it stays in the table of workers for minutes.
+//! A worker has a rank while it listens and can start jobs. It shows that with a lock of its
+//! session, so one that was killed no longer counts, although it stays in the table of workers for
+//! minutes.
 
 use std::time::{Duration, Instant};
 

@@ -1,7 +1,7 @@
 //! Decides when to scan for due jobs.
 //!
-//! 1. Scan when the next job is due. Notifications and earlier replies tell us when that is. Each worker has its time slices, so only
-//!    one of them scans at that very time.
+//! 1. Scan when the next job is due. Notifications and earlier replies tell us when that is. Each
+//!    worker has its time slices, so only one of them scans at that very time.
 //! 2. While this worker has enough to do, scan at most twice a second. Each scan may notify other workers.
 //! 3. Usually look back only to the previous scan (`src/worker/look_back.rs`).
 //! 4. Claim the promoted jobs, or tell the others. Their own scans find nothing, so they make no claim.

@@ -89,7 +89,8 @@ pub(crate) struct Claim {
     pub(crate) leases: Vec<f64>,
     /// How many more of each kind the worker may take.
     pub(crate) capacities: Vec<i32>,
-    /// Names that share the capacity of the name before them. A plain search can't count them together.
+    /// Names that share the capacity of the name before them. A plain search can't count them
+    /// together.
     pub(crate) sharers: Vec<&'static str>,
     /// The code of the most urgent priority to take; 0 takes all.
     pub(crate) priority_floor: i32,
@@ -148,7 +149,8 @@ pub(crate) struct ById {
 pub(crate) struct Round {
     /// As `lane_cursor.rs` writes it. The claim begins to read there, and may then miss jobs.
     pub(crate) cursor: Option<String>,
-    /// For so long after a read of all queues, a claim with a cursor may go on with the only backlog.
+    /// For so long after a read of all queues, a claim with a cursor may go on with the only
+    /// backlog.
     pub(crate) fast_path_lasts: Duration,
     pub(crate) boost: Option<Boost>,
     /// The names whose batches linger. A rate saves its starts for them.

@@ -1,7 +1,8 @@
 //! The text of the SQL type `claim_cursor`, which says where a claim through lanes can begin to read.
 //!
-//! Its arrays have three elements for each name of the claim, one for each priority, and a last one for shared lanes. The next claim may
-//! have other names. So the worker keeps the positions by name, and puts a cursor together for each claim.
+//! Its arrays have three elements for each name of the claim, one for each priority, and a last one
+//! for shared lanes. The next claim may have other names. So the worker keeps the positions by
+//! name, and puts a cursor together for each claim.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;

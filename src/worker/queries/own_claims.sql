@@ -8,8 +8,12 @@ SELECT l.id, l.run_count, false AS completed FROM {schema}.live l WHERE l.state 
 UNION ALL
 SELECT r.id, r.run_count, true FROM known r
 WHERE EXISTS (
-  SELECT FROM {schema}.finished f WHERE f.id = r.id AND f.run_count = r.run_count AND f.claimed_by = $1::text AND f.outcome = {event.completed} {hint.keep_subquery})
+  SELECT FROM {schema}.finished f
+  WHERE f.id = r.id AND f.run_count = r.run_count AND f.claimed_by = $1::text
+    AND f.outcome = {event.completed} {hint.keep_subquery})
 UNION ALL
 SELECT r.id, r.run_count, true FROM known r
 WHERE EXISTS (
-  SELECT FROM {schema}.journal e WHERE e.job_id = r.id AND e.run_no = r.run_count AND e.claimed_by = $1::text AND e.event = {event.completed} {hint.keep_subquery})
+  SELECT FROM {schema}.journal e
+  WHERE e.job_id = r.id AND e.run_no = r.run_count AND e.claimed_by = $1::text
+    AND e.event = {event.completed} {hint.keep_subquery})

@@ -9,7 +9,8 @@ WITH held AS MATERIALIZED (
   FROM unnest($2::bigint[], $3::int[], $4::float8[]) r (id, run_count, lease)
   CROSS JOIN LATERAL (
     SELECT l.* FROM {schema}.live l
-    WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state {hint.no_index} = {state.claimed}
+    WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text
+      AND l.state {hint.no_index} = {state.claimed}
     FOR NO KEY UPDATE SKIP LOCKED) l)
 UPDATE {schema}.live j SET claim_expires_at = clock_timestamp() + make_interval(secs => h.lease)
 FROM held h

@@ -50,7 +50,8 @@ locked AS MATERIALIZED (
   FROM result r
   CROSS JOIN LATERAL (
     SELECT l.ctid, l.* FROM {schema}.live l
-    WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state {hint.no_index} = {state.claimed}
+    WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text
+      AND l.state {hint.no_index} = {state.claimed}
     FOR UPDATE SKIP LOCKED) l),
 handed AS MATERIALIZED (
   SELECT l.*, l.next_kind IS NOT NULL AND l.event = {event.completed} AS continues,
@@ -105,7 +106,8 @@ answered AS MATERIALIZED (
          WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone UNION ALL SELECT id, run_count FROM back) THEN {settle.accepted}
          WHEN EXISTS (
            SELECT 1 FROM {schema}.live l
-           WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state {hint.no_index} = {state.claimed} {hint.keep_subquery})
+           WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text
+             AND l.state {hint.no_index} = {state.claimed} {hint.keep_subquery})
            THEN {schema}.want_job(r.id, {settle.busy})
     END,
     (SELECT CASE WHEN f.outcome = {event.cancelled} AND r.obeys_cancel THEN {settle.cancelled}
@@ -117,8 +119,10 @@ answered AS MATERIALIZED (
                  WHEN e.event = {event.completed} THEN {settle.completed} END
      FROM {schema}.journal e WHERE e.job_id = r.id AND e.run_no = r.run_count AND e.claimed_by = $1::text),
     -- Nothing is left of a job that was discarded.
-    CASE WHEN $9::bool AND r.outcome = {event.completed} AND NOT EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = r.id {hint.keep_subquery})
-           AND NOT EXISTS (SELECT 1 FROM {schema}.finished f WHERE f.id = r.id {hint.keep_subquery}) THEN {settle.landed} END,
+    CASE WHEN $9::bool AND r.outcome = {event.completed}
+           AND NOT EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = r.id {hint.keep_subquery})
+           AND NOT EXISTS (SELECT 1 FROM {schema}.finished f WHERE f.id = r.id {hint.keep_subquery})
+         THEN {settle.landed} END,
     {settle.refused})::smallint AS answer
   FROM result r)
 SELECT a.id AS job, a.run_count AS run, a.answer,

@@ -1,7 +1,7 @@
 //! Decides which jobs may run again beside their own threads that hang, so that they can use up their attempts.
 //!
-//! Such a retry may hang, too. So all of them together leave one slot, and one permit under the cap of their kind. The jobs of
-//! a batch count as one.
+//! Such a retry may hang, too. So all of them together leave one slot, and one permit under the cap
+//! of their kind. The jobs of a batch count as one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;

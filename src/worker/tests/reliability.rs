@@ -525,7 +525,8 @@ fn a_busy_worker_soon_recovers_the_jobs_of_a_dead_one() {
     }
 }
 
-/// The leases end at different times, and the other worker is idle, busy and full, one after another.
+/// The leases end at different times, and the other worker is idle, busy and full, one after
+/// another.
 #[test]
 fn only_a_worker_without_a_free_slot_takes_more_than_two_seconds_to_recover() {
     let mut late = 0;

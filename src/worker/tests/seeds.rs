@@ -16,8 +16,8 @@ fn number(name: &str, usual: u64) -> u64 {
     std::env::var(name).map_or(usual, |text| text.parse().unwrap_or_else(|_| panic!("{name}={text}")))
 }
 
-/// Runs the stories of these seeds with `tell`, and adds up the figures. Each thread has its own `fixture`. If some
-/// stories fail, returns the texts of the first ones.
+/// Runs the stories of these seeds with `tell`, and adds up the figures. Each thread has its own
+/// `fixture`. If some stories fail, returns the texts of the first ones.
 pub(crate) fn try_each<P>(
     seeds: Range<u64>,
     progress: bool,

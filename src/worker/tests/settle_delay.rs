@@ -13,7 +13,8 @@ fn us(n: u64) -> Duration {
     Duration::from_micros(n)
 }
 
-/// An idle worker finds this many jobs, and has capacity for all. `takes` has the time of each, with numbers from one on.
+/// An idle worker finds this many jobs, and has capacity for all. `takes` has the time of each,
+/// with numbers from one on.
 fn burst(jobs: usize, takes: impl Fn(u64) -> Duration + 'static) -> (World, usize) {
     let mut world = World::new(1);
     world.behave(move |_, id| Behaviour::takes(takes(id.job.unsigned_abs())));

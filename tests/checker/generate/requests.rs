@@ -15,7 +15,8 @@ pub(in super::super) enum Scene {
     Cooldown,
     Pause,
     FullKind,
-    /// In a fleet with several kinds, a worker may find jobs at the start of its time slice that only another one can run.
+    /// In a fleet with several kinds, a worker may find jobs at the start of its time slice that
+    /// only another one can run.
     Plain,
 }
 

@@ -75,7 +75,8 @@ pub(in super::super) fn judge_idle(
         .then(|| Check::Idle.broken(format!("{statements} statements, with a budget of {most:.0}: {calls:?}")))
 }
 
-/// The outbox stays open for two seconds after frequent commits. A worker that knows of no others has 50 time slices a second.
+/// The outbox stays open for two seconds after frequent commits. A worker that knows of no others
+/// has 50 time slices a second.
 fn relay_rounds(history: &History, since: Time) -> f64 {
     let commits = history.tasks.iter().filter(|task| matches!(task.batch.via, Some(Via::Sql | Via::Commit)));
     let recent = commits.filter(|task| task.ended + Duration::from_secs(5) >= since).count();

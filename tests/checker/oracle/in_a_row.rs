@@ -73,7 +73,8 @@ pub(in super::super) fn may_be_told_last(history: &History, run: (i64, u32), is_
     reset.leaves(run.failures).iter().any(|left| is_last == (history.setup.retries.attempts == Some(left + 1)))
 }
 
-/// The reset that the worker knows of when it stores the result. A timeout may come before the worker hears of the reset, and a cut may hide a commit.
+/// The reset that the worker knows of when it stores the result. A timeout may come before the
+/// worker hears of the reset, and a cut may hide a commit.
 fn known_reset(history: &History, run: &Run) -> Reset {
     let is_heard = |line: &Line| line.op != Op::StepIn || !history.has_outages();
     let times_out = history.workers[run.worker].spec.times_out;

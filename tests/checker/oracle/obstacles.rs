@@ -153,7 +153,8 @@ impl<'a> Obstacles<'a> {
     }
 }
 
-/// A claim may use up a start that no handler sees, so the oracle can't tell when a rate has capacity.
+/// A claim may use up a start that no handler sees, so the oracle can't tell when a rate has
+/// capacity.
 fn rate(rate: Option<Rate>) -> Holds {
     rate.map_or(Holds::No, |it| if it.period <= SOON { Holds::Briefly } else { Holds::Perhaps })
 }

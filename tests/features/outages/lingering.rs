@@ -85,7 +85,8 @@ fn old_jobs_of_a_lane_that_cools_down_neither_start_nor_hurry_the_others() {
     }
 }
 
-/// Starts so many single jobs in a lane that has one permit for both kinds. Then an urgent row joins them, and begins to linger.
+/// Starts so many single jobs in a lane that has one permit for both kinds. Then an urgent row
+/// joins them, and begins to linger.
 fn share_lane(site: &Site, singles: u32) {
     let lane = || Lane::shared("customer", 7);
     site.queue.enqueue_many((1..=singles).map(|number| Submit::new(Single(number)).lane(lane()))).unwrap();

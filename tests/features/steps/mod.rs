@@ -309,7 +309,8 @@ impl Fixture {
         self.queue.enqueue(Plan(acts.to_vec())).expect("enqueued").id
     }
 
-    /// Runs all jobs that are due. Priority is strict, because the quotas of low priorities change the order.
+    /// Runs all jobs that are due. Priority is strict, because the quotas of low priorities change
+    /// the order.
     fn work(&self) -> Vec<JournalEvent> {
         self.work_with(self.schema.database(), self.notes)
     }

@@ -1,4 +1,5 @@
-//! One run of one queue in one case. It has a process and a server of its own, so that two builds of venturi can alternate.
+//! One run of one queue in one case. It has a process and a server of its own, so that two builds
+//! of venturi can alternate.
 
 use std::path::Path;
 use std::process::{Command, Stdio};

@@ -17,7 +17,8 @@ use crate::job::info::{JobInfo, JobStatus};
 use crate::queue::runner::{BATCH, Runner, or_shrink, partly_done};
 use crate::sql::Operation;
 
-/// A handover is committed this long after it has stored its row of `chain_link`, at most. Its statement times out much sooner.
+/// A handover is committed this long after it has stored its row of `chain_link`, at most. Its
+/// statement times out much sooner.
 const LONGEST_HANDOVER: Duration = Duration::from_secs(60);
 
 /// So many later jobs may join a batch, to keep the order of their lanes. Each of their keys takes one of the server's few locks.

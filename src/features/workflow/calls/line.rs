@@ -50,7 +50,8 @@ pub(super) async fn wait_in_line(step: &Step, rank: Rank, blocked_on: Vec<Wait>)
     stuck
 }
 
-/// Returns when the futures beside this one have come as far as they can, so that the run knows all their positions.
+/// Returns when the futures beside this one have come as far as they can, so that the run knows all
+/// their positions.
 pub(super) async fn let_others_replay(step: &Step) {
     wait_in_line(step, Rank::Retries, Vec::new()).await;
     step.line_up(Rank::Busy, Vec::new());

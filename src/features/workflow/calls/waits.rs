@@ -23,14 +23,16 @@ pub(super) enum Standing<T> {
     Blocked(Vec<Wait>),
 }
 
-/// Says which signal a wait has returned. It is stored when the wait is first in line, so one that `select!` drops takes no signal.
+/// Says which signal a wait has returned. It is stored when the wait is first in line, so one that
+/// `select!` drops takes no signal.
 pub(super) enum Receipt {
     /// Of `signal`: the number of the signal, or `None` for the timeout.
     Signal(Option<u32>),
     FirstOf(Winner),
 }
 
-/// Returns the value of a wait when it is first in line, or pauses the job. `check` runs after the journal is read.
+/// Returns the value of a wait when it is first in line, or pauses the job. `check` runs after the
+/// journal is read.
 pub(super) async fn wait<T>(
     step: &Step,
     check: impl Future<Output = Result<Standing<T>, TaskError>>,
@@ -50,7 +52,8 @@ pub(super) async fn wait<T>(
     }
 }
 
-/// Waits until a wait that is over is first in line, and stores what a replay needs to return the same.
+/// Waits until a wait that is over is first in line, and stores what a replay needs to return the
+/// same.
 async fn finish(step: &Step, since: SystemTime, receipt: Option<Receipt>) -> Result<(), TaskError> {
     let rank = step.rank_since(since);
     wait_in_line(step, rank, Vec::new()).await;
@@ -74,7 +77,8 @@ async fn finish(step: &Step, since: SystemTime, receipt: Option<Receipt>) -> Res
     if stores_order {
         store_part(step, &step.name, Part::WentFirst).await?;
     }
-    // A step may have begun meanwhile. The order is stored now, so this wait stays ahead of the others.
+    // A step may have begun meanwhile. The order is stored now, so this wait stays ahead of the
+    // others.
     wait_in_line(step, if is_replayed { rank } else { Rank::Replayed(usize::MAX) }, Vec::new()).await;
     Ok(())
 }

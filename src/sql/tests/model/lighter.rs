@@ -8,7 +8,8 @@ use super::script::Step;
 pub(super) fn lighten(mut script: Vec<Step>, mut fails: impl FnMut(&[Step]) -> bool) -> Vec<Step> {
     for nth in 0..script.len() {
         let mut tried = 0;
-        // What can be left out of the lighter step has the same index in the list, or an earlier one.
+        // What can be left out of the lighter step has the same index in the list, or an earlier
+        // one.
         while let Some(step) = lighter(&script[nth]).into_iter().nth(tried) {
             let mut lighter = script.clone();
             lighter[nth] = step;

@@ -6,5 +6,6 @@ ARRAY(
   FROM unnest($2::bigint[], $3::int[]) r (id, run_count)
   CROSS JOIN LATERAL (
     SELECT l.ctid FROM {schema}.live l
-    WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text AND l.state {hint.no_index} = {state.claimed}
+    WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text
+      AND l.state {hint.no_index} = {state.claimed}
     FOR UPDATE SKIP LOCKED) l)

@@ -19,7 +19,8 @@ use crate::worker::tests::world::{Behaviour, World, config, kind, ms};
 const KINDS: [&str; 2] = ["a", "b"];
 const JOBS: u64 = 80;
 
-/// How long a job may be startable beside a free slot, while none of its kind starts. Each worker may miss its time slice.
+/// How long a job may be startable beside a free slot, while none of its kind starts. Each worker
+/// may miss its time slice.
 const LONGEST_WAIT: Duration = Duration::from_millis(900);
 
 /// Panics if a job stalls.

@@ -199,7 +199,8 @@ impl Cluster {
         self.stop_in(&mut self.slot(), how)
     }
 
-    /// Holds the lock the whole time, so that several threads can stop and restart the server one after another.
+    /// Holds the lock the whole time, so that several threads can stop and restart the server one
+    /// after another.
     fn stop_in(&self, slot: &mut Option<Server>, how: Stop) -> Result<(), ClusterError> {
         let Some(server) = slot.take() else {
             return Ok(());

@@ -174,7 +174,8 @@ fn finished_jobs_are_found_by_a_part_of_their_error() {
     }
 }
 
-/// The two tables are looked at equally often, not equally far: what lies below the higher of their lower bounds waits.
+/// The two tables are looked at equally often, not equally far: what lies below the higher of their
+/// lower bounds waits.
 #[test]
 fn a_window_that_ends_in_one_table_hides_nothing_of_the_other() {
     let mut db = Db::new();
