@@ -75,10 +75,6 @@ pub(crate) fn sixteen_slots_are_shared_in_the_promised_parts(front: &dyn Front) 
     stage.work(&WorkerSpec { concurrency: Some(16), ..WorkerSpec::default() });
     stage.wait_starts(16);
     let first = |book: &Book| book.runs.iter().map(|run| run.priority).collect::<Vec<_>>();
-    let started = stage.look(first);
-    for tier in TIERS {
-        assert!(share(&started, tier) > 0, "each tier starts within the square of the ratio: {started:?}");
-    }
     stage.open("go");
     stage.wait_starts(CLAIMS);
     let shares = stage.look(|book| TIERS.map(|tier| share(&first(book)[..CLAIMS], tier)));

@@ -19,7 +19,7 @@ use super::Fullness;
 use super::priority_floor::PriorityFloor;
 use crate::worker::capacity::{Capacity, Class};
 use crate::worker::context::WorkerContext;
-use crate::worker::queries::claim::{Boost, Claim};
+use crate::worker::queries::claim::Boost;
 use crate::worker::queries::claim_reply::ClaimReply;
 
 pub(super) struct Boosts {
@@ -35,8 +35,6 @@ pub(super) struct Boosts {
     last_start: Option<SystemTime>,
     /// Kinds that had filled their cap or their reserved slots, and have not been claimed since.
     were_full: BTreeSet<usize>,
-    /// Kinds whose batches stay short because of a limit.
-    short_batches: BTreeSet<usize>,
 }
 
 impl Boosts {
@@ -44,15 +42,7 @@ impl Boosts {
     pub(super) fn new(ratio: Option<u32>, phase: u64) -> Self {
         let ratio = ratio.filter(|ratio| *ratio >= 2).map(u64::from);
         let draws = ratio.map_or(0, |ratio| phase % (ratio * ratio));
-        Self {
-            ratio,
-            draws,
-            slots_stay_free: false,
-            batches_begun: 0,
-            last_start: None,
-            were_full: BTreeSet::new(),
-            short_batches: BTreeSet::new(),
-        }
+        Self { ratio, draws, slots_stay_free: false, batches_begun: 0, last_start: None, were_full: BTreeSet::new() }
     }
 
     /// The run still counts for its kind.
@@ -120,24 +110,6 @@ impl Boosts {
         }
     }
 
-    /// Learns from a claim for an open batch whether a limit keeps the batches of this kind short.
-    pub(super) fn batch_claimed(&mut self, cx: &WorkerContext, kind: usize, sent: &Claim, reply: &ClaimReply) {
-        // A batch may take several claims, so a full claim does not always complete it.
-        let completes_batch = cx.runs.open_batches().any(|(it, open)| it == kind && open.capacity <= reply.size());
-        let has_limits = reply.lanes.as_ref().is_some_and(|seen| !seen.limited.is_empty());
-        if completes_batch {
-            self.short_batches.remove(&kind);
-        } else if reply.size() < sent.size() && sent.priority_floor == 0 && has_limits {
-            self.short_batches.insert(kind);
-        }
-    }
-
-    /// True if draws decide about the priorities in the batches of this kind. Otherwise a batch is
-    /// filled under the priority floor of the claim that has begun it.
-    pub(super) fn fills_batches(&self, kind: usize) -> bool {
-        self.short_batches.contains(&kind)
-    }
-
     pub(super) fn claimed(&mut self, boost: Option<Boost>, reply: &ClaimReply) {
         let Some(job) = reply.jobs.first() else { return };
         self.last_start = Some(job.claimed_at);
@@ -149,12 +121,8 @@ impl Boosts {
     /// `None` if the quotas are in charge of this claim, or if priorities are strict.
     fn draw(&self, class: Class) -> Option<PriorityFloor> {
         let ratio = self.ratio?;
-        let needs_draw = match class {
-            Class::FreeSlots => self.slots_stay_free,
-            // The quotas only divide the common slots.
-            Class::Reserved => true,
-            Class::Batch(kind) => self.slots_stay_free || self.fills_batches(kind),
-        };
+        // The quotas only divide the common slots.
+        let needs_draw = self.slots_stay_free || class == Class::Reserved;
         needs_draw.then(|| PriorityFloor::of_start(self.draws, ratio))
     }
 

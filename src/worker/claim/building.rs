@@ -149,22 +149,19 @@ impl Claimer {
     }
 
     fn fill_slots(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, want: usize) -> Claim {
-        let mut claim = self.statement_for_slots(cx, slots, want);
+        let claim = self.statement_for_slots(cx, slots, want);
         // The quotas only divide the common slots. `boosts.rs` divides the reserved ones.
         if slots.class == Class::Reserved {
             return self.search(cx, claim, slots, PriorityFloor::None);
         }
-        let quota = self.priorities.quota(claim.want.unsigned_abs(), self.last_search.was_full());
-        claim.want = claim.want.min(i32::try_from(quota.slots).unwrap_or(i32::MAX));
-        self.batch_priority_floor = quota.priority_floor;
-        self.search(cx, claim, slots, quota.priority_floor)
+        let priority_floor = self.priorities.next_claim(claim.want.unsigned_abs(), self.last_search.fullness());
+        self.batch_priority_floor = priority_floor;
+        self.search(cx, claim, slots, priority_floor)
     }
 
     /// The quotas of priorities count slots, so they don't count these jobs.
     fn fill_batch(&mut self, cx: &WorkerContext, batch: &Capacity<'_>) -> Claim {
-        let is_drawn = batch.indexes().any(|kind| self.boosts.fills_batches(kind));
-        let priority_floor = if is_drawn { PriorityFloor::None } else { self.batch_priority_floor };
-        self.search(cx, self.statement(cx, batch), batch, priority_floor)
+        self.search(cx, self.statement(cx, batch), batch, self.batch_priority_floor)
     }
 
     /// An ordinary search that also finds out whether the worker may fetch ahead (`ahead.rs`).

@@ -103,7 +103,7 @@ impl Claimer {
             return Vec::new();
         }
         let end = self.end_of(cx, scope, sent, reply);
-        self.count_for_quotas(cx, scope, sent, reply);
+        self.count_for_quotas(cx, scope, reply);
         let leaves_backlog = self.last_search.was_full() && end.surplus == Surplus::Backlog;
         self.searched_for_window(cx, scope, reply, leaves_backlog);
 
@@ -160,10 +160,6 @@ impl Claimer {
         let took = if let Some(seen) = &reply.lanes {
             self.lanes.searched(sent, reply, seen);
             self.pass_on_wakes(cx, scope, seen, surplus);
-            if seen.one_backlog {
-                // A claim for a lower priority would come back empty.
-                self.priorities.forgive();
-            }
             time_to_read_all_queues(seen)
         } else {
             again_in = self.contention.searched(sent, reply);
@@ -212,7 +208,8 @@ impl Claimer {
     fn pass_on_wakes(&mut self, cx: &WorkerContext, scope: &Scope, seen: &LanesReply, surplus: Surplus) {
         // A wake of all kinds is for a shared lane that was locked, or for the other names of a
         // renamed kind, which has one permit. If this worker searches again, it will probably get
-        // that lane. That is much cheaper than a search of all kinds by all workers.
+        // that lane. A search of all kinds by all workers would lock further lanes, and so cause
+        // more wakes (measured at 400 jobs a second: three times the server's CPU).
         let tries_again = (seen.busy || seen.more) && !seen.permits.contains(&Some(1));
         let keeps_shared_lane = tries_again && seen.wakes.iter().any(|name| name == ALL);
         if keeps_shared_lane {
@@ -381,12 +378,10 @@ impl Claimer {
     }
 
     /// Counts the jobs for the shares of the priorities, and notes if slots are scarce.
-    fn count_for_quotas(&mut self, cx: &WorkerContext, scope: &Scope, sent: &Claim, reply: &ClaimReply) {
+    fn count_for_quotas(&mut self, cx: &WorkerContext, scope: &Scope, reply: &ClaimReply) {
         // The quotas only divide the common slots.
-        match scope.class {
-            Class::Batch(kind) => return self.boosts.batch_claimed(cx, kind, sent, reply),
-            Class::Reserved => return,
-            Class::FreeSlots => {}
+        if scope.class != Class::FreeSlots {
+            return;
         }
         let got = reply.size();
         let fullness = Fullness::of(got, scope.want);

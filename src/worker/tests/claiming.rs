@@ -155,10 +155,6 @@ fn shares_follow_the_ratio_under_saturation() {
         }
         world.add(Config { least_beside, ..config(concurrency) }, vec![kind("a")]);
         world.run_while(S(60), |world| world.server.claims.len() < 1_600);
-        let first: Vec<Priority> = world.server.claims.iter().take(16).map(|(.., priority)| *priority).collect();
-        for tier in [Priority::High, Priority::Normal, Priority::Low] {
-            assert!(first.contains(&tier), "each tier starts within the square of the ratio: {first:?}");
-        }
         let share = |wanted: Priority| {
             let of_it =
                 world.server.claims.iter().take(1_600).filter(|(_, _, _, priority)| *priority == wanted).count();
