@@ -7,12 +7,14 @@
 -- what the general claim would do, with half of the work.
 --
 -- Each of them gives up with NULL if it meets a rule that it does not know, and the general claim
--- follows. serve_round is for at least as many lanes as jobs, short_round.sql for fewer lanes, and
--- serve_laneless for jobs without lanes.
+-- follows. serve_round needs a lane for each slot of the claim. short_round.sql is for fewer lanes,
+-- and serve_laneless for jobs without lanes.
 --
 -- After serve_round, the worker passes a `lane_backlog` to its next claim, which may then skip the
 -- read of all queues, too. Its `place` is the index of the queue: `(place + 2) / 3` is the index of
 -- the kind in the claim, and `(place - 1) % 3` is the priority.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- The queue that gets all slots, if only one has jobs to start. Either all of its jobs have lanes,
 -- or none has, and its kind has no former names. NULL: there is no such queue.
@@ -27,9 +29,11 @@ DECLARE
 BEGIN
   FOREACH queue IN ARRAY queues LOOP
     IF queue.age IS NULL THEN
+      -- None of its jobs may start now.
       with_turns := array_append(
         with_turns, CASE WHEN queue.first_turn IS NOT NULL THEN queue.kind END);
     ELSIF sole.place IS NULL
+      -- It has either a first job without a lane or a first turn, but not both.
       AND num_nulls(queue.first_job, queue.first_turn) = 1
       AND queue.names IS NULL
     THEN
@@ -67,7 +71,7 @@ $venturi_may_go_on$;
 -- Like take_vacated, it locks the lanes of the jobs that this transaction has ended. But it leaves
 -- out the lanes that the last claim has served and that are still in the round, because those wait
 -- for no capacity. In a backlog of short jobs, most ended jobs are those of the last claim.
--- If the kind has got other names since, a sweep follows, which has all its lanes checked.
+-- A rename since then does no harm, because it makes claims check all lanes of the kind again.
 --   kinds, lanes  the kind and the lane of each ended job, at the same index
 CREATE OR REPLACE FUNCTION {schema}.take_vacated_beside(
   backlog {schema}.lane_backlog, kinds text[], lanes text[]) RETURNS {schema}.held_lane[]
@@ -81,7 +85,8 @@ DECLARE
   vacated  text;
   in_round text[];
 BEGIN
-  -- With fewer lanes than slots, each lane has ended many jobs. A repeat of the first shows that.
+  -- With fewer lanes than slots, each lane is listed many times. Removing those duplicates costs a
+  -- query, so it is only done if the first lane occurs again.
   IF array_position(lanes, lanes[1], 2) IS NOT NULL AND of_kind = ALL (kinds) THEN
     lanes := ARRAY(SELECT DISTINCT unnest(lanes));
   END IF;
@@ -143,11 +148,20 @@ AS $venturi_jobs_of_turn$
 $venturi_jobs_of_turn$;
 
 -- Locks the oldest job of each of the next `jobs` lanes, and moves their turns. The only limit that
--- it knows is the kind's `per_lane`.
+-- it knows is the kind's `per_lane`. It needs two statements, because a count is only reliable if
+-- it begins after the lane was locked:
+--
+--   1. Lock the lanes and their first jobs. Give up unless each of them is a simple case.
+--   2. Count the running jobs of each lane, and write its next turn.
+--
+-- Say a lane with `per_lane(2)` has the jobs 7, 8 and 9 in the list of its turn. Job 7 starts, and
+-- the list becomes 8, 9. If no other job of the lane runs, the turn goes to the end of the round.
+-- If one does, the lane is full now, and leaves the round until a job ends.
+--
 --   backlog  where to go on in the round. It is returned for the next claim
 --   vacated  the locked lanes in which this transaction has ended jobs
 --   tids     the rows of the jobs. After a race or under a lowered limit, there are fewer than
---            `jobs`. NULL: it has changed nothing, because a lane needs the general claim
+--            `jobs`. NULL: a lane needs the general claim. No row has changed, but the locks stay
 CREATE OR REPLACE FUNCTION {schema}.serve_round(
   claim {schema}.claim_request, INOUT backlog {schema}.lane_backlog, vacated {schema}.held_lane[],
   jobs int, at timestamptz, OUT tids tid[])
@@ -169,7 +183,7 @@ BEGIN
     RETURN;
   END IF;
 
-  -- Lock the next lanes, and the first job of each. If any condition fails, a job is missing.
+  -- Step 1. A lane that fails any condition drops out of `turns`, and the function then gives up.
   SELECT rule.per_lane, chosen.* INTO most, turns, locked, last_turn
   -- One row, even if the kind has no limits.
   FROM (SELECT) one
@@ -199,6 +213,7 @@ BEGIN
         AND ((job.state, job.kind, job.priority, job.lane, job.created_at)
           = ({state.ready_in_lane}, of_kind, of_priority, front.lane, front.since)) IS TRUE
         AND job.id <> ALL (claim.skip)
+        -- Only the general claim knows when a suspected poison job may start.
         AND job.losses < {losses.of_suspect}
       FOR NO KEY UPDATE SKIP LOCKED) oldest
     WHERE rule.ordered IS NOT TRUE
@@ -206,9 +221,11 @@ BEGIN
       -- A lane that was checked after the read of all queues may have turns for other priorities.
       -- So may one whose check seems to be later, because the clock was set back.
       AND front.checked_at < queues_read_at
+      -- Other kinds count in a shared lane, too.
       AND NOT front.lane ^@ '/'
-      -- If another claim has just moved the turn, it has started that job. A lock on the job would
-      -- keep its worker from storing the result.
+      -- `xmax` is set if another claim has moved the turn since this snapshot, and has started its
+      -- job. Trying that job would lock its running version until this transaction ends, and its
+      -- worker could not store the result meanwhile.
       AND front.xmax = 0
       -- The lane has no limits of its own, and does not cool down. Each NOT EXISTS is evaluated
       -- once, and usually saves the lookup for each lane.
@@ -228,10 +245,11 @@ BEGIN
     RETURN;
   END IF;
 
-  -- Count the running jobs, now that the lanes are locked, and move the turns. If another claim has
-  -- stored a turn under newer limits than `most`, that turn has another TID, and is not updated.
+  -- Step 2. If another claim has stored a turn under newer limits than `most`, that turn has
+  -- another TID, and is not updated. migrations/schema/lanes.sql describes the columns.
   WITH moved AS (
     UPDATE turn own
+    -- The NULLs say that the kind has one name and no order, and that no position is kept.
     SET checked_at = at, rules_hash = NULL, passed_at = NULL, kept_at = NULL,
       (misses, since, job_ids, job_ages, next_by, running_since, due) = (
         SELECT
@@ -239,10 +257,13 @@ BEGIN
           ((cardinality(counted.claims) >= most) IS TRUE)::int,
           -- since: the age of the oldest job that stays
           CASE WHEN cardinality(counted.claims) >= most THEN own.since ELSE counted.ages[2] END,
+          -- job_ids, job_ages: the list without its first job. For a full lane that is one too few.
+          -- But only the general claim brings it back, and that writes a new list.
           counted.ids[2:],
           counted.ages[2:],
-          -- next_by: the age of the last listed job
+          -- next_by: a new job that is older than the last listed one outdates the list
           counted.ages[cardinality(counted.ages)],
+          -- running_since: the next count can begin at the oldest job that runs
           CASE WHEN most IS NULL THEN own.running_since ELSE least(counted.claims[1], at) END,
           -- due: if the lane has another job and a permit for it, it goes to the end of the round.
           -- The microseconds keep the order of the lanes.
@@ -268,7 +289,7 @@ BEGIN
       SELECT job.ctid FROM live job WHERE job.ctid = ANY (locked) AND job.lane = ANY (served));
   END IF;
 
-  -- A run list would lack these jobs.
+  -- A list of the kind's running jobs (run_lists.sql) would lack these.
   PERFORM drop_run_list(of_kind);
   tids    := locked;
   backlog := (
@@ -304,7 +325,7 @@ BEGIN
       AND job.created_at >= queue.first_job
       AND coalesce(job.lane, '') = ''
       AND job.id <> ALL (claim.skip)
-      -- If an enqueue holds the job, note that a claim wants it (enqueue/wanted.sql).
+      -- Enqueues lock a job to merge tasks into it. Ask them to let it go (enqueue/wanted.sql).
       AND (job.xmax = 0 OR NOT may_be_held(job.id, job.dedup_key) OR lock_or_want(job.id))
     ORDER BY job.created_at, job.id
     LIMIT claim.want

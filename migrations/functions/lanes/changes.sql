@@ -14,6 +14,8 @@
 -- Triggers store the changes, so that this also holds for older code and for rows that are written
 -- by hand. They run with the rights of their owner, so writers need none on `lane_change`. For that
 -- reason each of them first checks that its table is in venturi's schema, the second in its path.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- Stores a change. A transaction has one for each lane and priority, however many jobs it writes.
 --   since   the `created_at` of the ready job that has come or gone, so that the claim knows from

@@ -10,6 +10,8 @@
 -- A visit is a lane at one priority that the claim has checked (visits.sql). An offer is a job that
 -- the claim has locked, and may take. offer_jobs locks more jobs than are needed, and sorts them.
 -- accept_offers goes through them, and takes each one that all limits allow.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- The priority by which one claim sorts a job that was created at `age`. Lower comes first.
 -- A job with a priority boost (`favour`) gets -2 or -1, so it comes before the priorities 0 to 2.

@@ -28,6 +28,8 @@
 -- claim has the indexes 3n - 2, 3n - 1 and 3n, for the priorities 0 (high), 1 and 2 (low). So
 -- `(place + 2) / 3` is n, and `(place - 1) % 3` is the priority: 5 is the second kind, priority 1.
 -- migrations/schema/types.sql describes the fields of all composite values.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- Claims jobs for a worker. The first row reports on the claim: it has what choose_by_turns
 -- returns, and the number of jobs as `run_count`. Each further row is a job.

@@ -8,6 +8,8 @@
 -- does under a rate. So later claims don't read the lane at all.
 --
 -- The cooldown of a whole kind is in `kind_state`, and survey_queues gives that kind no capacity.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- The end of a lane's cooldown, under any name of its kind. NULL: it has none at the time `at`.
 CREATE OR REPLACE FUNCTION {schema}.cooldown_of(names text[], lane text, at timestamptz)

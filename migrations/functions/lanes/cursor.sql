@@ -10,6 +10,8 @@
 -- is never missed that way, because its key is its transaction ID, and the cursor accounts for all
 -- open transactions. A turn or a job can be missed, because its key is a time. So the worker makes
 -- a claim without the cursor from time to time.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- Moves the cursor up to the heads of the queues that survey_queues has found.
 --   places  how many queues the claim has, with the empty ones

@@ -5,14 +5,17 @@
 -- A change does that: a row of `lane_change`, which makes the next claim check the lane. But most
 -- lanes have no waiting job, and a change for each end would cost a write and a search for nothing.
 --
--- So the statement that stores a worker's results calls one of these functions instead of the
--- trigger. take_vacated hands the lanes to the claim in the same statement. leave_lanes is for the
+-- A trigger on `live` stores a change for each job that leaves a lane (changes.sql). The
+-- statement that stores a worker's results switches it off, and calls one of these functions
+-- instead. take_vacated hands the lanes to the claim in the same statement. leave_lanes is for the
 -- lanes that no such claim will check, and leaves the change out if it is sure that no job waits.
 --
--- Why leave_lanes misses no job: a lane whose job waits for capacity has a turn (a row of `turn`)
--- without a due time, and only the holder of the lane's lock stores one. So an end that gets the
--- lock and finds no such turn has nothing to store. Any later claim needs that lock, and by then
--- it no longer counts the run.
+-- Why leave_lanes misses no job: a claim that finds a lane full takes it out of the round-robin.
+-- The lane's entry there, its turn, then has a job but no due time. Only the holder of the lane's
+-- lock writes a turn. So an end that gets the lock and finds no such turn has nothing to store. Any
+-- later claim needs that lock, and by then it no longer counts the run.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- Returns the kinds whose jobs may wait for these runs. It stores a change for each lane, unless it
 -- can lock the lane and finds no waiting job. It never waits for a lock. This transaction or an
@@ -42,11 +45,11 @@ BEGIN
       blocked := blocked_kinds(names[1], lane);
       CONTINUE WHEN blocked IS NULL;
     ELSIF lane ^@ '/' THEN
-      -- All kinds share this lane. The search for these names takes the change, and wakes any other
-      -- kind that waits by then.
+      -- All kinds share this lane, and without its lock its turns may be outdated. So the worker is
+      -- also told to search its own kind. That search takes the change, and wakes whoever waits.
       blocked := names || blocked_kinds(names[1], lane);
     ELSE
-      -- Without the lock, assume that a job waits if the lane has a concurrency limit or an order.
+      -- Without the lock, assume that a job waits if the lane has a limit. An ordered one has 1.
       blocked := (SELECT names FROM rules_of_lane(names, lane) rule WHERE rule.most IS NOT NULL);
     END IF;
 
@@ -65,6 +68,7 @@ AS $venturi_blocked_kinds$
 BEGIN
   SELECT array_agg(own.kind) INTO kinds
   FROM turns_in_lane(kind, lane) own
+  -- `since` is the age of its oldest ready job.
   WHERE own.since IS NOT NULL AND own.due IS NULL;
 END
 $venturi_blocked_kinds$;
@@ -84,8 +88,8 @@ BEGIN
       ended.kind,
       NULL,  -- names: the kind has only one
       ended.lane,
-      0,     -- priority, and
-      NULL,  -- since, as in a change of note_room
+      0,     -- priority: any would do, because the claim checks all priorities of a lane
+      NULL,  -- since: no job has come
       at)::held_lane
     FROM (
       SELECT unnest(kinds), unnest(lanes), generate_series(1, cardinality(lanes))

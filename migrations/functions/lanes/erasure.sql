@@ -6,6 +6,8 @@
 -- has cancelled 2 running jobs, their follow-ups would be new jobs with the customer's data.
 --
 -- src/features/erasure/ has the order of the work, and origins.sql says which jobs it takes.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- True if an erasure has cancelled this run of a job. Such a job gets no follow-up, because chance
 -- would decide whether the follow-up runs before it is erased.

@@ -6,6 +6,8 @@
 -- holder of the lock has committed, and each write whose change the claim has taken.
 --
 -- The lock lasts until the commit. A claim never waits for it, but takes another lane.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- The key of a lane's lock. A shared lane, whose name begins with a slash, has the same key for all
 -- kinds. '0' is the character after '/'. The seed is the OID of the table `turn`, so that two

@@ -10,6 +10,8 @@
 --   2. The 25 jobs go on. They have no lane, so the index that `in_all` counts does not have them.
 --      mark_runs gives them the empty lane. Otherwise 10 more jobs would start at once.
 --   3. The next job starts when only 9 are left.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- Gives the empty lane to the running jobs that plain claims have started, so that `in_all` counts
 -- them. Returns how many it had to skip, as when another transaction has locked them.

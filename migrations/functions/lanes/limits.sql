@@ -13,6 +13,8 @@
 --
 -- running_jobs.sql, rates.sql and order.sql enforce the limits. In all these files, `names` has all
 -- names of one kind, the current one first. So `names[2] IS NULL` means that it has only one.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- The name whose row in `limits` applies to a lane, or to the whole kind if `lane` is empty.
 -- NULL: none of the names has a row.

@@ -25,6 +25,8 @@
 --   jobs    how many jobs could join the batch
 --   due     when the first of them has lingered, or when a blocked lane opens
 --   urgent  when the first of them becomes urgent
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- The first ready jobs of one name and priority, at most `size`.
 --   of_lane  a lane, or '' for the jobs without a lane, or NULL for the jobs of all lanes

@@ -4,6 +4,8 @@
 -- start in 200 ms, or the claim has only checked some of the lanes. No notification will announce
 -- such jobs again. Without an answer, the worker would have to claim in a loop, or leave them until
 -- its next poll. A queue is the jobs of one kind and priority.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- Finds out what work a partial claim has left behind.
 --   queues, room  as survey_queues returns them

@@ -8,6 +8,8 @@
 -- bring it back, because the end of a row lock fires no trigger. So its turn (its entry in the
 -- round-robin) moves into the future, with exponential backoff. The lane is tried again at once,
 -- then within 16, 64 and 256 ms, and from then on every 1,024 ms.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- When to try a lane again after a miss. The time is the next multiple of the wait, so that many
 -- lanes become due together, and one claim tries them all.

@@ -7,6 +7,8 @@
 -- Example: `send_email` drops its former name `mail`, under which 1,200 lanes have limits. Three
 -- heartbeats move 500, 500 and 200 of them, and the third also parts the names. Until then the
 -- names are joined, so claims see no difference.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- Moves up to 500 rules from the withdrawn name `former` to `heir`, the name that stays. Returns
 -- true if none is left.

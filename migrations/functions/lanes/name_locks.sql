@@ -1,12 +1,20 @@
 -- Keeps changes of limits and cooldowns apart from changes of a kind's names (names.sql).
 --
--- Example: `send_email` withdraws its former name `mail`, and a heartbeat has just moved the last
--- limit away from `mail`. If an operator stored `in_all = 5` under `mail` before the two names
--- part, the call would succeed, but the limit would be lost to the kind a moment later.
+-- A renamed kind has several names, which are *joined*: they share their limits. When the code
+-- drops a former name, workers move its limits to the current name, a few with each heartbeat
+-- (moves.sql). The names are *parting* meanwhile, and then the former one is a kind of its own.
+--
+-- Example: `send_email` drops its former name `mail`, and the last limit has just been moved. If an
+-- operator stored `in_all = 5` under `mail` before the two names part, the call would succeed, but
+-- the limit would be lost to the kind a moment later.
 --
 -- So each name has a readers-writer lock. Calls that change limits or cooldowns share it
 -- (hold_names). Joining names, moving their rules and parting them take it exclusively
--- (lock_names). Only a new cooldown of a lane takes no such lock.
+-- (lock_names). They lock all names of the kind, so the shared lock of any one keeps them out.
+-- Only a new cooldown of a lane takes no such lock. If it is left behind under the former name, the
+-- lane's next job merely gets its own 429.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- The key of the advisory lock of a name. It includes the schema, which is second in the caller's
 -- `search_path`, because all schemas of a database share the advisory locks.
@@ -30,7 +38,9 @@ $venturi_hold_names$;
 
 -- The same for the call of an operator, but it fails under a new name that still waits to join its
 -- former name. Such a call would miss the limits and cooldowns of the former name.
--- Example: `send_email` is renamed to `notify` while it is still parting from `mail`.
+-- Example: `send_email` is renamed to `notify` while it is still parting from `mail`. Until that is
+-- done, a call for `notify` fails, and names a parting name of the kind that works instead.
+-- `declaration` has a row for each worker and name, with all names that its code has for the kind.
 CREATE OR REPLACE FUNCTION {schema}.hold_joined_names(kind text) RETURNS text[]
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -57,7 +67,8 @@ BEGIN
   HAVING bool_and(coalesce(parting.kind <> ALL (own), false));
 
   IF former IS NOT NULL THEN
-    -- The client must not retry by itself, because its values may come from the wrong limits.
+    -- No client retries this error. Its caller may have read the limits under the new name, found
+    -- none, and based the new ones on that.
     RAISE invalid_parameter_value USING MESSAGE = format(
       'the name "%s" has not joined "%s" yet; use that name, or try again later', kind, former);
   END IF;

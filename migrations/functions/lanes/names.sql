@@ -14,6 +14,8 @@
 --
 -- When a worker comes or goes, apply_declarations calls derive_names under its lock. That joins
 -- names, and marks those that have to part.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- All joined names of a kind, the current one first. They share its limits and its order.
 CREATE OR REPLACE FUNCTION {schema}.names_of(kind text) RETURNS text[]

@@ -10,6 +10,8 @@
 --
 -- No index has the turns by age. So find_old_lanes reads ahead in the rounds, and keeps what it
 -- finds in the worker's cursor. rank_queues then counts A as from 9:00, until that lane is served.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- Looks for the oldest lane of each queue in the next 500 due turns, which the queues share evenly.
 -- If that lane is older than the head of its queue, the cursor gets its age and its due time.

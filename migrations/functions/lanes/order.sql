@@ -13,6 +13,8 @@
 --     it. A delayed job that is not due holds up nothing.
 --
 -- While payment 1 runs, the lane's limit of 1 holds the others back (rules_of_lane).
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- When an operator has last resumed a lane, under any name of its kind, or else '-infinity'.
 -- Only jobs that have died after this time stop the lane.

@@ -10,6 +10,8 @@
 -- write nor keep the column `origins`.
 --
 -- In these functions, `kinds` says whose lanes count. NULL means all kinds.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- The origins of what a job causes: the job's own `origins`, and its kind and lane if it has a lane
 -- and that pair is new.

@@ -11,6 +11,8 @@
 --
 -- Arrays with an element for each queue are indexed by the queue's `place`. The nth kind has the
 -- indexes 3n - 2 to 3n, by priority. So `(place + 2) / 3` is n.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- The index in `room` that has the worker's capacity for its nth name. The names of a kind with a
 -- cap share one capacity, and a value of -n refers to that of the nth name. In {5, 8, -1}, the

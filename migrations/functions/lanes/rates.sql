@@ -18,6 +18,8 @@
 -- An empty `lane` stands for the whole kind. A shared lane, whose name begins with a slash, stores
 -- its starts under the empty kind. A claim calls room_in_rate and then count_starts, both under the
 -- lock of the lane or the kind.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- Makes a rate of its columns in `limits`. That table accepts periods that no timestamp can hold,
 -- so they are clamped between a microsecond and a century.

@@ -6,6 +6,8 @@
 -- These are functions, because they need a snapshot from after the lock of hold_joined_names. A
 -- single statement would take its snapshot first, and miss a row that moves to another name while
 -- it waits for the lock.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- Removes an operator's limits. Returns true if there were some. An empty lane means the kind.
 CREATE OR REPLACE FUNCTION {schema}.reset_limits(of_kind text, of_lane text) RETURNS boolean

@@ -16,6 +16,8 @@
 -- ensures that. Each claim through lanes either adds its jobs under the exclusive lock, or drops
 -- the list under the shared lock. This does not depend on the limits, on the other names of the
 -- kind, or on a clock.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- The current row of a kind in `run_list`, if it has one. A dropped list keeps its row, with NULL
 -- as `job_ids`, because a search that finds no row would read all old versions.

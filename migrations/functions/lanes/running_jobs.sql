@@ -10,6 +10,8 @@
 -- The functions for a lane return the times of the claims, the earliest first. The length of that
 -- array is the count. Its first element is the `since` of the next count: a time before which no
 -- running job was claimed. With it, the scan steps over the ended jobs that an old snapshot keeps.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- When the running jobs of one name in a lane were claimed, the earliest first.
 --   since  the caller knows that no running job was claimed before this time

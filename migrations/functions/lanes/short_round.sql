@@ -5,6 +5,8 @@
 -- jobs, sorting them, and checking the limits job by job. This path computes the shares, takes 6, 5
 -- and 5 jobs at once, and moves the turn of each lane (its entry in the round-robin) once. All due
 -- lanes of the round are in the claim, so none loses its share.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- Locks `jobs` jobs in the lanes of a queue (one kind and priority), moves the turns, and returns
 -- the rows of the jobs. The only limit that it knows is `per_lane`. If the round has `jobs` lanes

@@ -9,6 +9,8 @@
 -- queue, and takes those of up to 200 lanes. It also reads the newest 50, so that a job which comes
 -- after the import need not wait for 250 claims. No lane starves, because the oldest changes are
 -- always read.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- Takes changes in all queues. Each queue gets a share, so the locks and the time stay limited.
 --   quotas     returned as given. A claim that waits for the upgrade from version 31 goes on with

@@ -15,6 +15,8 @@
 -- Only the holder of a lane's lock writes its turns (lane_locks.sql). A lane has one turn for each
 -- kind and priority. Lookups still say `ORDER BY checked_at DESC LIMIT 1`, so that they find the
 -- current row before the deleted versions that an old snapshot keeps.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- The turn of a lane for one priority, if it has one.
 CREATE OR REPLACE FUNCTION {schema}.turn_of(of_kind text, of_lane text, of_priority smallint)

@@ -10,6 +10,8 @@
 --
 -- So retention checks these lanes as a claim does, but starts no job. That replaces all changes of
 -- a lane with its turn: its entry in the round-robin, where a later worker finds it.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- The first `most` kinds that have changes, but no worker.
 -- It is a loose index scan, which jumps from one kind to the next. It reads only the gaps between

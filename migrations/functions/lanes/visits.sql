@@ -8,6 +8,8 @@
 -- claim gets two visits, each with 2 permits. Both have the same `scope`, the key of the lane's
 -- lock, so the claim starts 2 jobs in all, and not 4. It visits all turns of a locked lane, because
 -- a start or an end at one priority changes the capacity of the others, too.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- The turns of locked lanes, merged with the changes that the claim has taken for them. There is a
 -- row for each priority that has a turn or a changed job, under each name of the kind, and for each

@@ -6,6 +6,8 @@
 -- Example: a job has been due for 10 minutes, and its kind has `per_lane = 3`. If 3 jobs of its
 -- lane run, it waits for a 'full lane'. If one of those belongs to a killed worker, it waits for an
 -- 'abandoned job', until that job's lease ends. If only 2 run, it waits for a 'free worker'.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- The next job of an ordered lane, as next_in_order would find it after promotion, which makes due
 -- jobs ready. So the answer is right even if no worker runs.
@@ -25,11 +27,12 @@ BEGIN
     SELECT ready.created_at, ready.id, true
     FROM next_in_order(names, lane, stops => false, since => '-infinity') ready
     UNION ALL
-    -- Retries and postponed jobs, which keep their positions even while they are not due.
+    -- Retries and postponed jobs (`keeps_place`), which hold up the lane while they are not due.
     SELECT waiting.created_at, waiting.id, waiting.visible_at <= at
     FROM live waiting
     WHERE waiting.kind = ANY (names)
-      -- This selects the index `live_begun`. The subquery hides the state from `live_scheduled`.
+      -- Both conditions mean "scheduled". The first lets the planner use the partial index
+      -- `live_begun`, which has the lane. The subquery keeps it away from `live_scheduled`.
       AND waiting.state > {state.ready}
       AND waiting.state = (SELECT {state.scheduled})
       AND waiting.lane = lane
@@ -44,6 +47,7 @@ BEGIN
   IF NOT is_due THEN
     reason := 'earlier job';
   ELSIF stops AND last_death(names, lane) > resumed_at(names, lane) THEN
+    -- A job has died since an operator last resumed the lane, and such a death stops it.
     reason := 'dead job';
   END IF;
 END
@@ -95,7 +99,8 @@ $venturi_room_in_lane$;
 --
 --   the job    due time
 --   its kind   paused kind, newer worker, cooldown of kind, full kind, rate of kind
---   its lane   cooldown of lane, earlier job, dead job, full lane, rate of lane
+--   its lane   cooldown of lane, earlier job (not due), dead job, full lane, rate of lane,
+--              earlier job (ready)
 --   otherwise  free worker
 --
 -- 'abandoned job' replaces 'full kind' or 'full lane' if the limit is reached only because of jobs
@@ -131,10 +136,12 @@ BEGIN
 
   SELECT * INTO state FROM kind_state stored WHERE stored.kind = job.kind;
   names := coalesce(state.names, ARRAY[job.kind]);
+  -- The limits of the whole kind are stored under the empty lane.
   SELECT * INTO rule FROM limits_of(names, of_lane => '');
 
-  -- Jobs that were claimed before the kind's first limits may still lack the empty lane, so the
-  -- count would miss them (limited_kinds.sql). They use up permits here, as they do in hold_kind.
+  -- The count for `in_all` only sees jobs that a claim under limits has marked with a lane. While
+  -- the kind is `unmarked`, jobs from before its first limits may run, too (limited_kinds.sql). So
+  -- they are subtracted from the limit here.
   IF rule.in_all IS NOT NULL
     AND EXISTS (SELECT FROM kind_state stored WHERE stored.kind = ANY (names) AND stored.unmarked)
   THEN
@@ -153,7 +160,7 @@ BEGIN
     reason := 'cooldown of kind';
     until  := state.cools_until;
   ELSIF least(in_kind.places, in_kind.starts) <= 0 THEN
-    -- Only a rate knows when it has capacity again.
+    -- It has no free permit, or its rate allows no start. Only a rate knows when that ends.
     reason := CASE WHEN in_kind.free_at IS NULL THEN 'full kind' ELSE 'rate of kind' END;
     until  := in_kind.free_at;
   ELSIF job.lane > '' THEN
@@ -168,6 +175,7 @@ BEGIN
   END IF;
 
   IF reason = 'full kind' THEN
+    -- NULL asks for the running jobs of all lanes.
     lease := abandoned_until(counted_runs(names, of_lane => NULL), most => rule.in_all);
   ELSIF reason = 'full lane' THEN
     lease := abandoned_until(

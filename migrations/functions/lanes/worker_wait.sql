@@ -7,6 +7,8 @@
 -- It is not enough to ask if the limit has capacity. A limit that holds jobs back still has some
 -- for a moment: between the end of one run and the next claim, or while a rate refills. So jobs
 -- under a limit count only if the limit has capacity while the workers have none.
+--
+-- README.md explains the terms and the names that all files of this folder use.
 
 -- True if the live workers of a kind have more than a tenth of their slots free. It is false if
 -- the kind has no live worker.

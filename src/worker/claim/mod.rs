@@ -10,8 +10,8 @@
 //! | plain search | a kind may have any number of jobs | `claim.sql` |
 //! | search through lanes | the same, and the kind has lanes or limits | `claim_in_lanes.sql` |
 //!
-//! All that it remembers is a hint. The server checks limits and order, locks decide who gets a
-//! job, and after each `poll_max` the worker searches all its kinds.
+//! What it remembers of jobs is only a hint. The server checks limits and order, locks decide who
+//! gets a job, and after each `poll_max` the worker searches all its kinds.
 //!
 //! The main loop has four steps:
 //!
@@ -21,8 +21,14 @@
 //! 3. `building.rs` makes its statement.
 //! 4. The reply starts runs (`replies.rs`), and changes the states again (`searches.rs`).
 //!
-//! Each other file solves one problem, which its head describes. A claim is *full* if it has got as
-//! many jobs as it has asked for, and else *partial*. `docs/internals/worker.md` has an overview.
+//! Each other file solves one problem, which its head describes. They share these terms, and
+//! `docs/reference/glossary.md` has more:
+//!
+//! * A claim is *full* if it has got as many jobs as it has asked for, and else *partial*.
+//! * An *exchange* is one statement that stores results and claims jobs for their slots. The *work
+//!   connection* sends it. A busy worker may have a *second connection* for the simplest ones.
+//! * Under load, enqueues store their notifications in a table, the *outbox*. Each worker empties
+//!   it at the start of its own *time slice*, with a claim by ID.
 
 mod ahead;
 mod announcer;
@@ -96,7 +102,7 @@ pub(super) struct Claimer {
     /// A backlog is about to fill all slots, while more urgent jobs may still be in the outbox. So
     /// that is emptied before the search.
     outbox_goes_first: bool,
-    /// Runs while results wait for a call that is needed anyway.
+    /// Runs while results wait for the next claim, so that they share its commit.
     results: Timer,
     /// Runs while there are signs of a backlog: a notification without IDs, or a job that has
     /// waited long.
@@ -115,14 +121,21 @@ pub(super) struct Claimer {
     cooling: BTreeSet<usize>,
     /// How many jobs one claim may take. It is halved after a failure.
     size: BatchSize,
+    /// How to get past locked rows.
     contention: Contention,
+    /// The shares of lower priorities: of the slots, and of limits and caps.
     priorities: PriorityQuotas,
     boosts: Boosts,
+    /// Jobs that have just paused without a delay, and let others go first.
     yielding: Yielding,
+    /// Pauses claims while runs can't be started.
     throttle: Throttle,
+    /// Jobs that make claims fail.
     quarantine: Quarantine,
+    /// The slots that this worker shares with others of its program.
     sharing: Option<Sharing>,
     ahead: FetchingAhead,
+    /// Lets frequent notifications share a claim.
     stream: Stream,
 }
 
@@ -139,7 +152,7 @@ struct Scope {
     skips_yielding: bool,
 }
 
-/// Who has chosen the priorities of a search. Only that part counts its jobs.
+/// Who has chosen the priorities of a search. The quotas don't count the jobs of a boost.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum PrioritiesBy {
     Quotas,
@@ -203,6 +216,7 @@ impl Claimer {
         // A drain is a worker in an application's test, which should see the same order each time.
         let phase = if rules.config.drain.is_some() { 0 } else { rules.seed };
         let mut priorities = PriorityQuotas::new(rules.config.priority_ratio, phase);
+        // A free slot may then be of use to only one kind, which a fixed order could favour.
         if rules.kinds.iter().any(|kind| kind.cap.is_some() || kind.reserved > 0) {
             priorities.shuffle();
         }
@@ -265,7 +279,7 @@ impl Claimer {
             && !self.expects_jobs(cx)
     }
 
-    /// True if we know that there is nothing to claim now.
+    /// True if no claim is due: there is no job, or no slot for it.
     pub(super) fn is_quiet(&self, cx: &WorkerContext) -> bool {
         self.expects_no_job(cx) && !self.leftovers.are_possible
     }

@@ -1,11 +1,12 @@
 //! Chooses the sort of the next claim, from the states of the kinds, the free slots and the time.
 //!
-//! A worker has one claim in flight at a time, but may have several reasons for one. The first of
-//! these wins:
+//! The work connection has one claim in flight at a time, but there may be several reasons for one.
+//! The first of these wins:
 //!
 //! 1. An open batch can get more jobs. It blocks a slot until it is filled.
-//! 2. A kind may have a backlog, and needs a search.
-//! 3. Jobs with known IDs are due, or a call is sent anyway. They are claimed by ID.
+//! 2. A kind may have a backlog, and needs a search. Only a new backlog waits for one claim by ID,
+//!    which fetches the notifications that are stored in the outbox.
+//! 3. It is time to check jobs with known IDs, or a call is sent anyway. They are claimed by ID.
 //!
 //! Say `import` has a backlog, and job 7 of `mail` is announced. A claim by ID would let job 7 jump
 //! the queue, and a search of `import` alone would starve it. So one search has both kinds, and
@@ -23,8 +24,8 @@ pub(super) enum Plan<'a> {
     /// Search these kinds for their most urgent jobs.
     Search {
         slots: Capacity<'a>,
-        /// The slots that any kind could use. If the claim asked for fewer, a kind at its cap would
-        /// make it full, and the slots would look scarce.
+        /// The slots that all kinds together could use. If the claim asked only for those of its
+        /// own kinds, a kind at its cap would fill the claim, and the slots would look scarce.
         want: usize,
     },
     /// Search one kind for the jobs that its open batch can take.
@@ -61,8 +62,8 @@ pub(super) fn plan<'a>(
         }
     }
     if slots.indexes().any(has_backlog) && occasion != Occasion::BeforeBacklog {
-        // Known IDs that are not due belong to other workers. But while slots are scarce, those
-        // workers may be full, so the jobs compete with the backlog here.
+        // Each announced job is first left to one worker (`notices.rs`), and is not due for the
+        // others. But while slots are scarce, that worker may be full. So the job competes here.
         let takes_part = |kind: usize| readiness.is_due(kind, now) || is_scarce && has_known_ids(kind);
         return Plan::Search { slots: slots.only(takes_part), want: slots.slots() };
     }

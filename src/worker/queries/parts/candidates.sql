@@ -1,18 +1,23 @@
 -- The jobs that a plain search may take: the first ready rows of all its kinds together.
 -- The index has the order only within a kind. So to find the first 6 jobs of 2 kinds, this reads 6
 -- of each and sorts the 12, however long the backlog is.
+--
+-- claim.rs puts two parts into it, which use some of these parameters: parts/kinds.sql lists the
+-- kinds that are not paused, and parts/head.sql reads the first rows of one of them.
 --   $3 kinds text[]         registered kinds below their cap
 --   $4 capacities int[]     how many more of each the worker may take (no cap: any number >= want)
 --   $5 priority_floor int   0 any priority, 1 Normal or lower, 2 Low only
 --   $6 want int             free slots
 --   $7 spare int            how many more rows to read, because other workers may take some first
 --   $9 skip bigint[]        jobs to leave alone, such as those whose earlier run still goes on here
---   $10 suspect bool        whether to take a suspected poison job
+--   $10 suspect bool        whether to take a job that may have crashed its last two workers
 --   $11 past int            how many of the first rows to leave to another claim of this worker
---   $12 finds_lanes bool    first find out if the claim has to go through lanes
+--   $12 finds_lanes bool    first find out if the claim has to go through lanes. False on the
+--                           second connection, which only claims once the first has done so
 
 -- A plain search knows neither lanes nor limits, and their jobs may be more urgent. So it takes
--- nothing if it finds a kind that has them. `began` is for the stopwatch in parts/seen.sql.
+-- nothing if it finds a kind that has them, and the worker sends a claim through lanes instead.
+-- `began` is for the stopwatch in parts/seen.sql.
 lane_check AS MATERIALIZED (
   SELECT clock_timestamp() AS began,
     ARRAY(
@@ -28,6 +33,7 @@ lane_check AS MATERIALIZED (
       FROM {schema}.kind_state own
       WHERE $12::bool
         AND own.kind = ANY ($3::text[])
+        -- A greater number is for a newer release, and parts/kinds.sql leaves such a kind out.
         AND own.needs = {needs.limits}) AS kinds),
 
 candidates AS MATERIALIZED (
