@@ -85,7 +85,7 @@ impl KeyedCall {
 
 /// A caller decides about a key.
 #[derive(Debug)]
-struct Hold {
+struct KeyHold {
     until: Instant,
     /// During a long hold, only the task with this deadline may store its decision. All requests of
     /// a task have the same deadline.
@@ -98,7 +98,7 @@ pub(super) struct KeyedCalls {
     /// Differs between processes, so that those that want the same key don't try again at the same time.
     seed: u64,
     waiting: VecDeque<KeyedCall>,
-    holds: BTreeMap<Key, Hold>,
+    holds: BTreeMap<Key, KeyHold>,
     /// Bytes that the calls hold. An estimate.
     bytes: usize,
     /// How many calls still go one by one, because the statement that they shared was refused.
@@ -239,7 +239,7 @@ impl QueueEngine {
             if is_changed {
                 let only_for = call.has_decided().then_some(call.deadline);
                 let until = later(now, if only_for.is_some() { LONG_HOLD } else { HOLD });
-                self.keyed.holds.insert(key, Hold { until, only_for });
+                self.keyed.holds.insert(key, KeyHold { until, only_for });
             } else if !unstored.contains(&key) {
                 self.keyed.holds.remove(&key);
             }

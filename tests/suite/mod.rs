@@ -156,7 +156,7 @@
 //! |---|---|
 //! | There are three priorities. The default is Normal. | `a_job_without_a_priority_is_normal`, `jobs_are_claimed_by_priority_then_age` |
 //! | By default, lower priorities always get a share. | `by_default_high_priorities_get_three_quarters` |
-//! | A counter of claims reserves slots for them. | `one_slot_at_a_time_each_priority_gets_its_quota_within_r_squared_claims`, `each_priority_gets_a_claim_within_r_squared_others_however_many_slots_are_free`, `every_tier_gets_its_share_while_all_have_a_backlog` |
+//! | A counter of claims reserves slots for them. | `one_slot_at_a_time_each_priority_gets_its_quota_within_r_squared_claims`, `each_priority_starts_after_r_squared_claims_however_many_slots_are_free`, `every_tier_gets_its_share_while_all_have_a_backlog` |
 //! | Each priority gets more than the next one, by about the ratio. | `shares_follow_the_ratio_under_saturation`, `sixteen_slots_are_shared_in_the_promised_parts`, `a_saturated_queue_is_shared_in_the_promised_parts` |
 //! | A reserved slot without a job is used for any job. | `a_slot_reserved_for_a_tier_without_jobs_is_not_wasted` |
 //! | The reservation uses the index of the claim. | `a_priority_floor_keeps_more_urgent_jobs_out`, `statements_are_cheap_on_large_tables_that_were_analysed` |

@@ -3,8 +3,9 @@
 -- A plain claim takes the oldest jobs. If customer A imports 100,000 jobs and customer B then adds
 -- one, B waits for the whole import. And if A may run only 2 jobs at once, each claim has to step
 -- over the rest of A's jobs. So this claim serves the lanes (here the customers) round-robin, and
--- does not read a blocked lane until something changes in it. Its cost depends on the jobs that it
--- takes and on the changes since the last claim. It also takes the jobs that have no lane.
+-- does not read a blocked lane until something changes in it. Its cost depends on its kinds, the
+-- jobs that it takes and the changes since the last claim, but not on the number of lanes. It also
+-- takes the jobs that have no lane.
 --
 --   queue   the jobs of one kind and priority
 --   change  a row of `lane_change`: a note that a lane may have a new job or more capacity
@@ -82,6 +83,7 @@ BEGIN
     IF NOT bounded OR txid_snapshot_xmax(txid_current_snapshot()) < ANY (known.changes) THEN
       known := (
         NULL, NULL, NULL, NULL,  -- no bounds for the scans: changes, open, turns, jobs
+        -- These only serve fairness between queues and lanes, so they can stay.
         known.laneless, known.old_ages, known.old_turns, known.unpaid);
     END IF;
     choice         := choose_by_turns(claim, favour, vacated, reached => known);
@@ -140,7 +142,7 @@ $venturi_claim_by_turns$;
 --   limited  some of the kinds have limits
 --   served   the claim has met work in kinds with lanes or limits
 --   wakes    the kinds whose workers should hear of new turns. '*' stands for all kinds
---   took     seconds that the read of all queues took. NULL: the next claim needs no cursor
+--   took     seconds that the read of all queues took. NULL: it was fast, or was skipped
 --   backlog  where the next claim can go on, if all work is in the lanes of one queue
 -- Locks, until the end of the transaction: advisory ones on the kinds and lanes that it checks, and
 -- the rows of the offered jobs.
@@ -185,7 +187,8 @@ BEGIN
   -- Step 2: lock the lanes that have changes.
   changed := take_all_changes(heads.queues, quotas => heads.room, lanes => vacated);
   limited := heads.limited;
-  -- The ended jobs may have freed capacity for a name of their kind that only other workers have.
+  -- `has_kin`: a renamed kind shares its limits with a name that only other workers have. The jobs
+  -- that have just ended may have freed capacity for that name.
   wakes   := CASE WHEN settles AND heads.has_kin THEN '{*}' ELSE changed.wakes END;
   served  := heads.in_lanes;
   busy    := false;
@@ -205,7 +208,8 @@ BEGIN
   -- Otherwise `queue` is NULL, and neither branch is taken.
   queue := CASE WHEN changed.lanes = '{}' THEN only_queue(heads.queues) END;
   IF queue.first_job IS NULL AND heads.room[queue.place] > 0 THEN
-    -- All its jobs are in lanes. Each job may need the lock of a lane, hence the maximum.
+    -- It has no first job without a lane, so all are in lanes.
+    -- Each job may need the lock of a lane, hence the maximum.
     at   := clock_timestamp();
     jobs := least(heads.room[queue.place], 100);
     tids := serve_short_round(claim, queue, jobs, surveyed_at => began, at => at);
@@ -227,7 +231,8 @@ BEGIN
         THEN round.backlog
       END;
     END IF;
-    -- A worker lets its next claims begin at the cursor only if it has got a value for `took`.
+    -- The fast path needs `bounded`. A worker only sets that after a claim that has reported a
+    -- time, so report one of 0.
     took := coalesce(took, CASE WHEN backlog.place > 0 THEN 0 END);
   ELSIF heads.room[queue.place] = claim.want THEN
     -- None of its jobs is in a lane, and the queue may fill all slots.
@@ -241,9 +246,11 @@ BEGIN
 
   -- Step 4: rank the queues, and lock the lanes at their front.
   IF cardinality(heads.queues) > 1 THEN
+    -- Queues compete by their oldest jobs, which may be in lanes further back (old_lanes.sql).
     reached := find_old_lanes(reached, heads.queues, claim.want, at => began);
   END IF;
   IF claim.floor > 0 THEN
+    -- This claim is for less urgent jobs. Add the lanes in which urgent ones keep overtaking those.
     changed.lanes := changed.lanes || take_lanes_with_kept_places(claim, heads.queues, at => began);
   END IF;
   opened := open_queues(
@@ -268,9 +275,11 @@ BEGIN
   -- Step 8: slots stay free, so find out whether and when another claim is worthwhile.
   IF cardinality(tids) < claim.want THEN
     IF cardinality(heads.queues) > 1 THEN
-      -- find_old_lanes has credited 10 turns for each of up to 50 slots. Take that back for the
-      -- slots that stay free, or a kind that a limit holds back would search in each claim.
-      -- One slot always pays, so that the next search comes at last.
+      -- `unpaid` is a debt that rations the searches of find_old_lanes: the next one waits until
+      -- claims have paid for the turns that the last one has read. This claim has paid 10 turns for
+      -- each of up to 50 slots in advance. So add the debt back for the slots that stay free, or a
+      -- kind that a limit holds back would search in each claim. With 16 slots and 3 jobs, that is
+      -- 130. One slot always pays, so that the next search comes at last.
       reached.unpaid := reached.unpaid
         + 10 * greatest(least(claim.want, 50) - greatest(cardinality(tids), 1), 0);
     END IF;
@@ -296,7 +305,10 @@ $venturi_choose_by_turns$;
 
 -- Takes jobs from the visited lanes, and stores what follows from that: the starts under rates, the
 -- next turns, and the cursor.
---   quotas, crowded, holds_kind, kinds  as open_queues returns them
+--   quotas      for each queue, how many jobs it should offer
+--   crowded     marks the queues that have more due lanes than were locked, as in open_queues
+--   holds_kind  the claim has the lock of a kind, for a limit in all
+--   kinds       the capacity of each kind
 -- Returns
 --   taken, ids, tids  the chosen jobs, the last one first
 --   at                when they start
@@ -314,6 +326,7 @@ DECLARE
   accepted  record;
   stored    record;
   job       claim_offer;
+  -- For each taken job: the key of its lane's lock if that is held, and the index of its visit.
   scopes    bigint[] := '{}';
   served    int[];
   has_rates boolean;
@@ -361,6 +374,7 @@ BEGIN
 
   -- Only the turns of locked lanes move. Their visits come first, so the first visit tells.
   IF (visits[1]).scope IS NOT NULL THEN
+    -- If the claim could take no suspect, a lane without an offer may have one, and keeps its turn.
     stored := store_turns(
       visits, ids, scopes, served, offered.missed, passes => NOT claim.suspect, at => at);
     moved  := stored.moved;

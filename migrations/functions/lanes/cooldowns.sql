@@ -45,7 +45,8 @@ AS $venturi_cooling_lanes$
 $venturi_cooling_lanes$;
 
 -- A trigger on `lane`. If a cooldown ends early, the lane's turn still waits for the old end. So
--- this stores a change, which makes a claim check the lane again, and wakes the workers.
+-- this stores a change, which makes a claim check the lane again, and wakes the workers. It only
+-- fires for a row that had a cooldown.
 CREATE OR REPLACE FUNCTION {schema}.cooldown_lifted() RETURNS trigger
 LANGUAGE plpgsql
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -58,9 +59,10 @@ BEGIN
   THEN
     RETURN NULL;
   ELSIF OLD.kind = '' THEN
-    -- Any kind may wait in a shared lane.
+    -- Any kind may wait in a shared lane, and one change covers them all.
     PERFORM note_room(OLD.kind, OLD.lane), wake_workers(kind => '*');
   ELSE
+    -- This stores a change for each name and priority of the kind.
     PERFORM note_rules(OLD.kind, OLD.lane);
     PERFORM wake_workers(unnest(names_of(OLD.kind)));
   END IF;

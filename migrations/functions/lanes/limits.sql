@@ -53,8 +53,9 @@ AS $venturi_limits_of$
   LIMIT 1
 $venturi_limits_of$;
 
--- True if one of these kinds has an `in_all` above 1: several of its jobs may run at once, but not
--- any number. After a short claim, it decides whether the worker is told which kinds still wait.
+-- True if one of these kinds may have an `in_all` above 1. After a partial claim, the worker is
+-- then told which kinds still wait. Under a limit of 1, it assumes that anyway. An overridden row
+-- counts too, which only costs a needless check.
 CREATE OR REPLACE FUNCTION {schema}.has_limit_in_all(kinds text[]) RETURNS boolean
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -81,6 +82,7 @@ AS $venturi_rules_of_lane$
       CASE WHEN own.declared IS NULL THEN whole_kind.per_lane ELSE own.per_lane END,
       CASE WHEN whole_kind.ordered THEN 1 END),
     CASE
+      -- `windows` are the further rates of workers that disagree, and no code declares one lane.
       WHEN own.lane_starts IS NOT NULL
         THEN rate_of(own.lane_starts, own.lane_period, own.lane_burst, windows => NULL)
       WHEN own.declared IS NULL AND whole_kind.lane_starts IS NOT NULL

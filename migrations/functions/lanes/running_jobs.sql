@@ -2,14 +2,15 @@
 --
 -- Such a limit is a counting semaphore, and each running job holds one of its permits. But no table
 -- stores a counter, because a crash could leave that wrong. A claim locks the lane or the kind, and
--- then counts the claimed rows in `live`. These functions only count; their callers hold the lock.
+-- then counts the claimed rows in `live`. These functions lock nothing; their callers do.
 --
 -- Example: with `per_lane = 3` and 2 claimed jobs in a lane, 1 more may start. If the worker of
 -- those 2 is killed, their permits come back when their leases have expired and they are recovered.
 --
 -- The functions for a lane return the times of the claims, the earliest first. The length of that
 -- array is the count. Its first element is the `since` of the next count: a time before which no
--- running job was claimed. With it, the scan steps over the ended jobs that an old snapshot keeps.
+-- running job was claimed. The scan begins there, and so skips the index entries of ended jobs,
+-- which no vacuum can remove while an old snapshot is open.
 --
 -- README.md explains the terms and the names that all files of this folder use.
 
@@ -86,7 +87,8 @@ $venturi_runs_in_lane$;
 --   places   the free permits of `in_all`. Negative if more jobs run than it allows
 --   starts   how many jobs its rate lets start now. Not computed if there is no free permit
 --   free_at  if the rate allows no start now, when it allows the next one
--- It adds the names that should have a run list to the setting `venturi.listed`, for list_runs.
+-- If its count has had to step over many ended jobs, the kind should get a run list: the IDs of its
+-- running jobs, for cheaper counts (run_lists.sql). It notes that in the setting `venturi.listed`.
 CREATE OR REPLACE FUNCTION {schema}.room_under_names(
   names text[], rule {schema}.limits, since timestamptz, at timestamptz,
   OUT places int, OUT starts int, OUT free_at timestamptz)

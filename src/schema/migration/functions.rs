@@ -226,8 +226,9 @@ mod tests {
             // A function may name its own parameters in this way.
             let own_name = definition.split(['.', '(']).nth(1);
             for line in definition.lines().filter(|line| !line.trim_start().starts_with("--")) {
-                let words = line.split(|it: char| !it.is_alphanumeric() && !"_.{".contains(it));
-                let mut aliases = words.filter_map(|word| Some(word.split_once('.')?.0));
+                let words = line.split(|it: char| !it.is_alphanumeric() && !"_.{*".contains(it));
+                let columns = words.filter_map(|word| word.trim_end_matches('.').split_once('.'));
+                let mut aliases = columns.map(|(alias, _)| alias);
                 assert!(!aliases.any(|alias| functions.contains(alias) && Some(alias) != own_name), "{line}");
             }
         }

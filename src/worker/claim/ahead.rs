@@ -160,7 +160,7 @@ impl Claimer {
     /// for locked or yielding jobs.
     pub(in crate::worker) fn second_may_fetch_ahead(&self, cx: &WorkerContext) -> bool {
         let has_lanes = |kinds: Vec<usize>| kinds.into_iter().any(|kind| self.searches_lanes(cx, kind));
-        self.contention.is_none()
+        self.contention.has_no_misses()
             && self.yielding.is_empty()
             && self.granted_on_second(cx).is_some_and(|kinds| !has_lanes(kinds))
     }

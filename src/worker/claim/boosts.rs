@@ -4,13 +4,15 @@
 //! has 16 slots, and a kind with `in_all(2)` has a backlog in all priorities. Each claim asks for
 //! 15 jobs and gets one, so none is full. Each free permit would go to High, and Low would starve.
 //!
-//! So while slots stay free, each claim makes a *draw*, as in lottery scheduling. With the ratio 4,
+//! So while slots stay free, a claim makes a *draw*, as in lottery scheduling. With the ratio 4,
 //! 12 of 16 draws change nothing, 3 boost Normal and Low, and 1 boosts Low.
 //!
 //! * A claim through lanes takes the boosted jobs first, if an earlier claim has passed them over.
 //!   It also takes any other job.
 //! * A plain claim can't sort that way. It gets a priority floor, which leaves more urgent jobs
-//!   out.
+//!   out. It only draws after one of its kinds was at its cap, because it has no other limits.
+//!
+//! A claim for reserved slots, which is sent when no common slot is free, draws, too.
 
 use std::collections::BTreeSet;
 use std::time::SystemTime;
@@ -45,7 +47,7 @@ impl Boosts {
         Self { ratio, draws, slots_stay_free: false, batches_begun: 0, last_start: None, were_full: BTreeSet::new() }
     }
 
-    /// The run still counts for its kind.
+    /// Notes if the kind was at its cap, or had filled its reserved slots, until this run ended.
     pub(super) fn handler_stopped(&mut self, cx: &WorkerContext, kind: usize) {
         let Some(rule) = cx.rules.kind(kind) else { return };
         let slots = match rule.cap {
@@ -53,6 +55,7 @@ impl Boosts {
             None if rule.reserved > 0 => rule.reserved,
             None => return,
         };
+        // The run is counted until its result is stored.
         if cx.runs.of_kind(kind) >= slots {
             self.were_full.insert(kind);
         }
@@ -65,7 +68,8 @@ impl Boosts {
         Some(Boost { priority_floor: priority_floor.code(), passed_at: self.last_start? })
     }
 
-    /// The draw for a plain claim, if it needs one.
+    /// The draw for a plain claim, which may be `PriorityFloor::None`. Without a draw, it is
+    /// `None`.
     pub(super) fn priority_floor(&mut self, capacity: &Capacity<'_>) -> Option<PriorityFloor> {
         let mut was_held_back = false;
         for kind in &capacity.kinds {
@@ -98,11 +102,12 @@ impl Boosts {
         }
     }
 
-    /// A full claim has begun a batch, in a worker with so many slots.
+    /// A full claim has brought the first job of a batch, which is many jobs in one slot.
     ///
-    /// That does not show that slots are scarce. The claim has asked for one job, and a limit may
-    /// have a permit for that, but not for the rest of the batch. So slots count as scarce only
-    /// once such claims have filled each of them twice.
+    /// That does not show that slots are scarce. Take a worker with 2 slots, and batches of 10
+    /// under `in_all(10)`. When a batch ends, the claim for the 2 slots is full, yet only one batch
+    /// fits under the limit. So slots count as scarce only after a run of such claims that is
+    /// longer than any that just refills them. Otherwise High takes nearly all permits.
     pub(super) fn batch_begun(&mut self, slots: usize) {
         if self.slots_stay_free {
             self.batches_begun += 1;

@@ -7,19 +7,20 @@
 //!
 //! The remedies cost more and more, so each is used only when it is needed:
 //!
-//! 1. In a backlog, pass over the rows that other workers are claiming, and don't count them as
-//!    candidates. Such a search can't tell if it has left jobs, so an ordinary one follows it when
-//!    it is partial.
+//! 1. In a backlog, pass over the rows that other workers are claiming (`passes_busy`), which
+//!    their `xmax` shows without a lock. Such a search can't tell if it has left jobs, so an
+//!    ordinary one follows it when it is partial.
 //! 2. Read extra rows: twice as many after a miss, and an eighth less after a full claim.
-//! 3. After three misses in a row, make a *locking read*. It locks rows as it reads them, so it
-//!    gets past any number of locked ones. But it also locks rows of kinds that it does not take.
+//! 3. After three misses in a row, make a *locking read* (`past_locked`). It locks rows as it reads
+//!    them, so it gets past any number of locked ones. But it also locks rows of kinds that it does
+//!    not take.
 //!
 //! Two sorts of search can't wait for step 2, because no retry follows their miss. They begin with
 //! a locking read, as often as that is cheap:
 //!
 //! * A search with a priority floor. Its quota is used up, whether it gets jobs or not.
-//! * A search in which a kind with a cap reads only a few rows. If those are locked, other kinds
-//!   fill the claim, and nobody sees the miss.
+//! * A search in a backlog in which a kind with a cap reads only a few rows. If those are locked,
+//!   other kinds fill the claim, and nobody sees the miss.
 
 use std::time::Duration;
 
@@ -52,14 +53,14 @@ pub(super) struct Contention {
 }
 
 impl Contention {
-    pub(super) fn is_none(&self) -> bool {
+    pub(super) fn has_no_misses(&self) -> bool {
         self.misses == 0
     }
 
     pub(super) fn apply(&self, claim: &mut Claim) {
         // A search reads the extra rows of each kind. The longer that takes, the more candidates
-        // other workers lock meanwhile. So the kinds share the maximum, but each gets enough to
-        // pass one claim of the same size.
+        // other workers lock meanwhile. So the kinds share the maximum. But a kind's share is at
+        // least `want`, so that it can grow past another claim of the same size.
         let kinds = i32::try_from(claim.kinds.len().max(1)).unwrap_or(i32::MAX);
         let most_for_a_kind = (MAX_EXTRA_ROWS / kinds).max(claim.want);
         claim.spare = self.extra_rows.min(most_for_a_kind).clamp(EXTRA_ROWS, MAX_EXTRA_ROWS);

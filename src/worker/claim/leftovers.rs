@@ -1,12 +1,13 @@
 //! Keeps a drain from ending while a job could still start.
 //!
-//! A *drain* is a worker in an application's test, which stops by itself when nothing is left to
-//! do. An empty claim does not prove that, because a limit or a lock may have held a job back. Say
-//! a test enqueues 3 jobs with a rate of one a second. The second claim is empty, and the test
-//! would go on with 2 jobs pending.
+//! A *drain* is a worker in an application's test, which stops by itself when no job can start. An
+//! empty claim does not prove that, because claims skip locked rows and lanes. Say another
+//! transaction holds the last 2 jobs for 50 ms. The claim is empty, and the test would go on with
+//! those jobs pending.
 //!
-//! So before a drain ends, it asks the tables whether any job may start (`any_startable.sql`). If
-//! so, it claims again after 100 ms.
+//! So before a drain ends, it asks the tables whether a job waits for nothing but a worker
+//! (`any_startable.sql`). If so, it claims again after 100 ms. A job that waits for its due time, a
+//! rate or a pause does not keep it going.
 
 use std::time::Duration;
 
@@ -39,6 +40,7 @@ impl Leftovers {
 
     pub(super) fn tick(&mut self, cx: &WorkerContext) {
         if self.retry.take(cx.now) {
+            // The job may be ready, or may need the poll to be made ready or recovered.
             cx.out.notice(Notice::Claimable);
             cx.out.notice(Notice::PollWanted);
         }

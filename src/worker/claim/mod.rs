@@ -266,7 +266,7 @@ impl Claimer {
         };
         self.last_search.was_full()
             && !(0..cx.rules.kinds.len()).any(has_work_in_lanes)
-            && self.contention.is_none()
+            && self.contention.has_no_misses()
             && self.yielding.is_empty()
             && !self.priorities.is_behind()
     }

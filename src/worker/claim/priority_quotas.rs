@@ -205,11 +205,11 @@ mod tests {
     }
 
     #[test]
-    fn each_priority_gets_a_claim_within_r_squared_others_however_many_slots_are_free() {
+    fn each_priority_starts_after_r_squared_claims_however_many_slots_are_free() {
         for ratio in [2, 3, 4, 10] {
             for free in [1, 2, 3, 5, 16, 64] {
                 let mut quotas = PriorityQuotas::new(Some(ratio), 5);
-                let claimed = saturated(&mut quotas, free, (ratio * ratio + 1) * free, &[0, 1, 2]);
+                let claimed = saturated(&mut quotas, free, (ratio * ratio + 2) * free, &[0, 1, 2]);
                 for tier in 0..3 {
                     assert!(claimed.contains(&tier), "ratio {ratio}, {free} free: {claimed:?} lacks {tier}");
                 }

@@ -3,9 +3,10 @@
 //! A producer that enqueues 1,000 jobs a second, one by one, would get a claim and a settlement for
 //! each. These cost the server twice as much as the enqueues.
 //!
-//! So once two notifications have come before one claim, the next claim waits for 5 ms, and then
-//! takes 5 jobs. A claim for a single notification ends the stream, and the next job starts at
-//! once. As with a network card's adaptive interrupt coalescing, a lone job never pays for this.
+//! So a claim that covers several notifications is followed by a pause of 5 ms. At that rate, the
+//! next claim then has 5 jobs, and so on. A claim for a single notification ends the stream, and
+//! the next job starts at once. As with adaptive interrupt coalescing, a lone job never pays for
+//! this.
 
 use std::time::{Duration, Instant};
 
@@ -42,6 +43,7 @@ impl Stream {
         cx.after(self.rest_of_pause(cx))
     }
 
+    /// A claim by ID is sent now.
     pub(super) fn claims_by_id(&mut self, cx: &WorkerContext) {
         if self.heard == Heard::Several {
             self.pause.set(cx.after(PAUSE));
