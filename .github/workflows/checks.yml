@@ -33,6 +33,15 @@ jobs:
       - run: rustup default "$RUST_OF_LINTS"
       - run: .ci/run
 
+  book:
+    if: github.event_name != 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v7
+      - uses: mamba-org/setup-micromamba@v3
+      - run: scripts/book
+
   release:
     if: github.ref_type == 'tag' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
