@@ -86,7 +86,7 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
     }
 
     /// The key of this job. If a job of this kind with the same key is pending, the task is merged into it. Default: no
-    /// key, so every task becomes a job of its own. The [guide](crate::guide#one-job-for-many-tasks) has an example.
+    /// key, so every task becomes a job of its own. The guide to unique jobs has an example.
     fn dedup_key(&self) -> Option<DedupKey> {
         None
     }
@@ -147,7 +147,8 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
         None
     }
 
-    /// The job that is stored when a job of this kind dies. Default: none. The [guide](crate::guide#when-a-job-dies) has an example.
+    /// The job that is stored when a job of this kind dies. Default: none. The guide to retries has
+    /// an example.
     ///
     /// A worker stores this when it starts. It then holds in each program that ends a job, also while no worker runs.
     #[doc(alias = "dead letter", alias = "on_dead", alias = "hook")]

@@ -1,4 +1,4 @@
-//! The service on riverqueue. It fetches every 20 ms at most instead of every 100 ms, so that its jobs wait about as long as venturi's.
+//! The service on riverqueue, with two settings of the time between its fetches.
 
 use std::time::Duration;
 
@@ -18,8 +18,18 @@ const HISTORY: &str = "
 INSERT INTO river_job (args, kind, max_attempts, state, finalized_at)
 SELECT '{}', 'kind_0', 25, 'completed', now() FROM generate_series(1, $1)";
 
+/// The least time between two fetches.
+#[derive(Clone, Copy)]
+pub(super) enum FetchCooldown {
+    /// 100 ms.
+    Default,
+    /// 20 ms, so that its jobs wait about as long as venturi's.
+    Short,
+}
+
 pub(super) struct River {
     url: String,
+    cooldown: FetchCooldown,
     producer: Client,
 }
 
@@ -28,15 +38,19 @@ impl<const K: usize> JobArgs for Job<K> {
 }
 
 impl River {
-    pub(super) async fn open(url: &str) -> Result<Self> {
+    pub(super) async fn open(url: &str, cooldown: FetchCooldown) -> Result<Self> {
         PostgresMigrator::new(pool(url, 2).await?).migrate_up().await?;
-        Ok(Self { url: url.to_owned(), producer: client(url).await?.build()? })
+        Ok(Self { url: url.to_owned(), cooldown, producer: client(url, cooldown).await?.build()? })
     }
 }
 
-async fn client(url: &str) -> Result<ClientBuilder> {
-    let cooldown = Duration::from_millis(crate::count("RIVER_COOLDOWN_MS", 20)? as u64);
-    Ok(Client::builder(pool(url, 10).await?).fetch_cooldown(cooldown))
+async fn client(url: &str, cooldown: FetchCooldown) -> Result<ClientBuilder> {
+    let client = Client::builder(pool(url, 10).await?);
+    let short = Duration::from_millis(crate::count("RIVER_COOLDOWN_MS", 20)? as u64);
+    Ok(match cooldown {
+        FetchCooldown::Default => client,
+        FetchCooldown::Short => client.fetch_cooldown(short),
+    })
 }
 
 #[async_trait]
@@ -54,7 +68,8 @@ impl Service for River {
             };
             with_kind!(K = kind, workers.add_fn(move |_, job: riverqueue::Job<Job<K>>| run(job.args.0))?);
         }
-        let client = client(&self.url).await?.workers(workers).queue(QUEUE_DEFAULT, QueueConfig::new(SLOTS));
+        let client =
+            client(&self.url, self.cooldown).await?.workers(workers).queue(QUEUE_DEFAULT, QueueConfig::new(SLOTS));
         let mut running = client.build()?.start()?;
         Ok(Box::pin(async move { Ok(running.stop().await?) }))
     }

@@ -16,7 +16,7 @@ use super::jobs::Start;
 use super::kinds::NAMES;
 use super::meter::{Cost, Meter};
 use super::requests::produce;
-use super::riverqueue::River;
+use super::riverqueue::{FetchCooldown, River};
 use super::tables::case_named;
 use super::venturi::Venturi;
 use super::venturi_feature::VenturiFeature;
@@ -111,7 +111,8 @@ async fn open(queue: &str, case: Case, url: &str) -> Result<Arc<dyn Service>> {
         }
         ("venturi", _) => Arc::new(Venturi::open(url, work, true).await?.fetching_ahead(case.fetch_ahead)),
         ("dbos", Work::Every(feature)) => Arc::new(Dbos::open(url, feature).await?),
-        ("riverqueue", _) => Arc::new(River::open(url).await?),
+        ("riverqueue", _) => Arc::new(River::open(url, FetchCooldown::Short).await?),
+        ("riverqueue with its defaults", _) => Arc::new(River::open(url, FetchCooldown::Default).await?),
         ("graphile_worker", _) => Arc::new(Graphile::open(url).await?),
         _ => return Err(format!("there is no queue {queue:?} for this case").into()),
     })

@@ -17,7 +17,7 @@ const fn import_in_lanes(name: &'static str, lanes: usize) -> Case {
 
 /// The first is the reference for all others.
 pub(super) const CASES: [Case; 13] = [
-    Case { peers: &["riverqueue", "graphile_worker"], ..USUAL },
+    Case { peers: &["riverqueue", "riverqueue with its defaults", "graphile_worker"], ..USUAL },
     Case { name: "a limit for each customer", work: Work::Every(Feature::PerLane), ..USUAL },
     Case { name: "400 jobs a second", rate: 400.0, peers: &["riverqueue"], ..USUAL },
     Case { name: "20 jobs a second", rate: 20.0, peers: &["riverqueue"], ..SLOW_TO_SETTLE },
