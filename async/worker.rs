@@ -116,7 +116,7 @@ impl<S: Send + Sync + 'static> Worker<S> {
     ///
     /// A future that never yields can't be dropped. After another [`abort_grace`](WorkerBuilder::abort_grace) the
     /// report lists its job as left claimed. Such a future can keep the process alive after this one has ended.
-    /// `docs/operate/shutdown.md` says what to do.
+    /// `docs/reference/shutdown.md` says what to do.
     ///
     /// # Errors
     /// Only if waiting doesn't help. At the start: [`ErrorKind::Authentication`](crate::ErrorKind::Authentication),

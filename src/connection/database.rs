@@ -38,7 +38,7 @@ const MAX_SCHEMA: usize = 63;
 /// are standbys, a queue can still read from one.
 ///
 /// To encrypt connections, switch on the feature `tls-ring`, and put `sslmode=require` into the connection string.
-/// `docs/operate/connecting.md` has all options.
+/// `docs/operate/connecting.md` has examples.
 ///
 /// ```
 /// use venturi::Database;

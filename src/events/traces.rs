@@ -27,7 +27,7 @@ type OnBatchStart = dyn Fn(&Span, &BatchInfo<'_>) + Send + Sync;
 ///
 /// A span has no parent, even if the worker was started inside of a span. [`on_start`](Self::on_start) can give it one.
 /// The span of a future is entered for each poll and for its drop. The fields `otel.*`, `messaging.*` and `error.type`
-/// follow OpenTelemetry's conventions for messaging. `docs/operate/tracing.md` lists them.
+/// follow OpenTelemetry's conventions for messaging. `docs/reference/tracing.md` lists them.
 ///
 /// **Steps.** The work of a step runs in a span named `step`, with the fields `step`, `job`, `outcome` and `error`, and with
 /// `attempt` in `step_with`. A step that is replayed from its stored result has no span.

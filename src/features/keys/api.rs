@@ -19,7 +19,8 @@ use crate::driver::block_on;
 impl crate::r#async::Queue {
     /// The job of this task, also under a former name, that was enqueued with this [once key](crate::Submit::once).
     ///
-    /// A key finds its job during the key's period, and beyond it until the job has ended. If a later job has taken the key, it finds that one.
+    /// A key finds its job during the key's period, or until the job completes if that is later. If
+    /// a later job has taken the key, it finds that one.
     ///
     /// # Errors
     /// As [`job`](Self::job). [`ErrorKind::DedupKey`](crate::ErrorKind::DedupKey) when no job could have such a key.
@@ -63,7 +64,8 @@ impl crate::r#async::Queue {
 impl crate::blocking::Queue {
     /// The job of this task, also under a former name, that was enqueued with this [once key](crate::Submit::once).
     ///
-    /// A key finds its job during the key's period, and beyond it until the job has ended. If a later job has taken the key, it finds that one.
+    /// A key finds its job during the key's period, or until the job completes if that is later. If
+    /// a later job has taken the key, it finds that one.
     ///
     /// # Errors
     /// As [`job`](Self::job). [`ErrorKind::DedupKey`](crate::ErrorKind::DedupKey) when no job could have such a key.
