@@ -146,7 +146,7 @@ impl Claimer {
     /// The free slots that an ordinary claim may take, although jobs wait in the window: 0 or 1.
     pub(super) fn slots_for_probe(&self, cx: &WorkerContext) -> usize {
         let Some(fetch_size) = self.fetch_size(cx) else { return 0 };
-        // Another kind has won the last probe. It must not overtake the window once more.
+        // The last probe went to a job that can't wait. No other may overtake the window now.
         if self.ahead.was_refused {
             return 0;
         }

@@ -1,9 +1,10 @@
 //! Decides how many jobs to claim for an open batch, and how long the batch waits for them.
 //!
-//! A batch takes one slot, so a claim for free slots brings only its first job. The batch is then
-//! *open*: it has a slot, but its handler has not been called. Further claims of that kind alone
-//! fill it. With `Batch::up_to(100)` and 60 ready jobs, the first claim brings 1 job, and the
-//! second asks for 99 and gets 59. That was all, so the batch starts with 60.
+//! A claim for free slots brings one job for each slot at most, which may be too few for a batch.
+//! The batch is then *open*: it has a slot, but its handler has not been called. Further claims of
+//! that kind alone fill it. With `Batch::up_to(100)`, 60 ready jobs and 4 free slots, the first
+//! claim brings 4 jobs, which share one slot. The second asks for 96 and gets 56. That was all, so
+//! the batch starts with 60.
 //!
 //! The filling claim may not come, because the connection is busy or down. Then a timeout starts
 //! the batch with the jobs that it has, so that they don't wait for ever.

@@ -10,7 +10,8 @@
 //! * A claim through lanes takes the boosted jobs first, if an earlier claim has passed them over.
 //!   It also takes any other job.
 //! * A plain claim can't sort that way. It gets a priority floor, which leaves more urgent jobs
-//!   out. It only draws after one of its kinds was at its cap, because it has no other limits.
+//!   out. It only draws after a kind was held back by its cap or its reserved slots, because it has
+//!   no other limits.
 //!
 //! A claim for reserved slots, which is sent when no common slot is free, draws, too.
 
@@ -61,8 +62,8 @@ impl Boosts {
         }
     }
 
-    /// The boost for a claim through lanes. The draw is not used up until a job starts, because
-    /// many such claims find all limits exhausted.
+    /// The boost for a claim through lanes. Such a claim takes other jobs, too, so the draw is not
+    /// used up until a job starts.
     pub(super) fn in_lanes(&self, class: Class) -> Option<Boost> {
         let priority_floor = self.draw(class)?;
         Some(Boost { priority_floor: priority_floor.code(), passed_at: self.last_start? })
@@ -102,7 +103,7 @@ impl Boosts {
         }
     }
 
-    /// A full claim has brought the first job of a batch, which is many jobs in one slot.
+    /// A full claim has brought the first jobs of a batch, which is many jobs in one slot.
     ///
     /// That does not show that slots are scarce. Take a worker with 2 slots, and batches of 10
     /// under `in_all(10)`. When a batch ends, the claim for the 2 slots is full, yet only one batch

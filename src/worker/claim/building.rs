@@ -4,8 +4,8 @@
 //! other parts for their parameters, and notes in a `Scope` what the reply will mean.
 //!
 //! Say 3 slots are free, and the same exchange stores 2 results. The claim then asks for 5 jobs,
-//! because it must never bring a job that has no slot. Only kind `mail` has a backlog, so it
-//! searches that alone. `priority_quotas.rs` gives it a priority floor, `scans.rs` says where in
+//! because each job needs a slot unless it is fetched ahead. Only kind `mail` has a backlog, so it
+//! searches that alone. `priority_quotas.rs` may give it a priority floor, `scans.rs` says where in
 //! the index to begin, and `contention.rs` how many extra rows to read.
 
 use super::plan::{Occasion, Plan, plan};

@@ -40,7 +40,7 @@ pub(super) struct Lanes {
     /// The time until the next search, if other transactions have held what the last one has left.
     pub(super) backoff: Option<Duration>,
     cursor: LaneCursor,
-    /// How many more lanes a search tries than it has slots.
+    /// How many more queues, lanes and late jobs a search may try than its slots need.
     spare: i32,
 }
 
@@ -76,7 +76,7 @@ impl Lanes {
     fn cursor_for(&self, cx: &WorkerContext, kinds: &[Searched]) -> String {
         let mut bounds: Vec<(&str, Option<JobBounds>)> = Vec::new();
         for searched in kinds {
-            // The cursor has only times. A plain search also has IDs in its bounds.
+            // The cursor bounds jobs only by time. A plain search also has their IDs.
             let times = searched.reach.starts().map(|starts| starts.map(|start| Some(start?.0)));
             bounds.extend(cx.rules.names_of(searched.kind).map(|name| (name, times)));
         }

@@ -1,7 +1,7 @@
 //! Remembers which kinds have lanes or limits, and what their jobs wait for.
 //!
-//! The server enforces limits, and an operator may change them at any time. The worker only learns
-//! of them from the replies to its searches. It needs that knowledge to avoid useless claims:
+//! The server enforces limits, and an operator may change them at any time. The worker learns the
+//! current ones from the replies to its searches. It needs that knowledge to avoid useless claims:
 //!
 //! * A search through lanes costs more than a plain one, so only kinds that need it should get it.
 //! * The end of a job is only worth a search if another job waits for its permit.

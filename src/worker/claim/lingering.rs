@@ -187,7 +187,8 @@ impl Claimer {
         if linger.known.is_some() {
             linger.known = next.ready;
         }
-        // Questions that search the index get a tenth of the time at most, as full scans do.
+        // Questions that search the index get a tenth of the time, as full scans do. But the pause
+        // is no longer than a second or the linger.
         if sent.ids.is_none() {
             let pause = next.took.saturating_mul(PAUSE_FACTOR).min(LONGEST_PAUSE).min(linger.batch.linger);
             linger.asked.set(linger.asked.after(cx.now).max(Some(cx.after(pause))));
@@ -201,7 +202,7 @@ impl Claimer {
                 let own_slice = cx.ranks.of_kind(kind).early_in_own_slice(cx, LONG_TIME_SLICE, cx.after(wait));
                 self.readiness.search_at(kind, own_slice);
             }
-            // No job waits that the other workers would have to hear of.
+            // No job may start until something changes, so there is nothing to announce.
             None => self.announcer.forget_kind(kind),
         }
         // The question has replaced a claim. The other parts wait to hear that this was empty.

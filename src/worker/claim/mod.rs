@@ -95,7 +95,8 @@ pub(super) struct Claimer {
     announcer: Announcer,
     poll: Poll,
     leftovers: Leftovers,
-    /// Runs from the start of this worker's time slice, until a claim has emptied the outbox.
+    /// Runs from the start of this worker's time slice, until a claim is sent to empty the outbox,
+    /// but for `CLAIM_WITHIN` at most.
     own_slice: Timer,
     /// Enqueues are frequent, so they store their notifications in the outbox.
     is_outbox_open: bool,
@@ -115,7 +116,8 @@ pub(super) struct Claimer {
     /// The priority floor of the search that has begun the open batches. So a batch that has begun
     /// on the quota of a low priority is filled with that priority.
     batch_priority_floor: PriorityFloor,
-    /// Kinds whose limits are not stored yet. The server would let a claim exceed those.
+    /// Kinds whose declarations are not stored yet. The server would let a claim exceed the limits
+    /// in those.
     undeclared: BTreeSet<usize>,
     /// Kinds whose cooldowns are not stored yet. The server would let a claim ignore those.
     cooling: BTreeSet<usize>,

@@ -140,7 +140,7 @@ impl Claimer {
         } else if self.limits.of(kind).is_paced(cx, kind) {
             cx.ranks.of_kind(kind).in_own_slice(cx, TIME_SLICE, cx.now)
         } else {
-            // Neither a linger nor a limit holds these jobs back, so they may need all slots.
+            // The kind neither lingers nor is paced, so its jobs may need all slots.
             self.backlog.set(cx.after(BACKLOG_AGE));
             cx.now
         };

@@ -88,8 +88,8 @@ impl Limit {
         let permits = self.permits?;
         let workers = cx.ranks.of_kind(kind).workers();
         let slots = u32::try_from(cx.rules.config.concurrency).unwrap_or(u32::MAX);
-        // Each worker has several jobs, so one of them ends before most of its slices. It also has
-        // slots to spare, so it can take the permits that the others have freed.
+        // There are at least two permits for each worker. It also has slots to spare, so it can
+        // take the permits that the others have freed.
         let fits = (2..=slots / 2).contains(&(permits / workers));
         // For shorter jobs, the wait for a slice would be a large part of each run.
         let has_long_runs = self.run_time >= 2 * TIME_SLICE;

@@ -3,12 +3,13 @@
 //! Notifications get lost, and nothing at all is sent when a worker dies and its leases expire. So
 //! after each `poll_max` the worker searches all its kinds, whatever it has heard. It also sends a
 //! read-only *poll* (`next_work.sql`), which asks when the next delayed job is due, and whether a
-//! lease has expired. With a `poll_max` of 30 s, a lost notification thus costs 30 s at most.
+//! lease has expired. With a `poll_max` of 30 s, a lost notification thus delays a job by up to
+//! about 30 s.
 //!
 //! A busy worker's claims check for expired leases, too, once a second. While an old snapshot keeps
 //! deleted rows in the index, each check steps over them (measured: 1.3 ms for 15,000 rows, beside
-//! a claim of 0.2 ms). So claims only look back to the last check. If polls get slow, most of them
-//! do the same (`look_back.rs`).
+//! a claim of 0.2 ms). So most claims only look back to the last check. If polls get slow, most of
+//! them do the same (`look_back.rs`).
 
 use std::time::{Duration, Instant};
 

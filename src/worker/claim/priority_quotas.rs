@@ -9,7 +9,8 @@
 //! 16 slots in each claim, Normal gains 3 each time, and gets about every fifth claim. Low gains 1,
 //! and gets every sixteenth.
 //!
-//! For any ratio `r` and any size of claims, the shares are `1 − 1/r`, `1/r − 1/r²` and `1/r²`.
+//! While all priorities have enough jobs, the shares are `1 − 1/r`, `1/r − 1/r²` and `1/r²`, for
+//! any ratio `r` and any size of claims.
 
 use super::Fullness;
 use super::priority_floor::PriorityFloor;
@@ -33,7 +34,7 @@ pub(super) struct PriorityQuotas {
 /// Which of the claimed slots add to the quotas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Order {
-    /// Every r²th slot is for Low, and every other rth one for Normal.
+    /// Every r²th slot is for Low, and the remaining multiples of r are for Normal.
     Fixed,
     /// [`PriorityFloor::of_start`] chooses them, and each claim counts as one slot.
     Shuffled,

@@ -124,7 +124,7 @@ impl Claimer {
         match job.reason {
             // Another worker is probably claiming it, but that transaction may roll back.
             LeftAs::Locked => return self.add_known_id(cx, kind, job.id, cx.after(RETRY_LOCKED)),
-            // The worker that ends the job ahead of it will hear that this one waits.
+            // Its lane is blocked, and has a turn that covers it. So it needs no search of its own.
             LeftAs::QueuedInLane => return self.announcer.forget_job(job.id),
             LeftAs::NeedsLanes | LeftAs::LaneLocked => self.use_lanes(kind),
             LeftAs::NeedsSearch => {}
@@ -165,7 +165,8 @@ impl Claimer {
         self.expect_any_job(cx);
         if sent.by_id.as_ref().is_some_and(|by_id| by_id.empties_outbox) {
             cx.out.notice(Notice::SliceFailed);
-            // If only the reply is lost, the outbox is empty, and nobody has heard of its jobs.
+            // If only the reply is lost, the outbox is empty, and nobody may have heard of the jobs
+            // that the claim has left.
             for name in &sent.kinds {
                 self.announcer.announce(name);
             }

@@ -5,8 +5,8 @@
 //! 1 runs and job 2 waits. If the end of job 1 caused no search, job 2 would wait for the next
 //! poll.
 //!
-//! But most ends free nothing, and a search after each would double the cost of a job. So a worker
-//! searches in two cases:
+//! But most ends free nothing, and a search after those would be wasted. So a worker searches in
+//! two cases:
 //!
 //! * It expects a waiting job (`limits.rs`). The search then goes into the same statement as the
 //!   result, and the next job starts without a further round trip.

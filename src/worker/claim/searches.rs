@@ -10,7 +10,8 @@
 //! | 4 | nothing | after the next notification |
 //! | 4, under a priority floor | more urgent jobs | at once |
 //! | 4, and a rate allows the next in 50 ms | jobs behind the rate | in 50 ms |
-//! | 4, after stepping over locked rows | those rows | in a second |
+//! | 4, although it has read more candidates | locked rows | at once |
+//! | 4, in a locking read outside a backlog | locked rows | in a second |
 //!
 //! It also passes the reply on to the parts that learn from it, such as `scans.rs` and `limits.rs`.
 
@@ -231,7 +232,7 @@ impl Claimer {
                 self.announcer.announce(name);
                 self.expect_jobs_of(cx, kind);
             } else if surplus == Surplus::Outbox && !self.limits.of(kind).counts_jobs() {
-                // Under a steady load, most searches find a new lane. This worker will serve it.
+                // There is no sign of a backlog, so this worker first tries the lane by itself.
                 self.announcer.keep_new_turn(cx, kind);
             } else {
                 // A backlog needs all workers. And under `in_all`, the job may now wait for the end
@@ -408,12 +409,12 @@ fn is_at_cap(searched: &Searched, jobs: &[&ClaimedJob], reply: &ClaimReply) -> b
     jobs.len() + reply.malformed.len() >= searched.slots
 }
 
-/// `None` if the search was on the fast path, or leads to it.
+/// `None` if the search was on the fast path, and has skipped that read.
 fn time_to_read_all_queues(seen: &LanesReply) -> Option<Duration> {
     match seen.took {
         Some(took) => Some(seconds(took)),
         None if seen.one_backlog => None,
-        // The server only reports a time that is long.
+        // The server may leave out a time that is short.
         None => Some(Duration::ZERO),
     }
 }

@@ -4,8 +4,9 @@
 //! run whatever that claim brings. Say two workers share 16 slots. If one took all 16 for a claim
 //! that brings one job, the other could not claim during that round trip.
 //!
-//! So a worker asks only for as many slots as its next claim is likely to fill. That is one at
-//! first, and doubles after each full claim, as in TCP's slow start: 1, 2, 4, 8.
+//! So a worker takes only half of the free slots, unless its next claim is likely to fill more.
+//! That estimate is one job at first, and doubles after each full claim, as in TCP's slow start.
+//! Here, a worker that knows of no backlog takes 8 slots at most.
 //!
 //! This file is one worker's side. `shared_slots.rs` decides how many slots each may have.
 

@@ -5,8 +5,8 @@
 //!
 //! So a claim that covers several notifications is followed by a pause of 5 ms. At that rate, the
 //! next claim then has 5 jobs, and so on. A claim for a single notification ends the stream, and
-//! the next job starts at once. As with adaptive interrupt coalescing, a lone job never pays for
-//! this.
+//! the next job starts at once. As with adaptive interrupt coalescing, the first job after a quiet
+//! time does not wait.
 
 use std::time::{Duration, Instant};
 

@@ -2,11 +2,11 @@
 //!
 //! The system may refuse a new thread, or the application's spawner may drop a future because its
 //! executor has shut down. Such a job is released, and is ready again at once. Without a pause, the
-//! worker would claim and release the same jobs hundreds of times a second.
+//! worker would claim and release the same jobs in a tight loop.
 //!
-//! So claims pause with exponential backoff: for 0.2, 0.4, 0.8 s and so on, up to 5 s. Any run that
-//! starts ends that. A spawner that drops the runs of 6 claims in a row ends the worker with an
-//! error.
+//! So claims pause with exponential backoff: for 0.2, 0.4, 0.8 s and so on, up to 5 s. The end of
+//! any run that did start resets the backoff. A spawner that drops the runs of 6 claims in a row
+//! ends the worker with an error.
 
 use std::time::Duration;
 
