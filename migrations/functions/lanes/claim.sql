@@ -231,8 +231,8 @@ BEGIN
         THEN round.backlog
       END;
     END IF;
-    -- The fast path needs `bounded`. A worker only sets that after a claim that has reported a
-    -- time, so report one of 0.
+    -- A reply with a backlog and without a time means that the read of all queues was skipped. This
+    -- claim has made that read, so it reports a time in any case.
     took := coalesce(took, CASE WHEN backlog.place > 0 THEN 0 END);
   ELSIF heads.room[queue.place] = claim.want THEN
     -- None of its jobs is in a lane, and the queue may fill all slots.
