@@ -6,19 +6,22 @@ use std::path::Path;
 
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::json;
+use serde_json::value::RawValue;
 use venturi::blocking::Queue;
 use venturi::{Enqueued, ErrorKind, JobId, RawJob};
 
 use crate::answer::{Answer, answer};
 use crate::args::Enqueue;
 use crate::enqueue::{AROUND, MOST, job, warn_of_missing_lane};
-use crate::failure::Failure;
+use crate::failure::{Failure, remark};
 use crate::input::{self, Text};
 use crate::interruption::Interruption;
 
 /// A batch is stored when it has so many jobs or bytes, or when no further line has arrived whole.
 const BATCH_JOBS: usize = 10_000;
 const BATCH_BYTES: usize = 4_000_000;
+
+const SPLIT_ARRAY: &str = "for a job from each element, use `jq -c '.[]' FILE | venturi enqueue KIND --lines -`";
 
 #[derive(Default)]
 struct Import {
@@ -32,6 +35,8 @@ struct Import {
     last: Option<(JobId, u64)>,
     /// The last line that may be stored, although the server has not said so.
     in_doubt: Option<u64>,
+    /// Whether the first payload begins as an array. `None` means that none was read yet.
+    begins_with_array: Option<bool>,
 }
 
 pub(crate) fn enqueue(queue: &Queue, it: &Enqueue, file: &Path, as_json: bool) -> Result<Answer, Failure> {
@@ -58,6 +63,10 @@ pub(crate) fn enqueue(queue: &Queue, it: &Enqueue, file: &Path, as_json: bool) -
     let result = import.run(it, &mut text, store);
     bar.finish_and_clear();
     result.map_err(|failure| import.explain(&failure))?;
+    // A file that is an array on one line looks just like a line whose payload is an array.
+    if import.stored == 1 && import.begins_with_array == Some(true) {
+        remark(&format!("warning: the only line is a JSON array, and is now the payload of one job; {SPLIT_ARRAY}"));
+    }
     let (first, last) = (import.first.map(JobId::get), import.last.map(|(id, _)| id.get()));
     answer(as_json, || json!({ "jobs": import.stored, "first_id": first, "last_id": last }), || import.jobs())
 }
@@ -92,6 +101,10 @@ impl Import {
         let Some(line) = next_line(text)? else { return Ok(false) };
         let payload = line.trim();
         if !payload.is_empty() {
+            if self.begins_with_array.is_none() {
+                check_first(payload)?;
+                self.begins_with_array = Some(payload.starts_with('['));
+            }
             self.batch.push(job(it, payload)?);
             self.lines.push(number);
             self.bytes += payload.len();
@@ -169,12 +182,24 @@ impl Import {
     }
 }
 
+fn check_first(payload: &str) -> Result<(), Failure> {
+    if payload.starts_with('[') && serde_json::from_str::<&RawValue>(payload).is_err_and(|error| error.is_eof()) {
+        let what = "a JSON array begins here and goes on, but --lines needs a whole payload on each line";
+        return Err(Failure::Usage(format!("{what}; {SPLIT_ARRAY}")));
+    }
+    Ok(())
+}
+
 /// Reads just enough to see if a line is too long. It may have no end.
 fn next_line(text: &mut Text) -> io::Result<Option<String>> {
     let mut bytes = Vec::new();
     let length = text.take(MOST + AROUND + 1).read_until(b'\n', &mut bytes)?;
     if length as u64 > MOST + AROUND || bytes.trim_ascii().len() as u64 > MOST {
-        return Err(io::Error::other(format!("the payload is too large; the limit is {MOST} bytes")));
+        let mut what = format!("the payload is too large; the limit is {MOST} bytes");
+        if bytes.trim_ascii_start().starts_with(b"[") {
+            what += &format!(", and a JSON array on one line is one payload; {SPLIT_ARRAY}");
+        }
+        return Err(io::Error::other(what));
     }
     (length > 0).then(|| input::text_of(bytes)).transpose()
 }

@@ -66,6 +66,32 @@ fn a_failure_says_exactly_what_is_stored() {
     assert!(stored == 10_499 && failed.err.contains("line 10500: "), "{stored}: {}", failed.err);
 }
 
+#[test]
+fn a_json_array_is_named_as_the_cause() {
+    let fixture = Fixture::new();
+    let large = format!("[{}1]", "1,".repeat(600_000));
+    for text in ["[\n  1,\n  2\n]\n", "\u{feff}[\r\n  1\r\n]", "\n [{\"page\": 1},\n{\"page\": 2}]", &large] {
+        let failed = fixture.venturi_reading(&FROM_PIPE, text);
+        let says = ["JSON array", "jq -c", "no line is stored"];
+        assert!(failed.code == 2 && says.iter().all(|it| failed.err.contains(it)), "{}", failed.err);
+    }
+}
+
+#[test]
+fn a_line_with_an_array_is_one_payload_and_gets_a_warning_if_it_is_alone() {
+    let fixture = Fixture::new();
+    for (text, stored, warns) in [
+        ("[1,2]\n", &["[1,2]"][..], true),
+        ("\u{feff}[1,2]", &["[1,2]"], true),
+        ("[1,2]\n[3]\n", &["[1,2]", "[3]"], false),
+        ("1\n", &["1"], false),
+    ] {
+        let done = fixture.venturi_reading(&FROM_PIPE, text);
+        assert_eq!((done.code, done.err.contains("jq -c")), (0, warns), "{}", done.err);
+        assert_eq!(take(&fixture), stored);
+    }
+}
+
 fn wait_until(fixture: &Fixture, condition: &str) {
     until(condition, || fixture.value::<bool>(&format!("SELECT {condition}")));
 }
