@@ -21,6 +21,8 @@ pub(crate) enum Answer {
     /// A table, and the text below it.
     Table(Table, String),
     Text(String),
+    /// Text with payloads or output, whose lines a terminal gets as they are.
+    Unwrapped(String),
 }
 
 impl From<Table> for Answer {
@@ -48,6 +50,7 @@ pub(crate) fn print(answer: &Answer) -> Result<(), Failure> {
     match answer {
         Answer::Json(document) => out::raw(format!("{document}\n").as_bytes()),
         Answer::Table(..) | Answer::Text(_) => out::say(&answer.to_string()),
+        Answer::Unwrapped(text) => out::say_unwrapped(text),
     }
 }
 
@@ -56,7 +59,7 @@ impl fmt::Display for Answer {
         match self {
             Self::Json(document) => document.fmt(f),
             Self::Table(table, below) => write!(f, "{table}{below}"),
-            Self::Text(text) => f.write_str(text),
+            Self::Text(text) | Self::Unwrapped(text) => f.write_str(text),
         }
     }
 }
@@ -69,31 +72,37 @@ pub(crate) struct Table {
     head: Vec<&'static str>,
     rows: Vec<Vec<String>>,
     /// Columns that are left out if no row has a value for them.
-    optional: &'static [&'static str],
-    cuts: &'static [(&'static str, usize)],
-    drops: &'static [&'static str],
+    optional: Vec<&'static str>,
+    cuts: Vec<(&'static str, usize)>,
+    drops: Vec<&'static str>,
 }
 
 impl Table {
     pub(crate) fn new(head: &[&'static str], rows: impl IntoIterator<Item = Vec<String>>) -> Self {
-        Self { head: head.to_vec(), rows: rows.into_iter().collect(), optional: &[], cuts: &[], drops: &[] }
+        Self {
+            head: head.to_vec(),
+            rows: rows.into_iter().collect(),
+            optional: Vec::new(),
+            cuts: Vec::new(),
+            drops: Vec::new(),
+        }
     }
 
-    pub(crate) fn optional(self, columns: &'static [&'static str]) -> Self {
-        Self { optional: columns, ..self }
+    pub(crate) fn optional(self, columns: &[&'static str]) -> Self {
+        Self { optional: columns.to_vec(), ..self }
     }
 
     /// The columns of text that a narrow terminal may cut, each with the width at which it is still useful. No other column is
     /// ever cut.
-    pub(crate) fn cuts(self, columns: &'static [(&'static str, usize)]) -> Self {
+    pub(crate) fn cuts(self, columns: &[(&'static str, usize)]) -> Self {
         debug_assert!(columns.iter().all(|(name, _)| self.head.contains(name)), "{columns:?}");
-        Self { cuts: columns, ..self }
+        Self { cuts: columns.to_vec(), ..self }
     }
 
     /// The columns that go if cutting is not enough, the least useful first. After these, the others go from the right.
-    pub(crate) fn drops(self, columns: &'static [&'static str]) -> Self {
+    pub(crate) fn drops(self, columns: &[&'static str]) -> Self {
         debug_assert!(columns.iter().all(|name| self.head.contains(name)), "{columns:?}");
-        Self { drops: columns, ..self }
+        Self { drops: columns.to_vec(), ..self }
     }
 
     /// Puts a column with the schema before the others.
@@ -172,7 +181,7 @@ fn cell(column: &str, text: &str, width: usize) -> Cell {
 fn colour(cell: &str) -> Option<Color> {
     match cell {
         "completed" => Some(Color::Green),
-        "claimed" => Some(Color::Cyan),
+        "running" => Some(Color::Cyan),
         "dead" | "expired" => Some(Color::Red),
         "cancelled" | "retrying" => Some(Color::Yellow),
         _ if cell.ends_with(PAUSED) => Some(Color::Yellow),

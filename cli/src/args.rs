@@ -6,11 +6,11 @@ use std::str::FromStr;
 use std::time::{Duration, SystemTime};
 
 use axum::http::HeaderName;
-use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgGroup, Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
-use venturi::{Cursor, JobStatus, Missed, OnDuplicate, OutputCursor, PendingState, Priority, Rate};
+use venturi::{Cursor, Missed, OnDuplicate, OutputCursor, PendingState, Priority, Rate};
 
+use crate::states::{Word, state_parser, status_parser};
 use crate::time::{duration, instant, pause};
 
 const CODES: &str = "Exit codes: 0 done; 1 it failed, or there is no such job; 2 the arguments are wrong, or a change of \
@@ -99,7 +99,7 @@ pub(crate) enum Command {
     /// Lists, sets and resets the limits of kinds and lanes.
     #[command(subcommand)]
     Limits(Limits),
-    /// Lists the largest lanes, and resumes one that a dead job has stopped.
+    /// Lists the largest lanes, resumes a stopped one, or erases all jobs of one.
     #[command(subcommand)]
     Lanes(Lanes),
     /// Lists the kinds and lanes that handlers hold back, as after a 429, and resumes one.
@@ -339,7 +339,7 @@ pub(crate) enum Jobs {
     /// Runs a job now that waits for its due time or its next try, or with --all every job that fits.
     ///
     /// For one job, this also ends a sleep. --all skips workflows that sleep, or wait for a signal or children. Add
-    /// --state retrying to skip delayed jobs, too.
+    /// --status retrying to skip scheduled jobs, too.
     Run(Target),
     /// Gives a pending job another priority, or with --all every one that fits. An ordered lane keeps its order.
     Priority {
@@ -669,11 +669,15 @@ pub(crate) struct Which {
     /// Only jobs of this kind.
     #[arg(long)]
     pub(crate) kind: Option<String>,
-    /// Only jobs with this status. Can be repeated.
-    #[arg(long, value_parser = status())]
-    pub(crate) status: Vec<JobStatus>,
-    /// Only pending jobs in this state. Can be repeated.
-    #[arg(long, value_parser = state())]
+    /// Only jobs with this status. Repeat it to get the jobs of each.
+    ///
+    /// `pending` means ready, scheduled, retrying, waiting or sleeping, and `finished` means
+    /// completed, dead or cancelled. `failed` is another word for dead, `claimed` for running, and
+    /// `delayed` for scheduled.
+    #[arg(long, value_parser = status_parser())]
+    pub(crate) status: Vec<Word>,
+    /// Only pending jobs in this state. Can be repeated. It narrows what --status chooses.
+    #[arg(long, value_parser = state_parser())]
     pub(crate) state: Vec<PendingState>,
     /// Only jobs with this dedup key or once key.
     #[arg(long, allow_hyphen_values = true)]
@@ -684,7 +688,7 @@ pub(crate) struct Which {
     /// Only jobs whose note or last error contains this text.
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
     pub(crate) note: Option<String>,
-    /// Only retrying and dead jobs with this error, as `venturi failures` shows it.
+    /// Only retrying and dead jobs with this error, whole or as `venturi failures` has cut it.
     #[arg(long, allow_hyphen_values = true)]
     pub(crate) error: Option<String>,
     /// Only the children of this job.
@@ -721,12 +725,4 @@ pub(crate) struct Consent {
     /// Do not ask before many jobs are changed, a sleep ends, or a completed job starts over. For many jobs, it is needed where there is no terminal.
     #[arg(long)]
     pub(crate) yes: bool,
-}
-
-fn status() -> impl TypedValueParser<Value = JobStatus> {
-    PossibleValuesParser::new(["pending", "claimed", "completed", "dead", "cancelled"]).try_map(|word| word.parse())
-}
-
-fn state() -> impl TypedValueParser<Value = PendingState> {
-    PossibleValuesParser::new(PendingState::ALL.iter().map(|it| it.as_str())).try_map(|word| word.parse())
 }

@@ -7,6 +7,8 @@ use std::process::ExitCode;
 use clap::error::ContextValue;
 use venturi::ErrorKind;
 
+use crate::out::for_stderr;
+
 /// The library's advice, and the same for users of the command.
 const FLAGS: [(&str, &str); 4] = [
     ("`Database::tls_root_file`", "--ca-file FILE"),
@@ -47,6 +49,9 @@ pub(crate) fn of_usage(error: &clap::Error) -> ExitCode {
     let quotes_secret = |(_, value): (_, &ContextValue)| matches!(value, ContextValue::String(text) if is_secret(text));
     if error.context().any(quotes_secret) {
         remark("an argument looks like a connection string; put it behind --database-url, or into DATABASE_URL");
+    } else if error.use_stderr() {
+        // clap wraps its help, but not its errors.
+        let _ = write!(anstream::stderr(), "{}", for_stderr(&error.render().ansi().to_string()));
     } else {
         let _ = error.print();
     }
@@ -55,7 +60,12 @@ pub(crate) fn of_usage(error: &clap::Error) -> ExitCode {
 
 /// Prints a line to standard error.
 pub(crate) fn remark(text: &str) {
-    let _ = writeln!(io::stderr(), "venturi: {}", crate::plain::plain(text));
+    let _ = writeln!(io::stderr(), "{}", message(text));
+}
+
+/// A text as the command says it on standard error.
+pub(crate) fn message(text: &str) -> String {
+    for_stderr(&format!("venturi: {}", crate::plain::plain(text)))
 }
 
 /// Prints the failure if there is one, and returns the exit code.

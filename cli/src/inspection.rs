@@ -42,7 +42,7 @@ pub(crate) fn failures(queue: &Queue, as_json: bool) -> Result<Answer, Failure> 
     let documents =
         || json!({ "groups": Value::from_iter(all.groups.iter().map(document)), "complete": all.is_complete });
     answer(as_json, documents, || {
-        let advice = "\n\nto retry a group: venturi jobs retry --all --kind KIND --error ERROR\nfor one lane of it, add --lane LANE";
+        let advice = "\n\nto retry a group: `venturi jobs retry --all --kind KIND --error 'ERROR'`\nfor one lane of it, add --lane LANE";
         let advice = if all.groups.is_empty() { "" } else { advice };
         let rest = if all.is_complete { "" } else { "\nthere are too many jobs to count all" };
         let table = Table::new(&["JOBS", "STATE", "KIND", "NEWEST", ERROR, "LANES"], all.groups.iter().map(row))

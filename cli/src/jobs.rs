@@ -1,23 +1,27 @@
 //! Lists, shows and changes jobs.
 
+use std::cmp::Reverse;
 use std::io::{self, IsTerminal};
 
 use serde_json::json;
 use venturi::blocking::Queue;
-use venturi::{CancelOutcome, CancelledAll, DeleteOutcome, JobFilter, JobId, JobStatus, RunNowOutcome, WaitsFor};
+use venturi::{
+    CancelOutcome, CancelledAll, DeleteOutcome, JobFilter, JobId, JobInfo, JobStatus, RunNowOutcome, WaitsFor,
+};
 
 use crate::answer::{Answer, answer};
-use crate::args::{Consent, Dead, Jobs, Target, Which, WhichDead};
+use crate::args::{Consent, Dead, Jobs, Target, WhichDead};
+use crate::choice::Choice;
 use crate::failure::Failure;
 use crate::json::Json;
-use crate::out::confirm;
+use crate::out::{self, confirm};
 use crate::schemas::Schemas;
 use crate::workflows::Signal;
-use crate::{follow, inspection, output, pending, retries, show, timeline, workflows};
+use crate::{follow, inspection, output, pending, retries, show, timeline, workflows, wrap};
 
 pub(crate) fn on_dead_jobs(queues: &Schemas<Queue>, command: &Dead, json: bool) -> Result<u8, Failure> {
     match command {
-        Dead::List { which, limit } => queues.each(|queue| list(queue, dead(which), *limit, json)),
+        Dead::List { which, limit } => queues.each(|queue| list(queue, vec![dead(which)], *limit, json)),
         Dead::Requeue { which, consent } => {
             queues.confirm(consent, retries::requeue_question(&[]))?;
             retries::requeue_all(queues, &dead(which), json)
@@ -38,7 +42,10 @@ pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Re
         {
             Err(Failure::Usage("--note is empty, and each note contains that; give a text, or leave it out".to_owned()))
         }
-        Jobs::List { which, limit } => queues.each(|queue| list(queue, filter(which), *limit, json)),
+        Jobs::List { which, limit } => {
+            let choice = Choice::new(queues, which)?;
+            queues.each(|queue| list(queue, choice.filters(), *limit, json))
+        }
         Jobs::Search(searched) => queues.each(|queue| inspection::search(queue, searched, json)),
         Jobs::Show { id } => queues.each(|queue| show_job(queue, *id, json)),
         Jobs::Follow(asked) => match queues.iter().next() {
@@ -80,10 +87,7 @@ pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Re
                 Some(options) => workflows::requeue(queue, id, options, repair.dry_run, json),
                 None => retries::requeue(queue, id, &target.consent, json),
             }),
-            None => {
-                queues.confirm(&target.consent, retries::requeue_question(&target.which.status))?;
-                retries::requeue_all(queues, &filter(&target.which), json)
-            }
+            None => requeue_all(queues, target, json),
         },
         Jobs::Delete(target) => match target.id {
             Some(id) => queues.each(|queue| delete(queue, id, json)),
@@ -149,10 +153,29 @@ fn delete(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
     }
 }
 
+fn requeue_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8, Failure> {
+    let choice = Choice::new(queues, &target.which)?;
+    queues.confirm(&target.consent, retries::requeue_question(&target.which.statuses()))?;
+    retries::requeue_all(queues, &choice.filter(), json)
+}
+
+fn cancel_each(queue: &Queue, filters: Vec<JobFilter>) -> Result<CancelledAll, Failure> {
+    let mut all = CancelledAll::default();
+    for filter in filters {
+        let done = queue.cancel_all(filter)?;
+        all.cancelled += done.cancelled;
+        all.requested += done.requested;
+        all.dead += done.dead;
+        all.skipped += done.skipped;
+    }
+    Ok(all)
+}
+
 fn cancel_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8, Failure> {
+    let choice = Choice::new(queues, &target.which)?;
     queues.confirm(&target.consent, "Cancel all jobs that fit?")?;
     queues.each(|queue| {
-        let CancelledAll { cancelled, requested, dead, skipped, .. } = queue.cancel_all(filter(&target.which))?;
+        let CancelledAll { cancelled, requested, dead, skipped, .. } = cancel_each(queue, choice.filters())?;
         let document = || json!({ "cancelled": cancelled, "requested": requested, "dead": dead, "skipped": skipped });
         answer(json, document, || {
             let dead = retries::line_if_any("dead jobs that no retry of all brings back any more", dead);
@@ -162,40 +185,43 @@ fn cancel_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8
 }
 
 fn run_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8, Failure> {
-    if !target.which.status.iter().all(|status| *status == JobStatus::Pending) {
+    if !target.which.names_only_pending() {
         return Err(Failure::Usage(
             "only pending jobs wait; to run failed jobs again, use `venturi jobs retry`".to_owned(),
         ));
     }
+    let choice = Choice::new(queues, &target.which)?;
     queues.confirm(&target.consent, "Run all jobs that fit now?")?;
     queues.each(|queue| {
-        let done = queue.run_now_all(filter(&target.which))?;
+        let done = queue.run_now_all(choice.filter())?;
         let document = || json!({ "ready": done.ready, "skipped": done.skipped });
         answer(json, document, || format!("{} ready now, {} skipped", done.ready, done.skipped))
     })
 }
 
 fn replay_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8, Failure> {
-    if !target.which.status.iter().all(|status| *status == JobStatus::Pending) {
+    if !target.which.names_only_pending() {
         return Err(Failure::Usage("only pending jobs wait, so leave out --status".to_owned()));
     }
+    let choice = Choice::new(queues, &target.which)?;
     queues.confirm(&target.consent, "Replay all waiting workflows that fit?")?;
     queues.each(|queue| {
-        let done = queue.replay_all(filter(&target.which))?;
+        let done = queue.replay_all(choice.filter())?;
         let document = || json!({ "ready": done.ready, "skipped": done.skipped });
         answer(json, document, || format!("{} ready for a replay, {} skipped", done.ready, done.skipped))
     })
 }
 
 fn delete_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8, Failure> {
-    let statuses = &target.which.status;
+    let statuses = target.which.statuses();
     if statuses.is_empty() || !statuses.iter().all(|status| status.is_finished()) {
         let what = "say which jobs to delete: add --status completed, dead or cancelled, and no other";
         return Err(Failure::Usage(what.to_owned()));
     }
+    let choice = Choice::new(queues, &target.which)?;
     queues.confirm(&target.consent, "Delete all jobs that fit? This can't be undone.")?;
     queues.each(|queue| {
-        let done = queue.delete_all(filter(&target.which))?;
+        let done = queue.delete_all(choice.filter())?;
         let document = || json!({ "deleted": done.deleted, "skipped": done.skipped });
         answer(json, document, || format!("{} deleted, {} skipped", done.deleted, done.skipped))
     })
@@ -214,35 +240,30 @@ fn dead(which: &WhichDead) -> JobFilter {
     which.parent.map(JobId::from).into_iter().fold(filter, JobFilter::parent)
 }
 
-/// The jobs to list or to change. `--key` finds all that the column KEY shows.
-pub(crate) fn filter(which: &Which) -> JobFilter {
-    let filter = which.status.iter().fold(JobFilter::new(), |filter, status| filter.status(*status));
-    let filter = which.state.iter().copied().fold(filter, JobFilter::state);
-    let filter = which.key.iter().fold(filter, JobFilter::key);
-    let filter = which.error.iter().fold(filter, JobFilter::error);
-    let filter = which.kind.iter().fold(filter, |filter, kind| filter.kind(kind));
-    let filter = which.lane.iter().fold(filter, |filter, lane| filter.lane(lane));
-    let filter = which.parent.map(JobId::from).into_iter().fold(filter, JobFilter::parent);
-    which.note.iter().fold(filter, |filter, note| filter.note(note))
+fn list(queue: &Queue, filters: Vec<JobFilter>, limit: u32, json: bool) -> Result<Answer, Failure> {
+    let mut jobs = Vec::new();
+    for filter in filters {
+        jobs.extend(newest(queue, if json { filter } else { filter.with_preview() }, limit)?);
+    }
+    jobs.sort_by_key(|job| Reverse(job.id));
+    // A job may have changed its state between two reads.
+    jobs.dedup_by_key(|job| job.id);
+    jobs.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
+    answer(json, || Json::from_iter(jobs.iter().map(show::job_json)), || show::jobs(&jobs))
 }
 
-/// Lists jobs. A page may have fewer jobs than exist, so read pages until there are enough.
-fn list(queue: &Queue, filter: JobFilter, limit: u32, json: bool) -> Result<Answer, Failure> {
+/// A page may have fewer jobs than exist, so it reads pages until there are at least `limit`.
+pub(crate) fn newest(queue: &Queue, filter: JobFilter, limit: u32) -> Result<Vec<JobInfo>, Failure> {
     let wanted = usize::try_from(limit).unwrap_or(usize::MAX);
     let (mut jobs, mut filter) = (Vec::new(), filter.limit(limit));
-    if !json {
-        filter = filter.with_preview();
-    }
     loop {
         let page = queue.jobs(filter.clone())?;
         jobs.extend(page.jobs);
         match page.next.filter(|_| jobs.len() < wanted) {
             Some(next) => filter = filter.after(next),
-            None => break,
+            None => return Ok(jobs),
         }
     }
-    jobs.truncate(wanted);
-    answer(json, || Json::from_iter(jobs.iter().map(show::job_json)), || show::jobs(&jobs))
 }
 
 fn show_job(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
@@ -264,7 +285,8 @@ fn show_job(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
     if !json {
         let is_unserved = job.waits_for == Some(WaitsFor::FreeWorker) && queue.unserved_kinds()?.contains(&job.kind);
         let facts = show::job(&job, &past, is_unserved || is_abandoned);
-        return Ok((facts + &workflows::unread(&unread) + &output::latest(&items)).into());
+        let unread = wrap::lines(&workflows::unread(&unread), out::width());
+        return Ok(Answer::Unwrapped(facts + &unread + &output::latest(&items)));
     }
     let mut journal = queue.journal(id, None)?;
     while let Some(next) = journal.next {

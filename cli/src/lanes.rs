@@ -10,6 +10,7 @@ use crate::erase::erase;
 use crate::failure::Failure;
 use crate::schemas::Schemas;
 use crate::show::{age, lanes_json};
+use crate::states::for_people_or_pipe;
 
 pub(crate) fn run(queues: &Schemas<Queue>, command: &Lanes, as_json: bool) -> Result<u8, Failure> {
     match command {
@@ -38,7 +39,8 @@ fn list(lanes: &[LaneStats]) -> Table {
             it.retrying.to_string(),
         ]
     };
-    Table::new(&["KIND", "LANE", "READY", "CLAIMED", "OLDEST READY", "RETRYING"], lanes.iter().map(row))
+    let running = for_people_or_pipe("RUNNING", "CLAIMED");
+    Table::new(&["KIND", "LANE", "READY", running, "OLDEST READY", "RETRYING"], lanes.iter().map(row))
         .cuts(&[("KIND", 16), ("LANE", 20)])
-        .drops(&["CLAIMED", "OLDEST READY"])
+        .drops(&[running, "OLDEST READY"])
 }

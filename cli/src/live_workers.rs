@@ -8,16 +8,15 @@ use venturi::monitor::{LiveWorker, WorkerClaims};
 use crate::answer::{Answer, Table, answer};
 use crate::failure::Failure;
 use crate::limits::with_limits;
-use crate::plain::plain;
+use crate::out::{self, painted};
+use crate::plain::{for_shell, plain};
 use crate::retries::line_if_any;
 use crate::show::instant;
 use crate::when::when;
 
 pub(crate) fn run(queue: &Queue, as_json: bool) -> Result<Answer, Failure> {
     let all = queue.live_workers()?;
-    let unserved = plain(&queue.unserved_kinds()?.join(", "));
-    let below =
-        if unserved.is_empty() { unserved } else { format!("\n\nkinds with jobs and no live worker: {unserved}") };
+    let below = unserved(&queue.unserved_kinds()?).map(|line| format!("\n\n{line}")).unwrap_or_default();
     let table = Table::new(&["WORKER", "VERSION", "SLOTS", "LAST SEEN", "KINDS"], all.iter().map(row))
         .cuts(&[("WORKER", 28), ("VERSION", 12), ("KINDS", 20)])
         .drops(&["VERSION", "SLOTS"]);
@@ -41,12 +40,18 @@ pub(crate) fn end_leases(queue: &Queue, worker: &str, as_json: bool) -> Result<A
         as_json,
         || json!({ "ended": ended, "skipped": skipped, "held_by": held_by }),
         || {
-            let locked = line_if_any("jobs that stay claimed, because an open transaction locks them", skipped);
+            let locked = line_if_any("jobs that keep their leases, because an open transaction locks them", skipped);
             let holder = |process| format!("\nto end one such transaction: SELECT pg_terminate_backend({process})");
             let holder = held_by.map(holder).unwrap_or_default();
             format!("leases ended: {ended}; a running worker recovers their jobs{locked}{holder}")
         },
     )
+}
+
+/// The line about the kinds that no worker runs, as after a misspelling.
+pub(crate) fn unserved(kinds: &[String]) -> Option<String> {
+    let label = painted(out::ODD, "kinds with jobs and no live worker:");
+    (!kinds.is_empty()).then(|| format!("{label} {}", plain(&kinds.join(", "))))
 }
 
 /// The lines about each worker that has jobs and is no longer live. They have its whole name, which a table may cut.
@@ -61,15 +66,6 @@ pub(crate) fn abandoned(workers: &[WorkerClaims]) -> String {
         format!("\nabandoned jobs: {} of {kinds}, whose worker {worker} is no longer live\n  {remedy}", it.claims)
     };
     workers.iter().filter(|it| !it.is_live).map(lines).collect()
-}
-
-/// Quotes a name that a shell would not read as one word.
-fn for_shell(name: &str) -> String {
-    if name.chars().all(|letter| letter.is_alphanumeric() || ":._-/@".contains(letter)) {
-        name.to_owned()
-    } else {
-        format!("'{}'", name.replace('\'', "'\\''"))
-    }
 }
 
 fn row(it: &LiveWorker) -> Vec<String> {

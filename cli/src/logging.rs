@@ -6,7 +6,7 @@ use env_logger::Builder;
 use log::LevelFilter;
 
 use crate::args::Command;
-use crate::plain::plain;
+use crate::failure::message;
 
 pub(crate) fn start(command: &Command) {
     if matches!(command, Command::Ui(_)) {
@@ -15,7 +15,7 @@ pub(crate) fn start(command: &Command) {
         // Other commands report their own failures. Only the log tells that a connection fell back to plain text.
         Builder::new()
             .filter_module("venturi::tls", LevelFilter::Warn)
-            .format(|out, record| writeln!(out, "venturi: {}", plain(&record.args().to_string())))
+            .format(|out, record| writeln!(out, "{}", message(&record.args().to_string())))
             .init();
     }
 }

@@ -2,6 +2,7 @@
 
 mod answer;
 mod args;
+mod choice;
 mod cleanup;
 mod connect;
 mod cooldowns;
@@ -31,7 +32,9 @@ mod run;
 mod schedules;
 mod schemas;
 mod screen;
+mod shortened;
 mod show;
+mod states;
 mod status;
 mod targets;
 mod time;
@@ -40,6 +43,7 @@ mod times;
 mod ui;
 mod when;
 mod workflows;
+mod wrap;
 
 use std::process::ExitCode;
 

@@ -6,6 +6,7 @@ use anstyle::{AnsiColor, Style};
 
 use crate::args::Consent;
 use crate::failure::Failure;
+use crate::wrap;
 
 /// The size of a terminal that does not report one. Some report 0.
 const WIDTH: u16 = 80;
@@ -20,8 +21,12 @@ pub(crate) fn painted(style: Style, text: &str) -> String {
     format!("{style}{text}{style:#}")
 }
 
-/// Writes text for people. There is no colour without a terminal, or if NO_COLOR is set.
+/// Writes text for people. A terminal gets it wrapped, and in colour unless NO_COLOR is set.
 pub(crate) fn say(text: &str) -> Result<(), Failure> {
+    say_unwrapped(&wrap::lines(text, width()))
+}
+
+pub(crate) fn say_unwrapped(text: &str) -> Result<(), Failure> {
     let mut out = anstream::stdout().lock();
     writeln!(out, "{text}")?;
     Ok(out.flush()?)
@@ -34,22 +39,32 @@ pub(crate) fn raw(bytes: &[u8]) -> Result<(), Failure> {
     Ok(out.flush()?)
 }
 
-/// The width for tables. `None` means that the output does not go to a terminal.
+pub(crate) fn is_terminal() -> bool {
+    io::stdout().is_terminal()
+}
+
+/// Wraps a text if standard error is a terminal, wherever standard output goes.
+pub(crate) fn for_stderr(text: &str) -> String {
+    let width = || terminal_size::terminal_size_of(io::stderr()).map_or(WIDTH, |(width, _)| width.0);
+    wrap::lines(text, io::stderr().is_terminal().then(width))
+}
+
+/// The width for tables and text. `None` means that the output does not go to a terminal.
 pub(crate) fn width() -> Option<u16> {
-    io::stdout().is_terminal().then(|| terminal_size::terminal_size().map_or(WIDTH, |(width, _)| width.0))
+    is_terminal().then(|| terminal_size::terminal_size().map_or(WIDTH, |(width, _)| width.0))
 }
 
 /// Overwrites the last text on a terminal. Elsewhere it writes the text below.
 ///
 /// It overwrites line by line and clears the rest of each, because clearing the whole screen first would flicker.
 pub(crate) fn redraw(text: &str) -> Result<(), Failure> {
-    if !io::stdout().is_terminal() {
+    if !is_terminal() {
         return say(&format!("{text}\n"));
     }
     let height = terminal_size::terminal_size().map_or(HEIGHT, |(_, height)| height.0);
     // Build the whole frame first, so that the terminal gets it at once. The last line is left for the cursor.
     let mut frame = Vec::new();
-    for line in text.lines().take(usize::from(height).saturating_sub(1)) {
+    for line in wrap::lines(text, width()).lines().take(usize::from(height).saturating_sub(1)) {
         let mut paint = anstream::AutoStream::new(Vec::new(), anstream::AutoStream::choice(&io::stdout()));
         paint.write_all(line.as_bytes())?;
         frame.extend(paint.into_inner());
@@ -67,7 +82,7 @@ pub(crate) fn confirm(consent: &Consent, question: &str) -> Result<(), Failure> 
             "this changes many jobs, and there is no terminal to confirm it; add --yes".to_owned(),
         ));
     }
-    write!(io::stderr(), "{question} [y/N] ")?;
+    write!(io::stderr(), "{} ", for_stderr(&format!("{question} [y/N]")))?;
     let mut answer = String::new();
     io::stdin().read_line(&mut answer)?;
     match answer.trim() {

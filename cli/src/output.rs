@@ -6,6 +6,7 @@ use venturi::{OutputItem, Progress, Update};
 use crate::json::Json;
 use crate::plain::plain_lines;
 use crate::show::instant;
+use crate::{out, wrap};
 
 /// `jobs show` prints so many items, which leaves the job's facts in sight.
 pub(crate) const NEWEST_ITEMS: u32 = 20;
@@ -33,7 +34,8 @@ pub(crate) fn latest(updates: &[Update<()>]) -> String {
     if updates.is_empty() {
         return String::new();
     }
-    let mut text = "\n\nlatest output (`venturi jobs follow` prints all, and its --join joins tokens):".to_owned();
+    let title = "\n\nlatest output (`venturi jobs follow` prints all, and its --join joins tokens):";
+    let mut text = wrap::lines(title, out::width());
     let mut last_origin = String::new();
     for (nth, update) in updates.iter().enumerate() {
         let Update::Item(item) = update else {

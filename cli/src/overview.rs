@@ -9,6 +9,7 @@ use venturi::{Cooldown, Error, KindStats, ScheduledCounts, Stats, WorkerClaims};
 use crate::answer::{PAUSED, Table};
 use crate::plain::plain;
 use crate::show::{age, instant};
+use crate::states::for_people_or_pipe;
 use crate::when::until;
 use crate::{cooldowns, live_workers};
 
@@ -21,6 +22,7 @@ pub(crate) struct Overview {
     pub(crate) stats: Stats,
     scheduled: BTreeMap<String, ScheduledCounts>,
     live_workers: usize,
+    unserved_kinds: Vec<String>,
     /// Empty unless some jobs are abandoned.
     claims: Vec<WorkerClaims>,
     cooldowns: Vec<Cooldown>,
@@ -34,6 +36,7 @@ impl Overview {
             stats,
             scheduled: queue.scheduled_up_to(SCHEDULED)?,
             live_workers: queue.live_workers()?.iter().filter(|worker| !worker.expired).count(),
+            unserved_kinds: queue.unserved_kinds()?,
             cooldowns: queue.cooldowns()?,
         })
     }
@@ -45,16 +48,20 @@ impl Overview {
             row.extend([retrying, states].map(|cell| self.scheduled.get(kind).map(cell).unwrap_or_default()));
             row
         };
-        let head = [&["KIND"], NUMBERS.as_slice(), &["RETRYING", "OF THE SCHEDULED"]].concat();
+        let split = for_people_or_pipe("OF THE LATER", "OF THE SCHEDULED");
+        let head = [&["KIND"], titles().as_slice(), &["RETRYING", split]].concat();
         Table::new(&head, self.stats.kinds.iter().map(row))
-            .optional(&["RETRYING", "OF THE SCHEDULED"])
-            .cuts(&[("KIND", 24), ("OF THE SCHEDULED", 24)])
-            .drops(&["OF THE SCHEDULED", "PER MINUTE", "OLDEST READY"])
+            .optional(&["RETRYING", split])
+            .cuts(&[("KIND", 24), (split, 24)])
+            .drops(&[split, "PER MINUTE", "OLDEST READY"])
     }
 
     /// The lines below the table.
     pub(crate) fn workers_and_cooldowns(&self) -> String {
         let mut text = format!("\n\nlive workers: {}", self.live_workers);
+        if let Some(line) = live_workers::unserved(&self.unserved_kinds) {
+            text += &format!("\n{line}");
+        }
         text += &live_workers::abandoned(&self.claims);
         for (kind, it) in self.stats.kinds.iter().filter(|(_, it)| !it.paused && it.waits_for_worker < it.oldest_ready)
         {
@@ -110,12 +117,16 @@ pub(crate) fn sums<'a>(schemas: impl Iterator<Item = (&'a str, &'a Stats)>) -> T
         all.oldest_ready = all.oldest_ready.max(it.oldest_ready);
     }
     let rows = sums.into_iter().chain([("all", all)]).map(|(name, it)| numbers(name.to_owned(), &it));
-    Table::new(&[&["SCHEMA"], NUMBERS.as_slice()].concat(), rows)
+    Table::new(&[&["SCHEMA"], titles().as_slice()].concat(), rows)
         .cuts(&[("SCHEMA", 24)])
         .drops(&["PER MINUTE", "OLDEST READY"])
 }
 
-const NUMBERS: [&str; 6] = ["READY", "SCHEDULED", "CLAIMED", "DEAD", "PER MINUTE", "OLDEST READY"];
+fn titles() -> [&'static str; 6] {
+    let later = for_people_or_pipe("LATER", "SCHEDULED");
+    let running = for_people_or_pipe("RUNNING", "CLAIMED");
+    ["READY", later, running, "DEAD", "PER MINUTE", "OLDEST READY"]
+}
 
 fn numbers(name: String, it: &KindStats) -> Vec<String> {
     let counts = [it.ready, it.scheduled, it.claimed, it.dead, it.finished_last_minute];
@@ -134,8 +145,9 @@ fn retrying(it: &ScheduledCounts) -> String {
 /// Such as `9 retrying, 9 waiting`.
 fn states(it: &ScheduledCounts) -> String {
     let more = if it.is_exact { "" } else { "+" };
+    let scheduled = for_people_or_pipe("scheduled", "delayed");
     let states =
-        [(it.delayed, "delayed"), (it.retrying, "retrying"), (it.sleeping, "sleeping"), (it.waiting, "waiting")];
+        [(it.delayed, scheduled), (it.retrying, "retrying"), (it.sleeping, "sleeping"), (it.waiting, "waiting")];
     let with_jobs = states.into_iter().filter(|(jobs, _)| *jobs > 0);
     Vec::from_iter(with_jobs.map(|(jobs, state)| format!("{jobs}{more} {state}"))).join(", ")
 }

@@ -5,12 +5,13 @@ use std::time::Duration;
 use serde_json::json;
 use venturi::admin::{ChangeOutcome, ChangedAll};
 use venturi::blocking::Queue;
-use venturi::{JobId, JobStatus, Priority};
+use venturi::{JobId, Priority};
 
 use crate::answer::{Answer, answer};
 use crate::args::Target;
+use crate::choice::Choice;
 use crate::failure::Failure;
-use crate::jobs::{became, filter, has_ended, no_such};
+use crate::jobs::{became, has_ended, no_such};
 use crate::schemas::Schemas;
 
 pub(crate) fn set_priority(queue: &Queue, id: i64, priority: Priority, json: bool) -> Result<Answer, Failure> {
@@ -28,12 +29,13 @@ pub(crate) fn set_priority_all(
     priority: Priority,
     json: bool,
 ) -> Result<u8, Failure> {
-    if !target.which.status.iter().all(|status| *status == JobStatus::Pending) {
+    if !target.which.names_only_pending() {
         return Err(Failure::Usage("only pending jobs can get another priority, so leave out --status".to_owned()));
     }
+    let choice = Choice::new(queues, &target.which)?;
     queues.confirm(&target.consent, &format!("Give all pending jobs that fit the priority {}?", priority.as_str()))?;
     queues.each(|queue| {
-        let ChangedAll { changed, skipped, .. } = queue.set_priority_all(filter(&target.which), priority)?;
+        let ChangedAll { changed, skipped, .. } = queue.set_priority_all(choice.filter(), priority)?;
         let document = || json!({ "changed": changed, "skipped": skipped });
         let advice = if skipped > 0 { ", because they were locked; run it again for those" } else { "" };
         answer(json, document, || format!("{changed} changed, {skipped} skipped{advice}"))

@@ -20,6 +20,15 @@ pub(crate) fn plain_lines(text: &str) -> String {
     shown
 }
 
+/// Quotes a text that a shell would not read as one word.
+pub(crate) fn for_shell(text: &str) -> String {
+    if text.chars().all(|letter| letter.is_alphanumeric() || ":._-/@".contains(letter)) {
+        text.to_owned()
+    } else {
+        format!("'{}'", text.replace('\'', "'\\''"))
+    }
+}
+
 /// Control characters, separators of lines and paragraphs, and marks that change the direction of text.
 fn is_unsafe(letter: char) -> bool {
     letter.is_control() || venturi::rearranges(letter)

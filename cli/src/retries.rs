@@ -8,8 +8,9 @@ use venturi::{JobFilter, JobId, JobStatus, PendingState, RequeueOutcome, Requeue
 
 use crate::answer::{Answer, answer};
 use crate::args::{Consent, Target};
+use crate::choice::Choice;
 use crate::failure::Failure;
-use crate::jobs::{became, filter, no_such};
+use crate::jobs::{became, no_such};
 use crate::out::confirm;
 use crate::schemas::Schemas;
 
@@ -55,15 +56,16 @@ pub(crate) fn retry_all(
     json: bool,
 ) -> Result<u8, Failure> {
     let has_other_status =
-        which.status.iter().any(|status| matches!(status, JobStatus::Claimed | JobStatus::Completed));
-    if has_other_status || which.state.iter().any(|state| *state != PendingState::Retrying) {
+        which.statuses().iter().any(|status| matches!(status, JobStatus::Claimed | JobStatus::Completed));
+    if has_other_status || which.states().any(|state| state != PendingState::Retrying) {
         let what = "only retrying, dead and cancelled jobs can be retried; choose another --status or --state";
         return Err(Failure::Usage(what.to_owned()));
     }
+    let choice = Choice::new(queues, which)?;
     queues.confirm(consent, "Retry all failed jobs that fit?")?;
     queues.each(|queue| {
         let RetriedAll { ready, requeued, children, left_behind, cancelled, dead_parents, conflicts, skipped, .. } =
-            queue.retry_all(filter(which))?;
+            queue.retry_all(choice.filter_for_retry())?;
         let document = || {
             json!({
                 "ready": ready, "requeued": requeued, "children": children, "left_behind": left_behind,

@@ -68,7 +68,7 @@ impl<T> Schemas<T> {
                 only if !self.are_several() => return only,
                 Answer::Json(Json::List(items)) => documents.extend(items.into_iter().map(|it| with(schema, it))),
                 Answer::Json(document) => documents.push(with(schema, document)),
-                Answer::Text(text) => texts.push(labelled(schema, &text)),
+                Answer::Text(text) | Answer::Unwrapped(text) => texts.push(labelled(schema, &text)),
                 Answer::Table(table, below) => {
                     tables.push(table.of(schema));
                     texts.extend(Some(below.trim()).filter(|text| !text.is_empty()).map(|text| labelled(schema, text)));

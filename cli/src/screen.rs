@@ -90,7 +90,7 @@ impl Drop for Screen {
 
 /// If standard error is closed, the items and the exit code are still of use.
 fn print_remark(text: &str) {
-    let _ = writeln!(anstream::stderr(), "{}", painted(DULL, &plain(text)));
+    let _ = writeln!(anstream::stderr(), "{}", painted(DULL, &out::for_stderr(&plain(text))));
 }
 
 fn draw(progress: Progress) -> ProgressBar {

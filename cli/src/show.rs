@@ -13,7 +13,10 @@ use crate::json::Json;
 use crate::out::{self, painted};
 use crate::plain::plain;
 use crate::when::{self, when};
-use crate::{fit, output, timeline};
+use crate::{fit, output, states, timeline, wrap};
+
+/// The values of `jobs show` begin in this column.
+const INDENT: &str = "             ";
 
 pub(crate) fn pending(pending: &PendingMigrations) -> String {
     if pending.adopts {
@@ -134,9 +137,9 @@ pub(crate) fn jobs(jobs: &[JobInfo]) -> Table {
             if job.status.is_finished() && job.cancel_requested_at.is_some() {
                 "dead, cancelled".to_owned()
             } else {
-                job.status.to_string()
+                status(job).to_owned()
             },
-            state(job),
+            state(job).unwrap_or_else(|| "-".to_owned()),
             job.progress.map(output::bar).unwrap_or_default(),
             waits(job).unwrap_or_default(),
             when(job.created_at),
@@ -189,8 +192,13 @@ fn beginning(text: Option<&str>, most: usize) -> String {
     if out::width().is_some() { fit::cut(&plain(text), most) } else { text.chars().take(most).collect() }
 }
 
-fn state(job: &JobInfo) -> String {
-    job.pending_state.map_or("-", |state| state.as_str()).to_owned()
+fn status(job: &JobInfo) -> &'static str {
+    states::for_people_or_pipe(states::of_job(job), job.status.as_str())
+}
+
+/// On a terminal, the status says it already.
+fn state(job: &JobInfo) -> Option<String> {
+    job.pending_state.filter(|_| !out::is_terminal()).map(|state| state.to_string())
 }
 
 pub(crate) fn job_json(job: &JobInfo) -> Json {
@@ -217,11 +225,11 @@ fn parent(job: &JobInfo) -> String {
     job.parent.map_or_else(|| "-".to_owned(), |id| id.to_string())
 }
 
-fn children(counts: ChildCounts) -> String {
+fn children(counts: ChildCounts) -> Option<String> {
     match counts.cools_until {
-        _ if counts.total == 0 => "0".to_owned(),
-        Some(end) => format!("{counts} ({})", when::until(end)),
-        None => counts.to_string(),
+        _ if counts.total == 0 => (!out::is_terminal()).then(|| "0".to_owned()),
+        Some(end) => Some(format!("{counts} ({})", when::until(end))),
+        None => Some(counts.to_string()),
     }
 }
 
@@ -247,47 +255,67 @@ fn waits_for(what: WaitsFor) -> String {
 }
 
 /// Stored JSON, with all lines below the first one. In JSON, line ends and tabs stand only between values.
-fn indented(text: Option<&str>) -> String {
-    let lines = text.unwrap_or("-").lines().map(|line| plain(&line.replace('\t', "  ")));
-    lines.collect::<Vec<_>>().join("\n             ")
+fn indented(text: &str) -> String {
+    let lines = text.lines().map(|line| plain(&line.replace('\t', "  ")));
+    lines.collect::<Vec<_>>().join(&format!("\n{INDENT}"))
 }
 
+/// A pipe gets each field, so that scripts find it. A terminal gets only those with a value.
 pub(crate) fn job(job: &JobInfo, past: &Timeline, lacks_worker: bool) -> String {
-    let mut wait = waits(job).or_else(|| job.waits_for.map(waits_for)).unwrap_or_else(|| "-".to_owned());
-    if lacks_worker && job.status == JobStatus::Claimed {
-        wait = "its lease to end: its worker is no longer live; see `venturi workers`".to_owned();
-    } else if lacks_worker {
-        wait += ", but no live worker serves this kind";
+    let shown = |value: Option<String>| value.or_else(|| (!out::is_terminal()).then(|| "-".to_owned()));
+    let label = |name: &str| format!("{name:<0$}", INDENT.len());
+    let mut lines = Vec::new();
+    for (name, value) in facts(job, past, lacks_worker) {
+        if let Some(value) = shown(value) {
+            lines.push(wrap::behind(&label(name), &plain(&value), INDENT, out::width()));
+        }
     }
-    let facts = [
-        ("id", job.id.to_string()),
-        ("kind", job.kind.clone()),
-        ("lane", job.lane.clone().unwrap_or_else(|| "-".to_owned())),
-        ("status", job.status.to_string()),
+    // A line break within a string would spoil the JSON for copying.
+    for (name, value) in [("payload", job.payload_json()), ("carry", job.carry_json())] {
+        if let Some(value) = shown(value.map(indented)) {
+            lines.push(label(name) + &value);
+        }
+    }
+    if !past.spans.is_empty() || !out::is_terminal() {
+        lines.push(format!("\n{}", timeline::table(&past.spans)));
+    }
+    lines.join("\n")
+}
+
+fn facts(job: &JobInfo, past: &Timeline, lacks_worker: bool) -> Vec<(&'static str, Option<String>)> {
+    vec![
+        ("id", Some(job.id.to_string())),
+        ("kind", Some(job.kind.clone())),
+        ("lane", job.lane.clone()),
+        ("status", Some(status(job).to_owned())),
         ("state", state(job)),
-        ("progress", job.progress.map_or_else(|| "-".to_owned(), output::bar)),
-        ("waits for", wait),
-        ("parent", parent(job)),
+        ("progress", job.progress.map(output::bar)),
+        ("waits for", wait(job, lacks_worker)),
+        ("parent", job.parent.map(|id| id.to_string())),
         ("children", children(past.children)),
-        ("created", when(job.created_at)),
-        ("due", optional(job.due_time())),
-        ("start by", optional(job.start_by)),
-        ("finished", optional(job.finished_at)),
-        ("claimed", optional(job.claimed_at)),
-        ("lease until", optional(job.lease_expires_at)),
-        (if job.status.is_finished() { "cancelled" } else { "told to end" }, optional(job.cancel_requested_at)),
-        ("worker", job.claimed_by.clone().unwrap_or_else(|| "-".to_owned())),
-        ("runs", job.run_count.to_string()),
-        ("failures", job.failure_count.to_string()),
-        ("once key", job.once_key.clone().unwrap_or_else(|| "-".to_owned())),
-        ("dedup key", job.dedup_key.clone().unwrap_or_else(|| "-".to_owned())),
-        ("note", job.error().or(job.note.as_deref()).unwrap_or("-").to_owned()),
-        ("trace", job.trace.clone().unwrap_or_else(|| "-".to_owned())),
-    ];
-    let head = facts.map(|(name, value)| format!("{name:<12} {}", plain(&value))).join("\n");
-    let (payload, carry) = (indented(job.payload_json()), indented(job.carry_json()));
-    let head = format!("{head}\npayload      {payload}\ncarry        {carry}");
-    format!("{head}\n\n{}", timeline::table(&past.spans))
+        ("created", Some(when(job.created_at))),
+        ("due", job.due_time().map(when)),
+        ("start by", job.start_by.map(when)),
+        ("finished", job.finished_at.map(when)),
+        ("claimed", job.claimed_at.map(when)),
+        ("lease until", job.lease_expires_at.map(when)),
+        (if job.status.is_finished() { "cancelled" } else { "told to end" }, job.cancel_requested_at.map(when)),
+        ("worker", job.claimed_by.clone()),
+        ("runs", Some(job.run_count.to_string())),
+        ("failures", Some(job.failure_count.to_string())),
+        ("once key", job.once_key.clone()),
+        ("dedup key", job.dedup_key.clone()),
+        ("note", job.error().or(job.note.as_deref()).map(str::to_owned)),
+        ("trace", job.trace.clone()),
+    ]
+}
+
+fn wait(job: &JobInfo, lacks_worker: bool) -> Option<String> {
+    if lacks_worker && job.status == JobStatus::Claimed {
+        return Some("its lease to end: its worker is no longer live; see `venturi workers`".to_owned());
+    }
+    let wait = waits(job).or_else(|| job.waits_for.map(waits_for))?;
+    Some(if lacks_worker { wait + ", but no live worker serves this kind" } else { wait })
 }
 
 pub(crate) fn entry_json(entry: &JournalEntry) -> Json {

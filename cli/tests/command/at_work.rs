@@ -130,7 +130,7 @@ fn times_are_relative_on_a_terminal_unless_exact_ones_are_wanted() {
     let fixture = at_work();
     let shown = |arguments: &[&str]| on_terminal(&fixture, arguments).exp_eof().expect("the end");
     assert!(shown(&["jobs", "show", "1"]).contains("created      2days "));
-    assert!(shown(&["jobs", "show", "1", "--exact-times"]).contains("until 2099-01-31T12:00:00Z"));
+    assert!(shown(&["jobs", "show", "1", "--exact-times"]).contains(" 2099-01-31T12:00:00Z"));
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::fixture::Fixture;
-use super::terminal::{code, on_terminal};
+use super::terminal::{code, expect_words, on_terminal};
 
 fn fixture() -> Fixture {
     let fixture = Fixture::new();
@@ -84,7 +84,7 @@ fn a_lane_is_erased_only_after_a_yes() {
     }
     for (answer, says, exit, left) in [("n", "nothing was done", 2, 4), ("y", "erased: 3 jobs", 0, 1)] {
         let mut session = on_terminal(&fixture, &["lanes", "erase", "north"]);
-        session.exp_string(&format!("Erase the lane \"north\" for good, with {contents}? [y/N]")).expect("a question");
+        expect_words(&mut session, &format!("Erase the lane \"north\" for good, with {contents}? [y/N]"));
         session.send_line(answer).expect("an answer");
         session.exp_string(says).expect("the result");
         session.exp_eof().expect("the end");

@@ -28,7 +28,7 @@ const LISTS: [&[&str]; 15] = [
 ];
 
 /// Each list has rows, and most have long ones.
-fn crowded() -> Fixture {
+pub(crate) fn crowded() -> Fixture {
     let fixture = Fixture::new();
     fixture.run(include_str!("../../../web/tests/at_work.sql"));
     fixture.run(include_str!("../../../web/tests/on_call.sql"));
@@ -64,7 +64,7 @@ fn crowded() -> Fixture {
     fixture
 }
 
-fn at_width(fixture: &Fixture, width: usize, arguments: &[&str]) -> String {
+pub(crate) fn at_width(fixture: &Fixture, width: usize, arguments: &[&str]) -> String {
     let mut shell = Command::new("sh");
     shell.args(["-c", &format!("stty rows 50 cols {width} && exec \"$@\""), "sh", env!("CARGO_BIN_EXE_venturi")]);
     shell.args(["--schema", &fixture.schema]).args(arguments).env("DATABASE_URL", &fixture.url).env("NO_COLOR", "1");
@@ -100,7 +100,7 @@ fn each_row_of_each_list_takes_one_line_of_the_terminal() {
 fn a_terminal_keeps_what_matters_and_a_pipe_gets_all() {
     let fixture = crowded();
     let shown = at_width(&fixture, 80, &["jobs", "list"]);
-    for text in [" 9000000000003 ", "pending", "import_the_cont", "…", "add `| cat`"] {
+    for text in [" 9000000000003 ", "ready", "import_the_cont", "…", "add `| cat`"] {
         assert!(shown.contains(text), "no {text} in {shown}");
     }
     assert!(!shown.contains("RUNS"), "{shown}");

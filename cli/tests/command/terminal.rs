@@ -13,6 +13,13 @@ pub(crate) fn on_terminal(fixture: &Fixture, arguments: &[&str]) -> PtySession {
     spawn_command(command, TIMEOUT).expect("a terminal")
 }
 
+/// Waits for these words, between which the terminal's lines may end.
+pub(crate) fn expect_words(session: &mut PtySession, text: &str) {
+    for word in text.split(' ') {
+        session.exp_string(word).expect("the next word");
+    }
+}
+
 pub(crate) fn code(session: PtySession) -> i32 {
     match session.process.wait() {
         Ok(WaitStatus::Exited(_, code)) => code,
@@ -48,7 +55,7 @@ fn one_question_is_about_all_schemas() {
     let both = Fixture { url: north.url.clone(), schema: schemas.join(",") };
     let mut session = on_terminal(&both, &["cleanup", "--dead-older-than", "0s"]);
     let question = format!("{}: Delete 0 finished jobs of these ages? [y/N]", schemas.join(", "));
-    session.exp_string(&question).expect("a question");
+    expect_words(&mut session, &question);
     session.send_line("y").expect("an answer");
     for schema in schemas {
         session.exp_string(&format!("{schema}: deleted: 0 completed")).expect("what was done");
