@@ -500,4 +500,11 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                     {"ContinueAs": [{"ContinueAs": [{"ContinueAs": [{"ContinueAs": ["Gate"]}]}]}]}]}]}},
                 {"Repeat": [20, [{"Chain": ["RunNow", "FirstId", 0]}]]}, "OpenGate", "Rest"]]}]}"#,
     ),
+    (
+        "retention may delete a dead job while other limits keep it from stopping its lane",
+        r#"{"setup": {"declared": [{"ordered": true, "stops": true}, {}, {}]}, "workers": [{"kinds": [0], "slots": 2}],
+            "actions": [{"Enqueue": {"count": 1, "lanes": 1, "program": ["Die"]}}, "Rest",
+                {"Limit": [0, null, {"ordered": true}]}, {"Cleanup": "dead"}, {"Limit": [0, null, null]},
+                {"Enqueue": {"count": 1, "lanes": 1}}, "Rest"]}"#,
+    ),
 ];

@@ -82,6 +82,13 @@ fn earliest_cancel(history: &History, dead: &Run) -> Option<Time> {
     history.seen_dead.get(&dead.job).copied().max(Some(earliest))
 }
 
+/// Retention keeps a dead job only while it stops its lane. Other limits may have applied between
+/// its death and this run.
+fn may_be_deleted(history: &History, dead: &Run, run: &Run) -> bool {
+    let policies = history.policies[dead.kind].between(dead.began, run.began);
+    history.has_retention() && policies.flat_map(|it| it.caps(&dead.claim.lane)).any(|caps| !caps.stops)
+}
+
 fn stops_at_dead_job(history: &History, lane: &[&Run], found: &mut Vec<Breach>) {
     let under_stop: Vec<_> = lane.iter().filter(|run| history.caps_of(run).iter().all(|caps| caps.stops)).collect();
     for dead in under_stop.iter().filter(|run| run.is_settled_as(JournalEvent::Dead)) {
@@ -91,7 +98,8 @@ fn stops_at_dead_job(history: &History, lane: &[&Run], found: &mut Vec<Breach>) 
             let erased = history.erasures.iter().find(|log| log.jobs.contains(&dead.job)).map(|log| log.time.start);
             let freed = erased.into_iter().chain(earliest_cancel(history, dead)).min();
             let is_stopped = |run: &Run| run.claim.at > dead.began && freed.is_none_or(|it| run.began < it);
-            let next = under_stop.iter().find(|run| is_stopped(run) && history.had_to_count(run, dead));
+            let had_to_stop = |run: &Run| history.had_to_count(run, dead) && !may_be_deleted(history, dead, run);
+            let next = under_stop.iter().find(|run| is_stopped(run) && had_to_stop(run));
             found.extend(
                 next.map(|run| Check::StoppedLane.of(dead.job, format!("it is dead, and job {} began", run.job))),
             );
