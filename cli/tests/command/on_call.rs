@@ -99,7 +99,7 @@ fn an_erasure_that_leaves_a_job_names_it_and_fails() {
         "UPDATE {schema}.live SET state = 2, claimed_by = 'w', claimed_at = now(), claim_expires_at = 'infinity' WHERE lane = 'south'",
     );
     let ended = fixture.venturi(&["lanes", "erase", "south", "--yes", "--wait", "10ms"]);
-    assert!(ended.code == 1 && ended.out.contains("left: job 503 is still claimed"), "{}", ended.out);
+    assert!(ended.code == 1 && ended.out.contains("left: job 503 is still running"), "{}", ended.out);
 }
 
 #[test]

@@ -206,7 +206,7 @@ fn connections(facts: &Facts) -> Option<Finding> {
 
 fn work(facts: &Facts) -> Vec<Finding> {
     let expired = (facts.expired > 0).then(|| {
-        let evidence = format!("{} claimed jobs have expired leases", facts.expired);
+        let evidence = format!("{} running jobs have expired leases", facts.expired);
         let remedy = "A running worker puts them back at its next poll. After it has connected, it waits for a third \
                       of its lease first, at least 10 seconds. If no worker runs, start one, or run `venturi recover` \
                       (`Queue::recover_stale`). Don't do that right after an outage, because live workers need time \
@@ -218,7 +218,7 @@ fn work(facts: &Facts) -> Vec<Finding> {
     });
     let unserved = joined(&facts.unserved, ", ").map(|kinds| {
         let evidence = format!(
-            "no worker seems to run these kinds (inferred: their jobs are due for over a minute, none is claimed, and \
+            "no worker seems to run these kinds (inferred: their jobs are due for over a minute, none is running, and \
              none has ended a run in 10 minutes): {kinds}"
         );
         if facts.full_workers.is_empty() {

@@ -177,7 +177,7 @@ impl fmt::Display for Erased {
 impl fmt::Display for Leftover {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Running(job) => write!(f, "job {job} is still claimed; erase again when it has ended"),
+            Self::Running(job) => write!(f, "job {job} is still running; erase again when it has ended"),
             Self::Locked(job) => write!(f, "another transaction holds job {job}; erase again when that has ended"),
             Self::NeededByParent { job, parent } => {
                 write!(
