@@ -20,7 +20,7 @@ use tower::ServiceExt;
 
 use shared::Fixture;
 
-const PAGES: [&str; 29] = [
+const PAGES: [&str; 30] = [
     "overview",
     "overview?period=day",
     "failures",
@@ -34,6 +34,7 @@ const PAGES: [&str; 29] = [
     "jobs?kind=kind3&status=dead",
     "jobs?note=timed+out+77",
     "jobs?kind=none",
+    "jobs?state=ready",
     "jobs?state=retrying",
     "jobs?state=waiting",
     "jobs?state=delayed",
@@ -62,13 +63,15 @@ async fn main() {
     let fixture = Fixture::new();
     fill(&fixture, ready, finished);
     println!("{ready} pending and {finished} finished jobs");
+    // One router for all requests, as in a server, because it keeps the counts of the tabs.
+    let router = fixture.router();
     let mut overview = None;
     for page in PAGES {
         let mut times: Vec<Duration> = Vec::new();
         for _ in 0..5 {
             let request = Request::get(format!("/admin/queue/{page}")).header("x-user", "ada").body(Body::empty());
             let began = Instant::now();
-            let response = fixture.router().oneshot(request.expect("a request")).await.expect("it always answers");
+            let response = router.clone().oneshot(request.expect("a request")).await.expect("it always answers");
             assert_eq!(response.status(), StatusCode::OK, "{page}");
             response.into_body().collect().await.expect("a body");
             times.push(began.elapsed());

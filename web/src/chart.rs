@@ -5,6 +5,7 @@ use std::time::{Duration, SystemTime};
 use maud::{Markup, html};
 use venturi::Throughput;
 
+use crate::plot::{Plot, Scale, TimeAxis};
 use crate::text::number;
 
 /// The time that a chart shows.
@@ -28,10 +29,10 @@ impl Period {
 }
 
 /// The height of the drawing in its own units. The style sheet decides how large it is shown.
-const HEIGHT: u64 = 100;
+const HEIGHT: f64 = 100.0;
 
 /// The smallest height of runs that failed, because a few of them matter among thousands.
-const VISIBLE: u64 = 4;
+const VISIBLE: f64 = 2.0;
 
 /// The runs that ended in the time of one bar.
 #[derive(Clone, Copy, Default)]
@@ -46,13 +47,21 @@ impl Bar {
         self.completed + self.retried + self.dead
     }
 
+    fn lines(self) -> Vec<(&'static str, String)> {
+        vec![("completed", number(self.completed)), ("retried", number(self.retried)), ("dead", number(self.dead))]
+    }
+
     fn and(self, it: &Throughput) -> Self {
         Self { completed: self.completed + it.completed, retried: self.retried + it.retried, dead: self.dead + it.dead }
     }
 }
 
 /// The bars before `now`, oldest first.
-pub(crate) struct Chart(Vec<Bar>, Period);
+pub(crate) struct Chart {
+    bars: Vec<Bar>,
+    period: Period,
+    axis: TimeAxis,
+}
 
 impl Chart {
     pub(crate) fn of<'a>(period: Period, now: SystemTime, runs: impl IntoIterator<Item = &'a Throughput>) -> Self {
@@ -66,68 +75,83 @@ impl Chart {
                 *bar = bar.and(it);
             }
         }
-        Self(bars, period)
+        Self { bars, period, axis: TimeAxis::until(period, now) }
     }
 
     fn highest(&self) -> u64 {
-        self.0.iter().map(|bar| bar.all()).max().unwrap_or_default()
+        self.bars.iter().map(|bar| bar.all()).max().unwrap_or_default()
     }
 
     /// The sentence for those who can't see the chart.
     fn words(&self) -> String {
-        let sum = |of: fn(&Bar) -> u64| number(self.0.iter().map(of).sum());
+        let sum = |of: fn(&Bar) -> u64| number(self.bars.iter().map(of).sum());
         let (completed, retried, dead) = (sum(|it| it.completed), sum(|it| it.retried), sum(|it| it.dead));
         format!(
             "Runs in the last {}: {completed} completed, {retried} retried, {dead} dead",
-            self.1.pick("hour", "day")
+            self.period.pick("hour", "day")
         )
     }
 
-    /// A chart as wide as the page, with a legend.
+    /// A chart as wide as the page, with a legend and axes.
     pub(crate) fn large(&self) -> Markup {
+        let scale = Scale::of_numbers(self.highest());
+        let values = |(nth, bar): (usize, &Bar)| (bar.all() > 0).then(|| self.axis.values(nth, bar.lines()));
+        let plot = Plot {
+            id: "runs",
+            caption: self.caption(),
+            drawing: self.drawing(scale.top(), VISIBLE),
+            scale,
+            ticks: self.axis.ticks(),
+            columns: self.bars.iter().enumerate().map(values).collect(),
+        };
+        plot.figure()
+    }
+
+    /// A chart for a cell of a table. It is so low that failed runs need twice their least height.
+    pub(crate) fn bars(&self) -> Markup {
+        self.drawing(self.highest().max(1), 2.0 * VISIBLE)
+    }
+
+    fn caption(&self) -> Markup {
+        let period = self.period;
         html! {
-            figure.chart {
-                figcaption {
-                    (self.1.pick("Runs per minute", "Runs per half hour"))
-                    span.completed { "completed" } span.retried { "retried" } span.dead { "dead" }
-                    small { "at most " (number(self.highest())) }
-                }
-                (self.bars())
-                p.small {
-                    span { (self.1.pick("an hour ago", "a day ago")) }
-                    a href=(self.1.pick("overview?period=day", "overview")) { "Show the last " (self.1.pick("day", "hour")) }
-                    span { "now" }
-                }
+            strong { (period.pick("Runs per minute", "Runs per half hour")) }
+            span.completed { "completed" } span.retried { "retried" } span.dead { "dead" }
+            small {
+                "Times in UTC · "
+                a href=(period.pick("overview?period=day", "overview")) { "Show the last " (period.pick("day", "hour")) }
             }
         }
     }
 
-    /// A chart for a cell of a table.
-    pub(crate) fn bars(&self) -> Markup {
-        let highest = self.highest().max(1);
-        let width = self.0.len() * 10;
+    fn drawing(&self, top: u64, visible: f64) -> Markup {
+        let width = self.bars.len() * 10;
         html! {
             svg.bars viewBox={ "0 0 " (width) " " (HEIGHT) } preserveAspectRatio="none" role="img" aria-label=(self.words()) {
-                @for (nth, runs) in self.0.iter().enumerate().filter(|(_, runs)| runs.all() > 0) {
-                    (bar(nth * 10, *runs, highest))
+                @for (nth, runs) in self.bars.iter().enumerate().filter(|(_, runs)| runs.all() > 0) {
+                    (bar(nth * 10 + 1, *runs, top, visible))
                 }
             }
         }
     }
 }
 
-/// The parts of a bar stand on each other, the dead runs below.
-fn bar(x: usize, runs: Bar, highest: u64) -> Markup {
-    let height = |runs: u64, least: u64| if runs == 0 { 0 } else { (runs * HEIGHT / highest).max(least) };
-    let (dead, retried) = (height(runs.dead, VISIBLE), height(runs.retried, VISIBLE));
-    let part = |class: &str, below: u64, height: u64| {
-        let y = HEIGHT.saturating_sub(below + height);
-        html! { @if height > 0 { rect class=(class) x=(x) y=(y) width="8" height=(height) {} } }
+/// The parts of a bar stand on each other, the dead runs below. The completed ones give way to
+/// parts that are raised to be visible, so that the top of the bar is true to the axis.
+fn bar(x: usize, runs: Bar, top: u64, visible: f64) -> Markup {
+    let height = |runs: u64| runs as f64 * HEIGHT / top as f64;
+    let raised = |runs: u64, height: f64, least: f64| if runs == 0 { 0.0 } else { height.max(least) };
+    let dead = raised(runs.dead, height(runs.dead), visible);
+    let retried = raised(runs.retried, height(runs.retried), visible);
+    let completed = raised(runs.completed, height(runs.all()) - dead - retried, 1.0);
+    let part = |class: &str, below: f64, height: f64| {
+        let y = (HEIGHT - below - height).max(0.0);
+        html! { @if height > 0.0 { rect class=(class) x=(x) y=(format!("{y:.1}")) width="8" height=(format!("{height:.1}")) {} } }
     };
     html! {
-        (part("dead", 0, dead))
+        (part("dead", 0.0, dead))
         (part("retried", dead, retried))
-        (part("completed", dead + retried, height(runs.completed, 1)))
+        (part("completed", dead + retried, completed))
     }
 }
 

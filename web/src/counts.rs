@@ -1,4 +1,4 @@
-//! The numbers of jobs by what they do, for the overview of one queue and that of several.
+//! The numbers of jobs by their states, for the overviews and the tabs of the page Jobs.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,8 +7,9 @@ use std::time::Duration;
 
 use maud::{Markup, html};
 use venturi::r#async::Queue;
-use venturi::{Error, Failures, JobStatus, KindStats, PendingState, ScheduledCounts, Stats};
+use venturi::{Error, Failures, KindStats, ScheduledCounts, Stats};
 
+use crate::state::State;
 use crate::table::Column;
 use crate::text::{age, none, number};
 use crate::which::Which;
@@ -16,54 +17,83 @@ use crate::which::Which;
 /// Counting the jobs of a kind stops here, so that the page is quick and harmless.
 const MOST: u32 = 1_000;
 
-/// The kinds that reach `MOST` share this many scheduled jobs, because telling them apart costs more than counting them.
-const SCHEDULED_IN_ALL: u32 = 8_000;
+/// The kinds that reach `MOST` share this many jobs that are due later, because telling them apart
+/// costs more than counting them.
+const LATER_IN_ALL: u32 = 8_000;
+
+/// The states that have numbers. Only a scan of the history could count the other two.
+const COUNTED: [State; 6] =
+    [State::Ready, State::Running, State::Scheduled, State::Waiting, State::Retrying, State::Dead];
+
+const HELD_BACK: &str = "A pause, a limit or a cooldown holds it back, so more workers would not help it.";
 
 /// The numbers of one queue.
+#[derive(Clone)]
 pub(crate) struct Counts {
     pub(crate) stats: Stats,
-    scheduled: BTreeMap<String, ScheduledCounts>,
+    later: BTreeMap<String, ScheduledCounts>,
     failures: Failures,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Group {
-    Ready,
-    Running,
-    Scheduled,
-    Waiting,
-    Retrying,
-    Dead,
+#[derive(Clone, Copy)]
+pub(crate) struct Count {
+    pub(crate) jobs: u64,
+    precision: Precision,
 }
 
-const GROUPS: [Group; 6] =
-    [Group::Ready, Group::Running, Group::Scheduled, Group::Waiting, Group::Retrying, Group::Dead];
-
-/// It is displayed as `1,200+` if it may be too low.
-struct Count {
-    jobs: u64,
-    is_exact: bool,
+/// A sum has the last of the precisions of its parts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Precision {
+    Exact,
+    /// It may be too high, and is displayed as `~1,200`.
+    About,
+    /// It may be too low, and is displayed as `1,200+`.
+    AtLeast,
 }
 
 /// The titles of [`Counts::cells`].
 pub(crate) fn columns() -> impl Iterator<Item = Column> {
-    GROUPS.into_iter().map(|group| Column::Number(group.title()))
+    COUNTED.into_iter().map(|state| Column::Number(state.title()))
 }
 
-/// The sums of these queues, as entries of a `dl`.
-pub(crate) fn sums(queues: &[&Counts]) -> Markup {
-    let totals = || queues.iter().map(|queue| queue.stats.total());
+/// The sums of these queues, as entries of a `dl`. Each queue comes with its page Jobs.
+pub(crate) fn sums(queues: &[(String, &Counts)]) -> Markup {
+    let totals = || queues.iter().map(|(_, queue)| queue.stats.total());
     let oldest = totals().filter_map(|total| total.oldest_ready).max();
     let for_worker = totals().filter_map(|total| total.waits_for_worker).max();
+    let to_oldest = link(queues, |it| it.stats.total().oldest_ready == oldest, |_| State::Ready.jobs(""));
+    let to_finished = link(queues, |it| it.stats.total().finished_last_minute > 0, |it| it.last_minute(""));
+    let finished: u64 = totals().map(|total| total.finished_last_minute).sum();
     html! {
-        @for group in GROUPS {
-            @let sum = queues.iter().map(|queue| queue.total(group)).sum::<Count>();
-            div.odd[group == Group::Retrying && sum.jobs > 0].bad[group == Group::Dead && sum.jobs > 0] {
-                dt { (group.title()) } dd { (sum) }
-            }
+        @for state in COUNTED { (sum(queues, state)) }
+        div.wide {
+            dt { a href=(to_oldest) { "Oldest ready" } }
+            dd { (oldest.map_or("–".to_owned(), age)) (held_back(oldest, for_worker)) }
         }
-        div { dt { "Oldest ready" } dd { (oldest.map_or("–".to_owned(), age)) (held_back(oldest, for_worker)) } }
-        div { dt { "Ended last minute" } dd { (number(totals().map(|total| total.finished_last_minute).sum())) } }
+        div.wide {
+            dt { @if finished > 0 { a href=(to_finished) { "Finished last minute" } } @else { "Finished last minute" } }
+            dd { (number(finished)) }
+        }
+    }
+}
+
+fn sum(queues: &[(String, &Counts)], state: State) -> Markup {
+    let sum: Count = queues.iter().filter_map(|(_, queue)| queue.of(None, state)).sum();
+    let has_some = |queue: &Counts| queue.of(None, state).is_some_and(|count| !count.is_zero());
+    html! {
+        div class=[sum.alarm(state)] title=(state.meaning()) {
+            dt { a href=(link(queues, has_some, |_| state.jobs(""))) { (state.title()) } }
+            dd { (sum) }
+        }
+    }
+}
+
+/// No list has the jobs of several queues, so their sum leads to the table that splits it.
+fn link(queues: &[(String, &Counts)], has_some: impl Fn(&Counts) -> bool, jobs: impl Fn(&Counts) -> Which) -> String {
+    let with_some = Vec::from_iter(queues.iter().filter(|(_, queue)| queues.len() == 1 || has_some(queue)));
+    match with_some.as_slice() {
+        [(list, only)] => jobs(only).link(list),
+        _ => "#queues".to_owned(),
     }
 }
 
@@ -79,9 +109,11 @@ pub(crate) fn oldest_ready(it: &KindStats) -> Markup {
 fn held_back(oldest: Option<Duration>, for_worker: Option<Duration>) -> Markup {
     html! {
         @if for_worker < oldest {
-            " " small.held {
-                "held back"
-                @if let Some(wait) = for_worker.filter(|wait| wait.as_secs() > 0) { "; " (age(wait)) " for a worker" }
+            " " small.held title=(HELD_BACK) {
+                span { "held back" }
+                @if let Some(wait) = for_worker.filter(|wait| wait.as_secs() > 0) {
+                    "; " span { "others wait " (age(wait)) }
+                }
             }
         }
     }
@@ -91,83 +123,126 @@ impl Counts {
     pub(crate) async fn read(queue: &Queue) -> Result<Self, Error> {
         let stats = queue.stats_up_to(MOST).await?;
         let large_kinds: u32 = stats.kinds.values().map(|it| u32::from(it.scheduled >= MOST.into())).sum();
-        let share = MOST.min(SCHEDULED_IN_ALL / large_kinds.max(1));
-        Ok(Self { stats, scheduled: queue.scheduled_up_to(share).await?, failures: queue.failures_up_to(MOST).await? })
+        let share = MOST.min(LATER_IN_ALL / large_kinds.max(1));
+        Ok(Self { stats, later: queue.scheduled_up_to(share).await?, failures: queue.failures_up_to(MOST).await? })
     }
 
     /// The numbers of one kind or of all, with links to their jobs on the page `list`.
     pub(crate) fn cells(&self, kind: Option<&str>, list: &str) -> Markup {
         html! {
-            @for group in GROUPS {
-                @let count = kind.map_or_else(|| self.total(group), |kind| self.of_kind(kind, group));
-                td.number data-label=(group.title()) {
-                    @if count.jobs == 0 && count.is_exact { (none()) } @else {
-                        a href=(group.jobs(kind.unwrap_or_default()).link(list)) { (count) }
-                    }
+            @for state in COUNTED {
+                td.number data-label=(state.title()) {
+                    @if let Some(count) = self.of(kind, state).filter(|count| !count.is_zero()) {
+                        a class=[count.alarm(state)] href=(state.jobs(kind.unwrap_or_default()).link(list)) { (count) }
+                    } @else { (none()) }
                 }
             }
         }
     }
 
-    fn total(&self, group: Group) -> Count {
-        self.stats.kinds.keys().map(|kind| self.of_kind(kind, group)).sum()
+    /// The jobs that `finished_last_minute` has counted. An empty kind means any.
+    pub(crate) fn last_minute(&self, kind: &str) -> Which {
+        let since = self.stats.at.checked_sub(Duration::from_secs(60)).unwrap_or(self.stats.at);
+        Which { finished_since: humantime::format_rfc3339_millis(since).to_string(), ..Which::of(kind, None) }
     }
 
-    fn of_kind(&self, kind: &str, group: Group) -> Count {
-        let stats = self.stats.kinds.get(kind).copied().unwrap_or_default();
-        let later = self.scheduled.get(kind).copied().unwrap_or_default();
-        let limited = |jobs| Count { jobs, is_exact: jobs < u64::from(MOST) };
-        match group {
-            Group::Ready => limited(stats.ready),
-            Group::Running => limited(stats.claimed),
-            Group::Scheduled => limited(stats.scheduled),
-            Group::Waiting => Count { jobs: later.waiting + later.sleeping, is_exact: later.is_exact },
-            Group::Retrying => {
-                // The failures include jobs that are due, but other kinds may have used up their limit.
-                let failures = self.failures.groups.iter().filter(|it| !it.is_dead && it.kind == kind);
-                Count {
-                    jobs: later.retrying.max(failures.map(|it| it.jobs).sum()),
-                    is_exact: self.failures.has_all_retrying || (stats.ready == 0 && later.is_exact),
-                }
-            }
-            Group::Dead => limited(stats.dead),
-        }
+    /// The number of one kind or of all. `None` means that this state is not counted.
+    pub(crate) fn of(&self, kind: Option<&str>, state: State) -> Option<Count> {
+        let count: fn(&Self, &str, &KindStats) -> Count = match state {
+            State::Ready => Self::ready,
+            State::Running => |_, _, stats| Count::limited(stats.claimed),
+            State::Scheduled => |all, kind, _| all.later(kind, |it| it.delayed),
+            State::Waiting => |all, kind, _| all.later(kind, |it| it.waiting + it.sleeping),
+            State::Retrying => Self::retrying,
+            State::Dead => |_, _, stats| Count::limited(stats.dead),
+            State::Completed | State::Cancelled => return None,
+        };
+        Some(self.kinds(kind).map(|(kind, stats)| count(self, kind, stats)).sum())
+    }
+
+    pub(crate) fn pending(&self, kind: Option<&str>) -> Count {
+        self.kinds(kind).flat_map(|(_, stats)| [stats.ready, stats.scheduled]).map(Count::limited).sum()
+    }
+
+    fn kinds(&self, only: Option<&str>) -> impl Iterator<Item = (&String, &KindStats)> {
+        self.stats.kinds.iter().filter(move |(kind, _)| only.is_none_or(|only| only == *kind))
+    }
+
+    fn later(&self, kind: &str, jobs: fn(ScheduledCounts) -> u64) -> Count {
+        let later = self.later.get(kind).copied().unwrap_or_default();
+        Count::new(jobs(later), later.is_exact)
+    }
+
+    /// The retrying jobs among the failures: all of them, and those in groups of which some are due.
+    fn failing(&self, kind: &str) -> (u64, u64) {
+        let groups = || self.failures.groups.iter().filter(|it| !it.is_dead && it.kind == kind);
+        (groups().map(|it| it.jobs).sum(), groups().filter(|it| it.at <= self.stats.at).map(|it| it.jobs).sum())
+    }
+
+    /// The failures include jobs that are due, but other kinds may have used up their limit.
+    fn retrying(&self, kind: &str, stats: &KindStats) -> Count {
+        let later = self.later(kind, |it| it.retrying);
+        let is_exact = self.failures.has_all_retrying || (stats.ready == 0 && later.precision == Precision::Exact);
+        Count::new(later.jobs.max(self.failing(kind).0), is_exact)
+    }
+
+    /// The statistics count all jobs that are due, so the retrying ones are taken off.
+    fn ready(&self, kind: &str, stats: &KindStats) -> Count {
+        let later = self.later(kind, |it| it.retrying);
+        let (retrying, perhaps_due) = self.failing(kind);
+        let due = perhaps_due.min(retrying.saturating_sub(later.jobs));
+        let precision = if stats.ready == 0 {
+            Precision::Exact
+        } else if stats.ready >= MOST.into() || (due > 0 && later.precision != Precision::Exact) {
+            Precision::AtLeast
+        } else if self.failures.has_all_retrying {
+            Precision::Exact
+        } else {
+            Precision::About
+        };
+        Count { jobs: stats.ready.saturating_sub(due), precision }
     }
 }
 
-impl Group {
-    fn title(self) -> &'static str {
-        match self {
-            Self::Ready => "Ready",
-            Self::Running => "Running",
-            Self::Scheduled => "Scheduled",
-            Self::Waiting => "Waiting",
-            Self::Retrying => "Retrying",
-            Self::Dead => "Dead",
+impl Count {
+    /// The class of a number that asks for attention.
+    pub(crate) fn alarm(self, state: State) -> Option<&'static str> {
+        match state {
+            State::Retrying if self.jobs > 0 => Some("odd"),
+            State::Dead if self.jobs > 0 => Some("bad"),
+            _ => None,
         }
     }
 
-    fn jobs(self, kind: &str) -> Which {
-        match self {
-            Self::Ready => Which::of(kind, Some(JobStatus::Pending)),
-            Self::Running => Which::of(kind, Some(JobStatus::Claimed)),
-            Self::Scheduled => Which::scheduled(kind),
-            Self::Waiting => Which::waiting_workflows(kind),
-            Self::Retrying => Which::in_state(kind, PendingState::Retrying),
-            Self::Dead => Which::of(kind, Some(JobStatus::Dead)),
-        }
+    fn new(jobs: u64, is_exact: bool) -> Self {
+        Self { jobs, precision: if is_exact { Precision::Exact } else { Precision::AtLeast } }
+    }
+
+    fn limited(jobs: u64) -> Self {
+        Self::new(jobs, jobs < MOST.into())
+    }
+
+    fn is_zero(self) -> bool {
+        self.jobs == 0 && self.precision == Precision::Exact
     }
 }
 
 impl Sum for Count {
     fn sum<I: Iterator<Item = Self>>(counts: I) -> Self {
-        let zero = Self { jobs: 0, is_exact: true };
-        counts.fold(zero, |sum, count| Self { jobs: sum.jobs + count.jobs, is_exact: sum.is_exact && count.is_exact })
+        counts.fold(Self::new(0, true), |sum, count| Self {
+            jobs: sum.jobs + count.jobs,
+            precision: sum.precision.max(count.precision),
+        })
     }
 }
 
 impl fmt::Display for Count {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}", number(self.jobs), if self.is_exact { "" } else { "+" })
+        let jobs = number(self.jobs);
+        match self.precision {
+            Precision::Exact => write!(f, "{jobs}"),
+            Precision::About => write!(f, "~{jobs}"),
+            Precision::AtLeast => write!(f, "{jobs}+"),
+        }
     }
 }

@@ -38,8 +38,10 @@ mod actions;
 mod bulk;
 mod chart;
 mod counts;
+mod distribution;
 mod failure;
 mod frame;
+mod kept;
 mod list;
 mod mounts;
 mod once;
@@ -48,9 +50,13 @@ mod page;
 mod pages;
 mod part;
 mod pending;
+mod plot;
 mod progress;
 mod seen;
+mod state;
+mod suggestions;
 mod table;
+mod tabs;
 mod text;
 mod ticked;
 mod time_chart;
@@ -127,6 +133,7 @@ pub fn router_of<Name: Into<String>>(
 /// The pages of one queue.
 fn pages(queue: Queue, frame: &Frame) -> Router {
     let name = frame.here.as_ref().map(|here| here.name.clone());
+    let site = Arc::new(Site::new(queue.clone(), name));
     let pages = Router::new()
         .route("/", get(frame::to_first_page))
         .route("/overview", get(pages::overview::show))
@@ -151,8 +158,10 @@ fn pages(queue: Queue, frame: &Frame) -> Router {
         .route("/signal", post(actions::signal))
         .route("/set_aside", post(actions::set_aside))
         .route("/signal_key", get(pages::signal_key::show).post(actions::signal_by_key))
-        .layer(from_fn_with_state(queue.clone(), once::guard));
-    framed(pages.with_state(Arc::new(Site { queue, name })), frame)
+        // Inside of the guard, which finishes a change even if its browser has left.
+        .layer(from_fn_with_state(Arc::clone(&site), visit::forget_after_change))
+        .layer(from_fn_with_state(queue, once::guard));
+    framed(pages.with_state(site), frame)
 }
 
 /// Puts pages into their frame, and adds the files that they need.

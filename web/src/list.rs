@@ -1,7 +1,7 @@
 //! A table of jobs, with the buttons that change the ticked ones.
 
 use maud::{Markup, html};
-use venturi::{Cooldown, JobInfo, JobStatus};
+use venturi::{Cooldown, JobInfo, JobStatus, Progress};
 
 use crate::access::Access;
 use crate::once::token;
@@ -9,9 +9,16 @@ use crate::pages::change::What;
 use crate::pages::job::waits;
 use crate::progress::bar;
 use crate::seen::Seen;
-use crate::table::Column::{Number, Text};
+use crate::state::word_of;
+use crate::table::Column::{self, Number, Text};
 use crate::table::cards;
-use crate::text::{none, short, when};
+use crate::text::{cut, none, number, short, when};
+
+/// The characters that the library returns of a payload. A preview of this length may be cut off.
+const PREVIEW: usize = 200;
+
+/// Browsers show about this many characters of a tooltip. The page of the job has the rest.
+const TOOLTIP: usize = 1_000;
 
 pub(crate) fn list(access: &Access, jobs: &[JobInfo], cooldowns: &[Cooldown]) -> Markup {
     html! {
@@ -32,47 +39,119 @@ pub(crate) fn list(access: &Access, jobs: &[JobInfo], cooldowns: &[Cooldown]) ->
     }
 }
 
-fn table(access: &Access, jobs: &[JobInfo], cooldowns: &[Cooldown]) -> Markup {
-    let has = |field: fn(&JobInfo) -> bool| jobs.iter().any(field);
-    let (lanes, parents) = (has(|job| job.lane.is_some()), has(|job| job.parent.is_some()));
-    let (keys, payloads) = (has(|job| job.once_key.is_some() || job.dedup_key.is_some()), access.shows_payloads());
-    let optional = [(keys, "Key"), (lanes, "Lane"), (parents, "Parent"), (payloads, "Payload")];
-    let mut columns = vec![Text("Job"), Text("Kind"), Text("Status")];
-    columns.extend(optional.into_iter().filter(|(is_shown, _)| *is_shown).map(|(_, title)| Text(title)));
-    columns.extend([Text("Enqueued"), Number("Runs"), Text("Last note or error")]);
-    let text = |label: &str, text: Option<&String>| {
-        html! { td data-label=(label) { @if let Some(text) = text { (text) } @else { (none()) } } }
-    };
-    let rows = html! {
-        @for job in jobs {
-            tr {
-                th.id scope="row" {
-                    @if access.user().is_some() {
-                        label.check { input type="checkbox" name="id" value=(job.id); span.unseen { "Tick job " (job.id) } }
-                    }
-                    a href={ "job?id=" (job.id) } { (job.id) }
-                }
-                td { (job.kind) }
-                td.status {
-                    (badges(job))
-                    @if cooldowns.iter().any(|it| holds_back(it, job)) { div { a.badge.paused href="limits" { "cooling down" } } }
-                    @if let Some(progress) = job.progress { (bar(progress)) }
-                }
-                @if keys { (text("Key", job.dedup_key.as_ref().or(job.once_key.as_ref()))) }
-                @if lanes { (text("Lane", job.lane.as_ref())) }
-                @if parents {
-                    td.id data-label="Parent" {
-                        @if let Some(id) = job.parent { a href={ "job?id=" (id) } { (id) } } @else { (none()) }
-                    }
-                }
-                @if payloads { td.note.wraps { code { (short(job.payload_preview().unwrap_or_default())) } } }
-                td { (when(job.created_at)) }
-                td.number data-label="Runs" { (job.run_count) }
-                td.note.wraps { (note(job)) }
-            }
+/// The optional columns that a list has. One that would be empty leaves its room to the others.
+struct Shown {
+    keys: bool,
+    lanes: bool,
+    parents: bool,
+    payloads: bool,
+    notes: bool,
+}
+
+impl Shown {
+    fn of(access: &Access, jobs: &[JobInfo]) -> Self {
+        let has = |field: fn(&JobInfo) -> bool| jobs.iter().any(field);
+        Self {
+            keys: has(|job| key(job).is_some()),
+            lanes: has(|job| job.lane.is_some()),
+            parents: has(|job| job.parent.is_some()),
+            payloads: access.shows_payloads(),
+            notes: has(|job| note(job).is_some() || job.waits().next().is_some()),
         }
-    };
-    cards(None, columns, rows)
+    }
+
+    fn columns(&self) -> impl Iterator<Item = Column> {
+        let columns = [
+            (true, Text("Job")),
+            (true, Text("Kind")),
+            (true, Text("State")),
+            (self.keys, Text("Key")),
+            (self.lanes, Text("Lane")),
+            (self.parents, Text("Parent")),
+            (true, Text("Enqueued")),
+            (true, Number("Runs")),
+            (self.payloads, Text("Payload")),
+            (self.notes, Text("Error or note")),
+        ];
+        columns.into_iter().filter(|(is_shown, _)| *is_shown).map(|(_, column)| column)
+    }
+}
+
+fn table(access: &Access, jobs: &[JobInfo], cooldowns: &[Cooldown]) -> Markup {
+    let shown = Shown::of(access, jobs);
+    let rows = html! { @for job in jobs { (row(access, &shown, job, cooldowns)) } };
+    html! { div.jobs.crowded[shown.keys && shown.lanes] { (cards(None, shown.columns(), rows)) } }
+}
+
+/// The style sheet cuts each text at the end of its cell, so each has a tooltip.
+fn row(access: &Access, shown: &Shown, job: &JobInfo, cooldowns: &[Cooldown]) -> Markup {
+    html! {
+        tr {
+            th.id scope="row" {
+                @if access.user().is_some() {
+                    label.check { input type="checkbox" name="id" value=(job.id); span.unseen { "Tick job " (job.id) } }
+                }
+                a href={ "job?id=" (job.id) } { (job.id) }
+            }
+            td.kind title=(job.kind) { (job.kind) }
+            (state_cell(job, cooldowns))
+            @if shown.keys { (name_cell("Key", key(job))) }
+            @if shown.lanes { (name_cell("Lane", job.lane.as_deref())) }
+            @if shown.parents {
+                td.id data-label="Parent" {
+                    @if let Some(id) = job.parent { a href={ "job?id=" (id) } { (id) } } @else { (none()) }
+                }
+            }
+            td { (when(job.created_at)) }
+            td.number data-label="Runs" { (job.run_count) }
+            @if shown.payloads { (payload_cell(job.payload_preview().unwrap_or_default())) }
+            @if shown.notes { (note_cell(job)) }
+        }
+    }
+}
+
+fn state_cell(job: &JobInfo, cooldowns: &[Cooldown]) -> Markup {
+    html! {
+        td.status {
+            (badges(job))
+            @if cooldowns.iter().any(|it| holds_back(it, job)) { " " a.badge.paused href="limits" title="cooling down" { "cooling down" } }
+            @if let Some(progress) = job.progress { span title=(progress_words(progress)) { (bar(progress)) } }
+        }
+    }
+}
+
+fn progress_words(progress: Progress) -> String {
+    let done = number(progress.done);
+    if progress.total > 0 { format!("{done} of {}", number(progress.total)) } else { format!("{done} done") }
+}
+
+fn name_cell(label: &str, name: Option<&str>) -> Markup {
+    html! { td.name title=[name] data-label=(label) { @if let Some(name) = name { (name) } @else { (none()) } } }
+}
+
+fn payload_cell(preview: &str) -> Markup {
+    let preview = cut(preview, PREVIEW - 1);
+    html! { td.rest.payload title=(preview) { code { (preview) } } }
+}
+
+/// The note of a workflow's pause only repeats its waits.
+fn note_cell(job: &JobInfo) -> Markup {
+    if let (None, Some(waits)) = (job.error(), waits(job)) {
+        let names = Vec::from_iter(job.waits().map(|(_, name)| name)).join(", or ");
+        return html! { td.rest title={ "Waits for " (cut(&names, TOOLTIP)) } { "Waits for " (waits) } };
+    }
+    let note = note(job);
+    html! {
+        td.rest.failed[job.error().is_some()] title=[note.map(|note| cut(note, TOOLTIP))] { (short(note.unwrap_or_default())) }
+    }
+}
+
+fn key(job: &JobInfo) -> Option<&str> {
+    job.dedup_key.as_deref().or(job.once_key.as_deref())
+}
+
+fn note(job: &JobInfo) -> Option<&str> {
+    job.error().or(job.note.as_deref())
 }
 
 fn holds_back(cooldown: &Cooldown, job: &JobInfo) -> bool {
@@ -81,19 +160,10 @@ fn holds_back(cooldown: &Cooldown, job: &JobInfo) -> bool {
     job.status == JobStatus::Pending && has_kind && has_lane
 }
 
-/// The note of a workflow's pause only repeats its waits.
-fn note(job: &JobInfo) -> Markup {
-    match (job.error(), waits(job)) {
-        (None, Some(waits)) => html! { "Waits for " (waits) },
-        (error, _) => html! { (short(error.or(job.note.as_deref()).unwrap_or_default())) },
-    }
-}
-
-/// The status, with the state of a pending job or the cancel of a dead one.
+/// The state, and the cancel of a dead job.
 pub(crate) fn badges(job: &JobInfo) -> Markup {
     html! {
-        (badge(job.status.as_str()))
-        @if let Some(state) = job.pending_state { " " (badge(state.as_str())) }
+        (badge(word_of(job)))
         @if is_cancelled_dead(job) { " " (badge("cancelled")) }
     }
 }

@@ -1,4 +1,4 @@
-// Reads the page again every two seconds, while somebody sees it. What the user has typed, opened or scrolled stays.
+// Reads the page again every two seconds, while somebody sees it. What the user has typed, opened, focused or scrolled stays.
 "use strict";
 
 const PAUSE = 2000;
@@ -38,21 +38,35 @@ function remember() {
         changes.set(keyOf(element), {
             scrollLeft,
             scrollTop,
-            ...open && { open },
+            // The server opens the rare filters if one is in use, and the user may have closed them.
+            ...(open || element.matches(".more")) && { open },
             ...value !== (usual ? usual.value : element.defaultValue) && element.type !== "checkbox" && { value },
             ...checked !== element.defaultChecked && { checked },
         });
     }
 }
 
+// Returns a function that finds the focused element in the next page. Links may look alike, so their order counts, too.
+function followFocus() {
+    const focused = document.activeElement;
+    const nameOf = it => it.id || it.getAttribute("href")?.replace(/finished_since=[^&]*/, "") || it.textContent;
+    const alike = () => [...content().querySelectorAll("a, summary, [tabindex]")].filter(it => nameOf(it) === nameOf(focused));
+    const nth = content().contains(focused) ? alike().indexOf(focused) : -1;
+    // The oldest column of a chart drops out after a while.
+    const chart = focused?.closest(".chart")?.id;
+    return () => nth < 0 ? null : alike()[nth] ?? document.getElementById(chart)?.querySelector("[tabindex]");
+}
+
 function show(page) {
     const { scrollX, scrollY } = window;
+    const focused = followFocus();
     remember();
     content().replaceWith(page.getElementById("content"));
     document.title = page.title;
     for (const element of content().querySelectorAll(CHANGEABLE)) {
         Object.assign(element, changes.get(keyOf(element)));
     }
+    focused()?.focus({ preventScroll: true });
     scrollTo(scrollX, scrollY);
 }
 

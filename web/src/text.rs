@@ -60,7 +60,11 @@ pub fn length(time: Duration) -> String {
 /// The first letters of a text, as many as fit into a line.
 pub(crate) fn short(text: &str) -> String {
     const LONGEST: usize = 120;
-    text.chars().take(LONGEST).chain(text.chars().nth(LONGEST).map(|_| '…')).collect()
+    cut(text, LONGEST)
+}
+
+pub(crate) fn cut(text: &str, longest: usize) -> String {
+    text.chars().take(longest).chain(text.chars().nth(longest).map(|_| '…')).collect()
 }
 
 pub(crate) fn none() -> Markup {

@@ -6,6 +6,7 @@ use maud::{Markup, html};
 use venturi::{Histogram, KindTimings, TimedRuns};
 
 use crate::chart::Period;
+use crate::plot::{Plot, Scale, TimeAxis, Values};
 use crate::text::{length, number};
 
 /// The size of a drawing in its own units. The style sheet decides how large it is shown.
@@ -26,6 +27,13 @@ impl Measure {
         }
     }
 
+    fn id(self) -> &'static str {
+        match self {
+            Self::RunTime => "run-time",
+            Self::Wait => "wait",
+        }
+    }
+
     fn title(self) -> &'static str {
         match self {
             Self::RunTime => "Run time",
@@ -39,7 +47,7 @@ pub(crate) struct TimeChart<'a> {
     timings: &'a KindTimings,
     measure: Measure,
     period: Period,
-    /// The duration at the top.
+    /// The highest p95.
     highest: Duration,
 }
 
@@ -49,27 +57,26 @@ impl<'a> TimeChart<'a> {
         Self { timings, measure, period, highest: highest.max(Duration::from_millis(1)) }
     }
 
-    /// A chart as wide as the page, with a legend. Each part tells its numbers when the pointer is on it.
+    /// A chart as wide as the page, with a legend and axes.
     pub(crate) fn large(&self) -> Markup {
-        html! {
-            figure.chart {
-                figcaption {
-                    (self.measure.title())
-                    span.median { "median" } span.p95 { "p95" } span.start { "workers started" }
-                    small { "at most " (length(self.highest)) }
-                }
-                (self.drawing(&html! { @for part in &self.timings.parts { (self.tooltip(part)) } }))
-                p.small { span { (self.period.pick("an hour ago", "a day ago")) } span { "now" } }
-            }
-        }
+        let scale = Scale::of_times(self.highest);
+        let axis = TimeAxis::since(self.period, self.timings.whole.since);
+        let caption = html! {
+            strong { (self.measure.title()) }
+            span.median { "median" } span.p95 { "p95" } span.start { "workers started" }
+            small { "Times in UTC" }
+        };
+        let drawing = self.drawing(Duration::from_millis(scale.top()));
+        let columns = (0..self.period.bars().0).map(|column| self.values(axis, column)).collect();
+        Plot { id: self.measure.id(), caption, scale, ticks: axis.ticks(), drawing, columns }.figure()
     }
 
     /// A chart for a cell of a table.
     pub(crate) fn lines(&self) -> Markup {
-        self.drawing(&html! {})
+        self.drawing(self.highest)
     }
 
-    fn drawing(&self, on_top: &Markup) -> Markup {
+    fn drawing(&self, top: Duration) -> Markup {
         let words = format!(
             "{} in the last {}: {}",
             self.measure.title(),
@@ -79,9 +86,8 @@ impl<'a> TimeChart<'a> {
         html! {
             svg.bars.lines viewBox={ "0 0 " (WIDTH) " " (HEIGHT) } preserveAspectRatio="none" role="img" aria-label=(words) {
                 path.start d=(self.starts()) {}
-                path.p95 d=(self.line(Histogram::p95)) {}
-                path.median d=(self.line(Histogram::median)) {}
-                (on_top)
+                path.p95 d=(self.line(Histogram::p95, top)) {}
+                path.median d=(self.line(Histogram::median, top)) {}
             }
         }
     }
@@ -92,12 +98,16 @@ impl<'a> TimeChart<'a> {
         format!("median {}, p95 {}, {} runs", length(median), length(p95), number(times.count()))
     }
 
-    fn tooltip(&self, part: &TimedRuns) -> Markup {
-        html! {
-            rect x=(format!("{:.1}", self.x(part.since))) y="0" width=(self.part_width()) height=(HEIGHT) {
-                title { (minute(part.since)) ": " (self.words(part)) }
+    fn values(&self, axis: TimeAxis, column: usize) -> Option<Values> {
+        let part = self.timings.parts.iter().find(|part| axis.column_of(part.since) == Some(column))?;
+        let times = self.measure.of(part);
+        let lines = match times.median().zip(times.p95()) {
+            Some((median, p95)) => {
+                vec![("median", length(median)), ("p95", length(p95)), ("runs", number(times.count()))]
             }
-        }
+            None => vec![("failed", number(part.waits.count()))],
+        };
+        Some(axis.values(column, lines))
     }
 
     fn part_width(&self) -> f64 {
@@ -110,15 +120,15 @@ impl<'a> TimeChart<'a> {
     }
 
     /// A level stroke for each part. Those of neighbours are joined, so a time without runs stays empty.
-    fn line(&self, quantile: fn(&Histogram) -> Option<Duration>) -> String {
+    fn line(&self, quantile: fn(&Histogram) -> Option<Duration>, top: Duration) -> String {
         let (mut path, mut end) = (String::new(), f64::NEG_INFINITY);
         for part in &self.timings.parts {
             let Some(time) = quantile(self.measure.of(part)) else { continue };
-            // The margin keeps the whole stroke in sight.
-            let (x, y) = (self.x(part.since), HEIGHT - 2.0 - (HEIGHT - 4.0) * time.div_duration_f64(self.highest));
+            let x = self.x(part.since);
+            let y = HEIGHT - HEIGHT * time.div_duration_f64(top);
             let pen = if x - end < 1.0 { 'L' } else { 'M' };
             end = x + self.part_width();
-            path += &format!("{pen}{x:.0} {y:.0}H{end:.0}");
+            path += &format!("{pen}{x:.0} {y:.1}H{end:.0}");
         }
         path
     }
@@ -129,40 +139,5 @@ impl<'a> TimeChart<'a> {
         );
         marks.dedup();
         marks.concat()
-    }
-}
-
-/// Such as `14:05 UTC`.
-fn minute(at: SystemTime) -> String {
-    let minutes = at.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs() / 60;
-    format!("{:02}:{:02} UTC", minutes / 60 % 24, minutes % 60)
-}
-
-/// How many runs have taken how long, on a logarithmic scale.
-pub(crate) fn distribution(run_times: &Histogram) -> Markup {
-    let ranges = Vec::from_iter(run_times.ranges());
-    let (Some((first, _)), Some((last, _))) = (ranges.first(), ranges.last()) else { return html! {} };
-    // The first range begins at 0, which has no logarithm.
-    let scale = |time: Duration| time.as_secs_f64().max(0.000_8).ln();
-    let x = |time| WIDTH * (scale(time) - scale(first.start)) / (scale(last.end) - scale(first.start));
-    let most = ranges.iter().map(|(_, runs)| *runs).max().unwrap_or(1);
-    html! {
-        figure.chart {
-            figcaption { "Runs by their time" small { "at most " (number(most)) } }
-            svg.bars viewBox={ "0 0 " (WIDTH) " " (HEIGHT) } preserveAspectRatio="none" role="img" aria-label="Runs by their time" {
-                @for (range, runs) in &ranges {
-                    @let height = (HEIGHT * *runs as f64 / most as f64).max(2.0);
-                    @let [x, y, width, height] = [x(range.start), HEIGHT - height, 0.9 * (x(range.end) - x(range.start)), height];
-                    rect.completed x=(format!("{x:.1}")) y=(format!("{y:.1}")) width=(format!("{width:.1}")) height=(format!("{height:.1}")) {
-                        title { (length(range.start)) " to " (length(range.end)) ": " (number(*runs)) " runs" }
-                    }
-                }
-            }
-            p.small {
-                span { (length(first.start)) }
-                span { (length(Duration::from_secs_f64(f64::midpoint(scale(first.start), scale(last.end)).exp()))) }
-                span { (length(last.end)) }
-            }
-        }
     }
 }

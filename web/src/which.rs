@@ -1,20 +1,23 @@
 //! A choice of jobs, as forms and links carry it.
 
+use std::time::SystemTime;
+
 use maud::{Markup, html};
 use serde::Deserialize;
 use venturi::{JobFilter, JobId, JobStatus, PendingState};
 
 use crate::failure::Failure;
 use crate::pages::job::id_of;
+use crate::state::word;
 
-pub(crate) const STATUSES: [JobStatus; 5] =
+const STATUSES: [JobStatus; 5] =
     [JobStatus::Pending, JobStatus::Claimed, JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled];
 
 /// One choice for both states of a workflow that waits.
 pub(crate) const WAITING_OR_SLEEPING: &str = "waiting or sleeping";
 
-/// One choice for all states in which a job is due later.
-pub(crate) const SCHEDULED: &str = "scheduled";
+/// One choice for all states in which a job is due later. No page links to it.
+const DUE_LATER: &str = "scheduled";
 
 /// The jobs that a form or a link names. A field that was left empty means any.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -32,6 +35,8 @@ pub(crate) struct Which {
     pub(crate) error: String,
     /// The number of the job whose children they are.
     pub(crate) parent: String,
+    /// A time in UTC.
+    pub(crate) finished_since: String,
     /// Where the page begins.
     pub(crate) after: String,
 }
@@ -46,17 +51,22 @@ impl Which {
         Self { state: state.to_string(), ..Self::of(kind, None) }
     }
 
-    pub(crate) fn waiting_workflows(kind: &str) -> Self {
-        Self { state: WAITING_OR_SLEEPING.to_owned(), ..Self::of(kind, None) }
-    }
-
-    pub(crate) fn scheduled(kind: &str) -> Self {
-        Self { state: SCHEDULED.to_owned(), ..Self::of(kind, None) }
-    }
-
-    /// The status of all these jobs. Empty means any.
+    /// The status of all these jobs, as it is stored. Empty means any.
     pub(crate) fn status(&self) -> &str {
-        if self.status.is_empty() && !self.state.is_empty() { JobStatus::Pending.as_str() } else { &self.status }
+        match self.status.as_str() {
+            "" if !self.state.is_empty() => JobStatus::Pending.as_str(),
+            "running" => JobStatus::Claimed.as_str(),
+            status => status,
+        }
+    }
+
+    pub(crate) fn has_states_of(&self, other: &Self) -> bool {
+        self.status() == other.status() && self.state == other.state
+    }
+
+    /// True if a filter is on that the counts know nothing of.
+    pub(crate) fn is_narrower_than_kind(&self) -> bool {
+        self.fields().iter().any(|(name, _)| !["kind", "status", "state", "after"].contains(name))
     }
 
     pub(crate) fn children_of(parent: JobId) -> Self {
@@ -70,13 +80,13 @@ impl Which {
     pub(crate) fn filter(&self) -> Result<JobFilter, Failure> {
         let mut filter = JobFilter::new().without_content();
         if !self.status.is_empty() {
-            let known = STATUSES.into_iter().find(|status| status.as_str() == self.status);
+            let known = STATUSES.into_iter().find(|status| status.as_str() == self.status());
             let unknown = || Failure::of_input(format!("There is no status {:?}.", self.status));
             filter = filter.status(known.ok_or_else(unknown)?);
         }
         if self.state == WAITING_OR_SLEEPING {
             filter = filter.state(PendingState::Waiting).state(PendingState::Sleeping);
-        } else if self.state == SCHEDULED {
+        } else if self.state == DUE_LATER {
             let later = PendingState::ALL.iter().filter(|state| **state != PendingState::Ready);
             filter = later.copied().fold(filter, JobFilter::state);
         } else if !self.state.is_empty() {
@@ -100,6 +110,9 @@ impl Which {
         if !self.parent.is_empty() {
             filter = filter.parent(id_of(&self.parent)?);
         }
+        if !self.finished_since.is_empty() {
+            filter = filter.finished_since(time_of(&self.finished_since)?);
+        }
         Ok(if self.after.is_empty() { filter } else { filter.after(self.after.parse()?) })
     }
 
@@ -109,7 +122,7 @@ impl Which {
     }
 
     fn fields(&self) -> Vec<(&'static str, &String)> {
-        let Self { kind, status, state, lane, key, note, error, parent, after } = self;
+        let Self { kind, status, state, lane, key, note, error, parent, finished_since, after } = self;
         let fields = [
             ("kind", kind),
             ("status", status),
@@ -119,19 +132,42 @@ impl Which {
             ("note", note),
             ("error", error),
             ("parent", parent),
+            ("finished_since", finished_since),
             ("after", after),
         ];
         fields.into_iter().filter(|(_, value)| !value.is_empty()).collect()
     }
 
+    /// Such as `running`. Empty means any.
+    pub(crate) fn state_words(&self) -> &str {
+        word(if self.state.is_empty() { &self.status } else { &self.state })
+    }
+
     /// The words for these jobs, such as `dead jobs of mail`.
     pub(crate) fn words(&self) -> String {
-        let status = if self.state.is_empty() { &self.status } else { &self.state };
-        let status = if status.is_empty() { String::new() } else { format!("{status} ") };
-        let part = |before: &str, text: &str| if text.is_empty() { String::new() } else { format!("{before}{text}") };
-        let (kind, lane) = (part(" of ", &self.kind), part(" in lane ", &self.lane));
-        let (key, note) = (part(" with key ", &self.key), part(" with the note ", &self.note));
-        let (error, parent) = (part(" with the error ", &self.error), part(" whose parent is job ", &self.parent));
-        format!("{status}jobs{kind}{lane}{key}{note}{error}{parent}")
+        let mut words = match self.state_words() {
+            "" => "jobs".to_owned(),
+            later if self.state == DUE_LATER => format!("jobs {later}"),
+            state => format!("{state} jobs"),
+        };
+        for (before, text) in [
+            (" of ", &self.kind),
+            (" in lane ", &self.lane),
+            (" with key ", &self.key),
+            (" with the note ", &self.note),
+            (" with the error ", &self.error),
+            (" whose parent is job ", &self.parent),
+            (" that have finished since ", &self.finished_since),
+        ] {
+            if !text.is_empty() {
+                words.extend([before, text]);
+            }
+        }
+        words
     }
+}
+
+fn time_of(text: &str) -> Result<SystemTime, Failure> {
+    let wrong = |_| Failure::of_input(format!("{text:?} is no time. Write one in UTC, such as 2027-01-31 14:05:00."));
+    humantime::parse_rfc3339_weak(text.trim()).map_err(wrong)
 }

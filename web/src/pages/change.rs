@@ -12,6 +12,7 @@ use crate::frame::Shown;
 use crate::once::token;
 use crate::page::Page;
 use crate::part::{Part, next_part};
+use crate::state::word;
 use crate::text::number;
 use crate::visit::Visit;
 use crate::which::Which;
@@ -98,7 +99,7 @@ impl What {
             Self::Retry => ("Retry these jobs?", "Retry them"),
             Self::Requeue if which.status == COMPLETED => ("Start these completed jobs over?", "Start them over"),
             Self::Requeue => ("Run these jobs again?", "Requeue them"),
-            Self::Run => ("Run these waiting jobs now?", "Run them now"),
+            Self::Run => ("Run these pending jobs now?", "Run them now"),
             Self::Replay => ("Replay the waiting workflows among these jobs?", "Replay them"),
             Self::Cancel => ("Cancel these jobs, and ask running ones to end?", "Cancel them"),
             Self::Delete => ("Delete these jobs?", "Delete them for good"),
@@ -114,7 +115,7 @@ impl What {
                 "This can't be undone. Their payloads and journals go, too. If one of them has stopped its lane, the lane resumes.",
             ),
             Self::Run => Some(
-                "Delayed jobs start, too, unless the state is retrying. Workflows that sleep, or wait for a signal or children, keep waiting.",
+                "Scheduled and retrying jobs start before their time. Workflows that sleep, or wait for a signal or children, keep waiting.",
             ),
             Self::Replay => Some(
                 "Their handlers run again, with the deployed code. No sleep or timeout ends, and other jobs stay as they are.",
@@ -176,9 +177,9 @@ impl What {
         which.clone()
     }
 
-    /// The words for these jobs, such as `pending or claimed jobs of mail`.
+    /// The words for these jobs, such as `pending or running jobs of mail`.
     pub(crate) fn words(self, which: &Which) -> String {
-        let statuses: Vec<&str> = self.statuses(which.status()).into_iter().map(JobStatus::as_str).collect();
+        let statuses: Vec<&str> = self.statuses(which.status()).into_iter().map(|it| word(it.as_str())).collect();
         Which { status: statuses.join(" or "), ..self.narrow(which) }.words()
     }
 }

@@ -43,7 +43,7 @@ fn row(access: &Access, group: &FailureGroup) -> Markup {
     let (jobs, state, at) = if group.is_dead {
         (Which::of(&group.kind, Some(JobStatus::Dead)), "dead", "last death ")
     } else {
-        (Which::in_state(&group.kind, PendingState::Retrying), "retrying", "next try ")
+        (Which::in_state(&group.kind, PendingState::Retrying), "retrying", "next attempt ")
     };
     let jobs = Which { error: group.pattern.clone(), ..jobs };
     html! {

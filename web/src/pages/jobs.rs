@@ -2,7 +2,7 @@
 
 use axum::extract::Query;
 use maud::{Markup, html};
-use venturi::{JobFilter, JobPage, PendingState};
+use venturi::{JobFilter, JobPage};
 
 use super::change::What;
 use super::{After, erase, notice};
@@ -11,8 +11,9 @@ use crate::frame::Shown;
 use crate::list::list;
 use crate::page::Page;
 use crate::part::Part;
+use crate::tabs::tabs;
 use crate::visit::Visit;
-use crate::which::{SCHEDULED, STATUSES, WAITING_OR_SLEEPING, Which};
+use crate::which::Which;
 
 const ON_A_PAGE: u32 = 50;
 
@@ -22,9 +23,16 @@ pub(crate) async fn show(visit: Visit, Query(which): Query<Which>, Query(after):
     let next = page.next.take().map(|next| Which { after: next.to_string(), ..which.clone() });
     let goes_on = next.as_ref().filter(|_| page.jobs.is_empty() && page.unreadable.is_empty());
     let cooldowns = visit.queue().cooldowns().await?;
+    let counts = visit.recent_counts().await;
+    // Last, so that a renewal does not hold up the statements of this page.
+    let mut suggestions = visit.suggestions();
+    suggestions.kinds.extend(counts.iter().flat_map(|counts| counts.stats.kinds.keys().cloned()));
+    suggestions.add(&page.jobs);
     let body = html! {
         (notice(after.done.as_deref()))
         (filters(&which))
+        (suggestions.lists())
+        (tabs(&which, counts.as_deref()))
         @if let Some(next) = goes_on {
             div #part {
                 p.empty { "No job matches so far. There are older ones." }
@@ -65,28 +73,25 @@ async fn find(visit: &Visit, mut filter: JobFilter) -> Result<JobPage, Failure> 
 }
 
 fn filters(which: &Which) -> Markup {
-    let states = Vec::from_iter(PendingState::ALL.iter().map(|it| it.as_str()).chain([WAITING_OR_SLEEPING, SCHEDULED]));
+    let states = Which { status: which.status.clone(), state: which.state.clone(), ..Which::default() };
+    let rare = [&which.key, &which.parent, &which.finished_since, &which.error];
     html! {
-        form.filters method="get" action="jobs" role="search" {
-            label { "Kind" input name="kind" value=(which.kind); }
-            (choice("Status", "status", &which.status, &STATUSES.map(|it| it.as_str())))
-            (choice("State, if pending", "state", &which.state, &states))
-            label { "Lane" input name="lane" value=(which.lane); }
-            label { "Dedup key" input name="key" value=(which.key); }
-            label { "Note or error" input name="note" value=(which.note); }
-            @if !which.error.is_empty() { label { "Group of errors" input name="error" value=(which.error); } }
-            label { "Parent" input name="parent" value=(which.parent) inputmode="numeric"; }
-            button { "Filter" }
-        }
-    }
-}
-
-fn choice(title: &str, name: &str, chosen: &str, words: &[&str]) -> Markup {
-    html! {
-        label { (title)
-            select name=(name) {
-                option value="" { "any" }
-                @for word in words { option value=(word) selected[*word == chosen] { (word) } }
+        form.job-filters method="get" action="jobs" role="search" autocomplete="off" {
+            (states.hidden())
+            div.filters {
+                label { "Kind" input name="kind" value=(which.kind) list="kinds"; }
+                label { "Lane" input name="lane" value=(which.lane) list="lanes"; }
+                label { "Error or note" input name="note" value=(which.note); }
+                button { "Filter" }
+            }
+            details.more open[rare.iter().any(|text| !text.is_empty())] {
+                summary { "More filters" }
+                div.filters {
+                    label { "Dedup key or once key" input name="key" value=(which.key); }
+                    label { "Parent job" input name="parent" value=(which.parent) inputmode="numeric"; }
+                    label { "Finished since (UTC)" input name="finished_since" value=(which.finished_since) placeholder="2027-01-31 14:05:00"; }
+                    @if !which.error.is_empty() { label { "Group of errors" input name="error" value=(which.error); } }
+                }
             }
         }
     }
@@ -102,7 +107,7 @@ fn changes(which: &Which) -> Markup {
                 a.action href={ (all.link("change")) "&what=" (what.name()) } { (what.short()) "…" }
             }
             @if !which.lane.is_empty() { a.action href=(erase::link(&which.lane)) { "Erase the lane…" } }
-            @if which.status().is_empty() { p.small { "To delete jobs, choose the status of those that have ended." } }
+            @if which.status().is_empty() { p.small { "To delete jobs, choose the tab Completed, Dead or Cancelled." } }
         }
     }
 }

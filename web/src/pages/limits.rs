@@ -11,6 +11,7 @@ use crate::failure::Failure;
 use crate::frame::Shown;
 use crate::once::token;
 use crate::page::Page;
+use crate::state::State;
 use crate::table::Column::{Number, Text};
 use crate::table::{cards, table};
 use crate::text::{age, none, number, when};
@@ -199,16 +200,16 @@ fn largest(access: &Access, lanes: &[LaneStats], all: &[LimitsInfo]) -> Markup {
     // Only such a lane can need it.
     let may_stop = |kind: &str| all.iter().any(|it| it.kind == kind && it.limits.on_dead == OnDead::Stop);
     html! {
-        @let columns = [Text("Kind"), Text("Lane"), Number("Ready"), Number("Running"), Number("Retrying"), Text("Oldest ready"), Text("")];
+        @let columns = [Text("Kind"), Text("Lane"), Number("Due"), Number("Running"), Number("Retrying"), Text("Oldest ready"), Text("")];
         (table(None, columns, html! {
             @for it in lanes {
                 @let jobs = Which { lane: it.lane.clone(), ..Which::of(&it.kind, None) };
                 tr {
                     th scope="row" { (it.kind) }
                     td { a href=(jobs.link("jobs")) { (it.lane) } }
-                    td.number { (number(it.ready)) }
-                    td.number { (number(it.claimed)) }
-                    td.number { (number(it.retrying)) }
+                    td.number title="The ready jobs, and the retrying ones whose time has come" { (number(it.ready)) }
+                    td.number { (in_state(it, State::Running, it.claimed)) }
+                    td.number { (in_state(it, State::Retrying, it.retrying)) }
                     td { @if let Some(oldest) = it.oldest_ready { (age(oldest)) } @else { (none()) } }
                     td {
                         @if may_stop(&it.kind) {
@@ -219,4 +220,9 @@ fn largest(access: &Access, lanes: &[LaneStats], all: &[LimitsInfo]) -> Markup {
             }
         }))
     }
+}
+
+fn in_state(lane: &LaneStats, state: State, jobs: u64) -> Markup {
+    let which = Which { lane: lane.lane.clone(), ..state.jobs(&lane.kind) };
+    html! { @if jobs == 0 { "0" } @else { a href=(which.link("jobs")) { (number(jobs)) } } }
 }

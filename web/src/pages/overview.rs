@@ -16,7 +16,7 @@ use crate::frame::Shown;
 use crate::page::Page;
 use crate::table::Column::{Number, Text};
 use crate::table::cards;
-use crate::text::{count, number, when};
+use crate::text::{count, none, number, when};
 use crate::visit::Visit;
 use crate::which::Which;
 
@@ -43,7 +43,7 @@ struct Overview {
 }
 
 pub(crate) async fn show(visit: Visit, Query(Asked { period, done }): Query<Asked>) -> Shown {
-    let all = Overview::read(visit.queue(), period).await?;
+    let all = Overview::read(&visit, period).await?;
     let body = html! {
         (notice(done.as_deref()))
         (all.sums())
@@ -51,16 +51,13 @@ pub(crate) async fn show(visit: Visit, Query(Asked { period, done }): Query<Aske
         @if all.counts.stats.kinds.is_empty() {
             p.empty { "There are no jobs yet. Enqueue one, and it shows up here." }
         } @else {
-            @let rest = [Text("Oldest ready"), Number("Last minute"), Text(period.pick("Last hour", "Last day")), Text("")];
+            @let rest = [Text("Oldest ready"), Number("Finished last minute"), Text(period.pick("Last hour", "Last day")), Text("")];
             @let columns = [Text("Kind")].into_iter().chain(counts::columns()).chain(rest);
-            (cards(Some("Kinds"), columns, html! { @for (kind, it) in &all.counts.stats.kinds { (all.row(&visit.access, kind, it)) } }))
+            div.counts {
+                (cards(Some("Kinds"), columns, html! { @for (kind, it) in &all.counts.stats.kinds { (all.row(&visit.access, kind, it)) } }))
+            }
         }
         (all.cooldowns(&visit.access))
-        p.small {
-            "Scheduled jobs are all that are due later. Among them, waiting jobs are workflows that sleep, or wait for a signal or children. "
-            "A retrying job is scheduled, or ready once it is due. A job is held back by a pause, a limit or a cooldown, so more workers "
-            "would not help it. “Last minute” is the number of jobs that ended then."
-        }
     };
     Ok(Page { name: "overview", title: "Overview".to_owned(), refreshes: true, body })
 }
@@ -70,8 +67,9 @@ pub(crate) async fn runs(queue: &Queue, period: Period) -> Result<Vec<Throughput
 }
 
 impl Overview {
-    async fn read(queue: &Queue, period: Period) -> Result<Self, Error> {
-        let mut counts = Counts::read(queue).await?;
+    async fn read(visit: &Visit, period: Period) -> Result<Self, Error> {
+        let queue = visit.queue();
+        let mut counts = visit.counts().await?;
         let mut by_kind = BTreeMap::<_, Vec<_>>::new();
         for minute in runs(queue, period).await? {
             by_kind.entry(minute.kind.clone()).or_default().push(minute);
@@ -91,12 +89,12 @@ impl Overview {
         let last_seen = self.workers.iter().map(|worker| worker.last_seen).max();
         html! {
             dl.sums {
-                (counts::sums(&[&self.counts]))
-                div.bad[self.workers.is_empty()] {
+                (counts::sums(&[("jobs".to_owned(), &self.counts)]))
+                div.wide.bad[self.workers.is_empty()] {
                     dt { a href="workers" { "Workers" } }
                     dd { (number(self.workers.len() as u64)) @if let Some(at) = last_seen { " " small { "seen " (when(at)) } } }
                 }
-                div.odd[!self.cooldowns.is_empty()] {
+                div.wide.odd[!self.cooldowns.is_empty()] {
                     dt { a href="limits" { "Cooldowns" } }
                     dd { (count(self.cooldowns.len() as u64, LISTED_COOLDOWNS)) }
                 }
@@ -116,15 +114,19 @@ impl Overview {
         html! {
             tr {
                 th scope="row" {
-                    a href=(Which::of(kind, None).link("jobs")) { (kind) }
+                    a.kind href=(Which::of(kind, None).link("jobs")) title=(kind) { (kind) }
                     @if it.paused { " " span.badge.paused { "paused" } }
                     @if self.unserved.iter().any(|it| it == kind) { " " a.badge.dead href="workers" { "no worker" } }
                     @if it.abandoned > 0 { " " a.badge.dead href="workers" { (number(it.abandoned)) " abandoned" } }
                     @if self.cooldowns.iter().any(|it| it.kind == kind) { " " a.badge.paused href="limits" { "cooldown" } }
                 }
                 (self.counts.cells(Some(kind), "jobs"))
-                td data-label="Oldest ready" { (counts::oldest_ready(it)) }
-                td.number data-label="Last minute" { (number(it.finished_last_minute)) }
+                td.age data-label="Oldest ready" { (counts::oldest_ready(it)) }
+                td.number data-label="Finished last minute" {
+                    @if it.finished_last_minute == 0 { (none()) } @else {
+                        a href=(self.counts.last_minute(kind).link("jobs")) { (number(it.finished_last_minute)) }
+                    }
+                }
                 td { (Chart::of(self.period, self.counts.stats.at, self.runs.get(kind).into_iter().flatten()).bars()) }
                 td {
                     @let (to, text) = if it.paused { ("resume", "Resume") } else { ("pause", "Pause") };

@@ -6,12 +6,13 @@ use serde::Deserialize;
 use venturi::{Histogram, KindTimings, TimedRuns};
 
 use crate::chart::Period;
+use crate::distribution::distribution;
 use crate::frame::Shown;
 use crate::page::Page;
 use crate::table::Column::{Number, Text};
 use crate::table::cards;
 use crate::text::{length, none, number};
-use crate::time_chart::{Measure, TimeChart, distribution};
+use crate::time_chart::{Measure, TimeChart};
 use crate::visit::Visit;
 use crate::which::Which;
 

@@ -4,6 +4,7 @@
 
 mod at_work;
 mod driver;
+mod layout;
 mod questions;
 mod refreshing;
 mod second_clicks;
@@ -48,12 +49,12 @@ const STEPS: &[(&str, Fields, &str, &str)] = &[
     ("search?text=w-2", &[("id", "yes")], "Retry ticked", "Job 2 needs no retry."),
     ("overview", &[], "Pause", "It is paused now."),
     ("", &[], "Resume", "It resumes now."),
-    ("jobs", &[("kind", "mail"), ("status", "pending")], "Filter", "Change all pending jobs of mail"),
+    ("jobs?status=pending", &[("kind", "mail")], "Filter", "Change all pending jobs of mail"),
     ("", &[], "Cancel…", "Cancel these jobs"),
     ("", &[], "Cancel them", "1 cancelled"),
     ("jobs?status=cancelled", &[], "Retry…", "Retry these jobs?"),
     ("", &[], "Retry them", "1 pending again"),
-    ("jobs", &[], "Run now…", "Run these waiting jobs now?"),
+    ("jobs", &[], "Run now…", "Run these pending jobs now?"),
     ("", &[], "Run them now", "0 ready now"),
     ("enqueue", &[("kind", "sync"), ("priority", "low"), ("lane", "acme")], "Enqueue", "The job is stored."),
     ("limits", &[("kind", "sync"), ("ordered", "yes"), ("stops", "yes")], "Set", "The change holds from now on."),

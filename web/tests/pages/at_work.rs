@@ -55,7 +55,7 @@ async fn a_parent_shows_that_its_children_fail_or_cool_down() {
     let fixture = at_work().await;
     let says = ["0 of 4 done, 1 retrying, 3 cooling down", "state=retrying&amp;parent=1", "2099-01-31 12:00:00 UTC"];
     has_in_order(&fixture.get("ada", "job?id=1").await.text, &says);
-    assert_eq!(fixture.get("ada", "jobs?parent=1").await.text.matches("cooling down").count(), 3);
+    assert_eq!(fixture.get("ada", "jobs?parent=1").await.text.matches(">cooling down<").count(), 3);
     fixture.execute(
         "INSERT INTO {schema}.kind_state (kind, cools_until) VALUES ('scan', 'infinity');
          INSERT INTO {schema}.live (kind, parent) SELECT 'scan', 1 FROM generate_series(1, 2000)",
@@ -67,7 +67,7 @@ async fn a_parent_shows_that_its_children_fail_or_cool_down() {
 async fn the_overview_tells_waiting_from_scheduled_jobs_and_has_workers_and_cooldowns() {
     let fixture = at_work().await;
     let page = fixture.get("ada", "overview").await.text;
-    has_in_order(&page, &["Scheduled</dt><dd>4<", "Waiting</dt><dd>2<", "Retrying</dt><dd>1<"]);
+    has_in_order(&page, &["Scheduled</a></dt><dd>1<", "Waiting</a></dt><dd>2<", "Retrying</a></dt><dd>1<"]);
     has_in_order(&page, &["Workers</a></dt><dd>1 ", "Cooldowns</a></dt><dd>2<", "state=waiting+or+sleeping", "acme"]);
     let waiting = fixture.get("ada", "jobs?state=waiting+or+sleeping").await.text;
     assert_eq!(waiting.matches("job?id=").count(), 2, "{waiting}");
@@ -82,7 +82,10 @@ async fn large_kinds_are_marked_as_cut_off_and_hide_no_small_one() {
     );
     let kinds = fixture.queue.scheduled_up_to(1_000).await.expect("counts");
     assert_eq!(Vec::from_iter(kinds.values().map(|it| it.is_exact)), [false, false, false, true]);
-    has_in_order(&fixture.get("ada", "overview").await.text, &["Scheduled</dt><dd>2,704<", "Waiting</dt><dd>2+<"]);
+    has_in_order(
+        &fixture.get("ada", "overview").await.text,
+        &["Scheduled</a></dt><dd>1,997+<", "Waiting</a></dt><dd>2+<"],
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]

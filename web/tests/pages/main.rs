@@ -6,6 +6,7 @@ mod forms;
 mod on_call;
 #[path = "../shared/mod.rs"]
 mod shared;
+mod states;
 mod visible;
 
 use std::collections::BTreeMap;
@@ -600,7 +601,7 @@ async fn a_healthy_kind_stays_in_the_overview_and_the_last_minute_includes_the_p
     );
     let page = fixture.get("ada", "overview").await.text;
     assert!(page.contains("kind=welcome") && page.contains("kind=idle") && !page.contains("nightly"), "{page}");
-    assert!(page.contains("Ended last minute</dt><dd>21<"), "{page}");
+    assert!(page.contains("Finished last minute</a></dt><dd>21<"), "{page}");
     assert!(fixture.get("ada", "overview?period=day").await.text.contains("Runs in the last day: 5 completed"));
 }
 
