@@ -23,7 +23,7 @@ const LATER_IN_ALL: u32 = 8_000;
 
 /// The states that have numbers. Only a scan of the history could count the other two.
 const COUNTED: [State; 6] =
-    [State::Ready, State::Running, State::Scheduled, State::Waiting, State::Retrying, State::Dead];
+    [State::Ready, State::Scheduled, State::Waiting, State::Retrying, State::Running, State::Dead];
 
 const HELD_BACK: &str = "A pause, a limit or a cooldown holds it back, so more workers would not help it.";
 
@@ -61,13 +61,13 @@ pub(crate) fn sums(queues: &[(String, &Counts)]) -> Markup {
     let totals = || queues.iter().map(|(_, queue)| queue.stats.total());
     let oldest = totals().filter_map(|total| total.oldest_ready).max();
     let for_worker = totals().filter_map(|total| total.waits_for_worker).max();
-    let to_oldest = link(queues, |it| it.stats.total().oldest_ready == oldest, |_| State::Ready.jobs(""));
+    let to_oldest = link(queues, |it| it.stats.total().oldest_ready == oldest, Counts::due_jobs);
     let to_finished = link(queues, |it| it.stats.total().finished_last_minute > 0, |it| it.last_minute(""));
     let finished: u64 = totals().map(|total| total.finished_last_minute).sum();
     html! {
         @for state in COUNTED { (sum(queues, state)) }
         div.wide {
-            dt { a href=(to_oldest) { "Oldest ready" } }
+            dt { a href=(to_oldest) { "Oldest due" } }
             dd { (oldest.map_or("–".to_owned(), age)) (held_back(oldest, for_worker)) }
         }
         div.wide {
@@ -97,7 +97,7 @@ fn link(queues: &[(String, &Counts)], has_some: impl Fn(&Counts) -> bool, jobs: 
     }
 }
 
-/// The age of the oldest ready job, for a cell of a table.
+/// The age of the oldest due job, for a cell of a table.
 pub(crate) fn oldest_ready(it: &KindStats) -> Markup {
     html! {
         @if let Some(oldest) = it.oldest_ready { (age(oldest)) } @else { (none()) }
@@ -105,7 +105,7 @@ pub(crate) fn oldest_ready(it: &KindStats) -> Markup {
     }
 }
 
-/// Says so if more workers would not help the oldest ready job.
+/// Says so if more workers would not help the oldest due job.
 fn held_back(oldest: Option<Duration>, for_worker: Option<Duration>) -> Markup {
     html! {
         @if for_worker < oldest {
@@ -164,6 +164,12 @@ impl Counts {
         self.kinds(kind).flat_map(|(_, stats)| [stats.ready, stats.scheduled]).map(Count::limited).sum()
     }
 
+    /// A job that is due is ready or retrying, and no list has both.
+    fn due_jobs(&self) -> Which {
+        let has_ready = self.of(None, State::Ready).is_some_and(|count| count.jobs > 0);
+        if has_ready || self.stats.total().ready == 0 { State::Ready.jobs("") } else { State::Retrying.jobs("") }
+    }
+
     fn kinds(&self, only: Option<&str>) -> impl Iterator<Item = (&String, &KindStats)> {
         self.stats.kinds.iter().filter(move |(kind, _)| only.is_none_or(|only| only == *kind))
     }
@@ -173,7 +179,7 @@ impl Counts {
         Count::new(jobs(later), later.is_exact)
     }
 
-    /// The retrying jobs among the failures: all of them, and those in groups of which some are due.
+    /// The retrying jobs among the failures: all, and those in groups of which some are due.
     fn failing(&self, kind: &str) -> (u64, u64) {
         let groups = || self.failures.groups.iter().filter(|it| !it.is_dead && it.kind == kind);
         (groups().map(|it| it.jobs).sum(), groups().filter(|it| it.at <= self.stats.at).map(|it| it.jobs).sum())

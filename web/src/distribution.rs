@@ -28,7 +28,7 @@ pub(crate) fn distribution(run_times: &Histogram) -> Markup {
     let scale = Scale::of_numbers(ranges.iter().map(|(_, runs)| *runs).max().unwrap_or(1));
     let plot = Plot {
         id: "distribution",
-        caption: html! { strong { (TITLE) } small { "Logarithmic scale" } },
+        caption: html! { strong { (TITLE) } small { "Times on a logarithmic scale" } },
         drawing: drawing(&Vec::from_iter(bars.iter().map(|bar| bar.map(|(_, runs)| *runs))), scale.top()),
         scale,
         ticks: ticks(&shown),

@@ -56,7 +56,7 @@ impl Shown {
             lanes: has(|job| job.lane.is_some()),
             parents: has(|job| job.parent.is_some()),
             payloads: access.shows_payloads(),
-            notes: has(|job| note(job).is_some() || job.waits().next().is_some()),
+            notes: has(has_note),
         }
     }
 
@@ -104,8 +104,9 @@ fn row(access: &Access, shown: &Shown, job: &JobInfo, cooldowns: &[Cooldown]) ->
             }
             td { (when(job.created_at)) }
             td.number data-label="Runs" { (job.run_count) }
-            @if shown.payloads { (payload_cell(job.payload_preview().unwrap_or_default())) }
-            @if shown.notes { (note_cell(job)) }
+            @let takes_both = shown.payloads && shown.notes && !has_note(job);
+            @if shown.payloads { (payload_cell(job, takes_both)) }
+            @if shown.notes && !takes_both { (note_cell(job)) }
         }
     }
 }
@@ -129,9 +130,10 @@ fn name_cell(label: &str, name: Option<&str>) -> Markup {
     html! { td.name title=[name] data-label=(label) { @if let Some(name) = name { (name) } @else { (none()) } } }
 }
 
-fn payload_cell(preview: &str) -> Markup {
-    let preview = cut(preview, PREVIEW - 1);
-    html! { td.rest.payload title=(preview) { code { (preview) } } }
+/// The payload of a job without a note also takes the column of the notes.
+fn payload_cell(job: &JobInfo, takes_both: bool) -> Markup {
+    let preview = cut(job.payload_preview().unwrap_or_default(), PREVIEW - 1);
+    html! { td.rest.payload colspan=[takes_both.then_some(2)] title=(preview) { code { (preview) } } }
 }
 
 /// The note of a workflow's pause only repeats its waits.
@@ -148,6 +150,10 @@ fn note_cell(job: &JobInfo) -> Markup {
 
 fn key(job: &JobInfo) -> Option<&str> {
     job.dedup_key.as_deref().or(job.once_key.as_deref())
+}
+
+fn has_note(job: &JobInfo) -> bool {
+    note(job).is_some() || job.waits().next().is_some()
 }
 
 fn note(job: &JobInfo) -> Option<&str> {

@@ -29,7 +29,7 @@ pub(crate) fn tabs(which: &Which, counts: Option<&Counts>) -> Markup {
     html! {
         nav.tabs aria-label="States" { @for tab in &tabs { (tab.link(which)) } }
         @if counts.is_some() && which.is_narrower_than_kind() {
-            p.small.covers { "The tabs count all " (Which::of(&which.kind, None).words()) ", whatever the other filters say." }
+            p.small.covers { "The tabs count all " (Which::of(&which.kind, None).words()) ", also those that the filters leave out." }
         }
     }
 }

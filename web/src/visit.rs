@@ -60,7 +60,7 @@ impl Visit {
         &self.site.queue
     }
 
-    /// Counts now. The page Jobs profits from it, since most of its visitors come from the overview.
+    /// Counts now. The page Jobs profits from it, since most visitors come from the overview.
     pub(crate) async fn counts(&self) -> Result<Counts, Error> {
         let reading = self.site.counts.begin();
         let counts = Counts::read(self.queue()).await?;

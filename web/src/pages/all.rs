@@ -33,7 +33,7 @@ pub(crate) async fn show(State(queues): State<Arc<Queues>>, Query(Asked { period
             dl.sums.of-queues { (counts::sums(&answered)) }
             (Chart::of(period, first.stats.at, numbers.iter().flatten().flat_map(|(_, throughput)| throughput)).large())
         }
-        @let rest = [Text("Oldest ready"), Text(period.pick("Last hour", "Last day"))];
+        @let rest = [Text("Oldest due"), Text(period.pick("Last hour", "Last day"))];
         @let columns = [Text("Queue")].into_iter().chain(counts::columns()).chain(rest);
         div.counts #queues {
             (cards(Some("Queues"), columns, html! {
@@ -52,12 +52,12 @@ fn row(mount: &Mount, numbers: Numbers, period: Period) -> Markup {
     let link = |page: &str| format!("{}/{page}", mount.folder);
     html! {
         tr {
-            th scope="row" { a.kind href=(link("overview")) title=(mount.name) { (mount.name) } }
+            th scope="row" { a href=(link("overview")) { (mount.name) } }
             @match numbers {
                 Ok((counts, throughput)) => {
                     @let stats = &counts.stats;
                     (counts.cells(None, &link("jobs")))
-                    td.age data-label="Oldest ready" { (counts::oldest_ready(&stats.total())) }
+                    td.age data-label="Oldest due" { (counts::oldest_ready(&stats.total())) }
                     td { (Chart::of(period, stats.at, &throughput).bars()) }
                 }
                 // Its own page says what to do.

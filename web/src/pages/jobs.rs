@@ -39,7 +39,10 @@ pub(crate) async fn show(visit: Visit, Query(which): Query<Which>, Query(after):
                 form method="get" action="jobs" { (next.hidden()) button { "Search further" } }
             }
         } @else if page.jobs.is_empty() {
-            p.empty { "No job matches." }
+            p.empty {
+                "No job matches."
+                @if !which.finished_since.is_empty() { " The overview also counts completed jobs that are not kept." }
+            }
         } @else {
             (list(&visit.access, &page.jobs, &cooldowns))
         }

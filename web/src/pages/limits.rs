@@ -200,7 +200,7 @@ fn largest(access: &Access, lanes: &[LaneStats], all: &[LimitsInfo]) -> Markup {
     // Only such a lane can need it.
     let may_stop = |kind: &str| all.iter().any(|it| it.kind == kind && it.limits.on_dead == OnDead::Stop);
     html! {
-        @let columns = [Text("Kind"), Text("Lane"), Number("Due"), Number("Running"), Number("Retrying"), Text("Oldest ready"), Text("")];
+        @let columns = [Text("Kind"), Text("Lane"), Number("Due"), Number("Running"), Number("Retrying"), Text("Oldest due"), Text("")];
         (table(None, columns, html! {
             @for it in lanes {
                 @let jobs = Which { lane: it.lane.clone(), ..Which::of(&it.kind, None) };

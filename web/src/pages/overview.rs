@@ -51,7 +51,7 @@ pub(crate) async fn show(visit: Visit, Query(Asked { period, done }): Query<Aske
         @if all.counts.stats.kinds.is_empty() {
             p.empty { "There are no jobs yet. Enqueue one, and it shows up here." }
         } @else {
-            @let rest = [Text("Oldest ready"), Number("Finished last minute"), Text(period.pick("Last hour", "Last day")), Text("")];
+            @let rest = [Text("Oldest due"), Number("Finished last minute"), Text(period.pick("Last hour", "Last day")), Text("")];
             @let columns = [Text("Kind")].into_iter().chain(counts::columns()).chain(rest);
             div.counts {
                 (cards(Some("Kinds"), columns, html! { @for (kind, it) in &all.counts.stats.kinds { (all.row(&visit.access, kind, it)) } }))
@@ -114,14 +114,14 @@ impl Overview {
         html! {
             tr {
                 th scope="row" {
-                    a.kind href=(Which::of(kind, None).link("jobs")) title=(kind) { (kind) }
+                    a href=(Which::of(kind, None).link("jobs")) { (kind) }
                     @if it.paused { " " span.badge.paused { "paused" } }
                     @if self.unserved.iter().any(|it| it == kind) { " " a.badge.dead href="workers" { "no worker" } }
                     @if it.abandoned > 0 { " " a.badge.dead href="workers" { (number(it.abandoned)) " abandoned" } }
                     @if self.cooldowns.iter().any(|it| it.kind == kind) { " " a.badge.paused href="limits" { "cooldown" } }
                 }
                 (self.counts.cells(Some(kind), "jobs"))
-                td.age data-label="Oldest ready" { (counts::oldest_ready(it)) }
+                td.age data-label="Oldest due" { (counts::oldest_ready(it)) }
                 td.number data-label="Finished last minute" {
                     @if it.finished_last_minute == 0 { (none()) } @else {
                         a href=(self.counts.last_minute(kind).link("jobs")) { (number(it.finished_last_minute)) }

@@ -3,9 +3,10 @@
 
 return (async () => {
     const faults = [], known = new Set(), open = [location.href];
-    let forms = 0;
+    let forms = 0, pages = 0;
     while (open.length > 0) {
         const address = open.pop();
+        pages += 1;
         const answer = await fetch(address);
         const page = new DOMParser().parseFromString(await answer.text(), "text/html");
         const expect = (fine, fault) => fine || faults.push(`${address}: ${fault}`);
@@ -28,18 +29,21 @@ return (async () => {
 
         forms += all("form[method=post]").length;
         for (const { href } of all("a[href]")) {
-            if (!known.has(shape(href))) {
-                known.add(shape(href));
+            if (shapes(href).some(shape => !known.has(shape))) {
+                shapes(href).forEach(shape => known.add(shape));
                 open.push(href);
             }
         }
     }
-    return { faults, pages: known.size, forms };
+    return { faults, pages, forms };
 })();
 
-// Links that differ only in a name or a number lead to the same page with other jobs.
-function shape(address) {
+// Links that differ only in a name or a number lead to the same page with other jobs. Each state and each set of filters is
+// visited, but not each pair of them: the tabs make hundreds, and Chromium throttles a page that changes its address so often.
+function shapes(address) {
     const { pathname, searchParams } = new URL(address);
-    const parts = [...searchParams].map(([name, value]) => ["status", "state", "what"].includes(name) ? `${name}=${value}` : name);
-    return [pathname, ...parts].join(" ");
+    const states = ["status", "state"];
+    const filters = [...searchParams.keys()].filter(name => !states.includes(name));
+    const page = [pathname, searchParams.get("what")];
+    return [[...page, ...states.map(name => searchParams.get(name))], [...page, filters]].map(it => JSON.stringify(it));
 }

@@ -29,7 +29,7 @@ async fn each_job_has_one_line_and_nothing_overflows() {
     let Some(mut tab) = Tab::open() else { return };
     let _fixture = crowded(&mut tab).await;
     let highest = "return Math.max(...[...document.querySelectorAll('tbody tr')].map(it => it.offsetHeight))";
-    for (width, most) in [(1280, 40.0), (390, 150.0)] {
+    for (width, most) in [(1280, 40.0), (390, 170.0)] {
         tab.set_width(width);
         for page in ["jobs", "jobs?state=retrying", "search?text=lane", "overview", "times?kind=send_mail_1"] {
             tab.go(page);

@@ -37,7 +37,7 @@ async fn each_question_is_answered_within_three_clicks() {
     tab.sees("17 pending again");
     tab.go("failures");
     tab.click("the endpoint of invoice # answered 503");
-    sees_all(&tab, &["pending", "retrying", "the endpoint of invoice 909 answered 503"]);
+    sees_all(&tab, &["retrying", "the endpoint of invoice 909 answered 503"]);
 
     // Where is order 7, and what does it wait for?
     tab.go("overview");

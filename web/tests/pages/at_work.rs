@@ -84,7 +84,7 @@ async fn large_kinds_are_marked_as_cut_off_and_hide_no_small_one() {
     assert_eq!(Vec::from_iter(kinds.values().map(|it| it.is_exact)), [false, false, false, true]);
     has_in_order(
         &fixture.get("ada", "overview").await.text,
-        &["Scheduled</a></dt><dd>1,997+<", "Waiting</a></dt><dd>2+<"],
+        &["Scheduled</a></dt><dd>1,998+<", "Waiting</a></dt><dd>2+<"],
     );
 }
 

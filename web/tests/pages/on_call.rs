@@ -46,7 +46,7 @@ async fn a_failure_names_its_lanes_and_a_backlog_behind_a_limit_is_held_back() {
     let question = fixture.get("ada", "change?kind=upload&state=retrying&lane=south&error=status+503&what=retry").await;
     assert!(question.text.contains("<strong>1</strong>"), "{}", question.text);
     has_in_order(&fixture.get("ada", "limits").await.text, &["Retrying", "upload", "north", ">0<", ">0<", ">2<"]);
-    has_in_order(&fixture.get("ada", "overview").await.text, &["Retrying</a></dt><dd>3<", "Oldest ready", "held back"]);
+    has_in_order(&fixture.get("ada", "overview").await.text, &["Retrying</a></dt><dd>3<", "Oldest due", "held back"]);
     assert_eq!(fixture.get("ada", "jobs?state=scheduled").await.text.matches("job?id=").count(), 3);
 }
 

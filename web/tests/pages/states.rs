@@ -51,7 +51,7 @@ async fn a_state_has_one_word_and_old_addresses_keep_their_meaning() {
         ("status=running", 6, "Running", "running jobs"),
         ("state=delayed", 6, "Scheduled", "scheduled jobs"),
         ("status=pending&state=retrying", 12, "Retrying", "retrying jobs"),
-        ("state=scheduled", 18, "due later", "jobs due later"),
+        ("state=scheduled", 24, "due later", "jobs due later"),
     ] {
         let page = fixture.get("ada", &format!("jobs?{query}")).await.text;
         assert_eq!(page.matches("Tick job").count(), jobs, "{query}");
