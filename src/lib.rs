@@ -285,6 +285,8 @@ pub mod admin {
     pub use crate::features::erasure::erased::{Erased, Leftover};
     pub use crate::features::erasure::options::Erasure;
     pub use crate::features::fleet::info::EndedLeases;
+    #[doc(hidden)]
+    pub use crate::features::inspection::child::ChildSpan;
     pub use crate::features::inspection::failures::{FailureGroup, Failures};
     pub use crate::features::inspection::search::{Search, SearchPage};
     pub use crate::features::inspection::timeline::{ChildCounts, Span, SpanKind, Timeline};

@@ -64,5 +64,6 @@ pub(super) async fn timeline(queue: &impl Runner, id: JobId, after: Option<Curso
         spans: spans(&entries, seen..seen + most),
         children,
         next: last.map(|entry| Cursor::behind(job, entry)),
+        most_attempts: entries.first().and_then(|it| it.most_attempts),
     })
 }

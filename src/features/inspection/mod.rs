@@ -3,6 +3,7 @@
 #[cfg(any(feature = "async", feature = "blocking"))]
 mod api;
 mod calls;
+pub(crate) mod child;
 pub(crate) mod failures;
 pub(crate) mod queries;
 pub(crate) mod scheduled;

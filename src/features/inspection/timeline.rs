@@ -6,10 +6,11 @@ use std::time::{Duration, SystemTime};
 
 use serde::Deserialize;
 
+use super::child::ChildSpan;
 use crate::job::filter::Cursor;
 use crate::job::id::JobId;
 use crate::job::journal::JournalEvent;
-use crate::job::wait::Wait;
+use crate::job::wait::{Cause, Wait};
 
 const BEGINS_AGAIN: &str = "the job begins again, so any earlier steps and signals are deleted";
 
@@ -30,6 +31,10 @@ pub struct Timeline {
     pub children: ChildCounts,
     /// Where the next page begins. `None` means that this is the last page.
     pub next: Option<Cursor>,
+    /// Only for the dashboard. The attempts that the job's kind has now. `None` means that they are
+    /// unlimited or unknown, that its workers disagree, or that the page is empty.
+    #[doc(hidden)]
+    pub most_attempts: Option<u32>,
 }
 
 /// How far the children of a job are. It is displayed as `3 of 6 done, 1 dead, 2 retrying`.
@@ -106,6 +111,15 @@ pub struct Span {
     pub result: Option<String>,
     /// The job on the other side of a handover. It may have been deleted.
     pub other_job: Option<JobId>,
+    /// Only for the dashboard. The number of a failed attempt among those of its step.
+    #[doc(hidden)]
+    pub attempt: Option<u32>,
+    /// Only for the dashboard. A few of the children that this step has enqueued.
+    #[doc(hidden)]
+    pub children: Vec<ChildSpan>,
+    /// Only for the dashboard. How many children this step has enqueued.
+    #[doc(hidden)]
+    pub child_count: u64,
     waits: Vec<Wait>,
     /// The outcome, if the other fields don't tell it.
     outcome: Option<&'static str>,
@@ -148,6 +162,10 @@ pub(crate) struct Entry {
     pub(super) wait_ended: Option<SystemTime>,
     /// The job is pending, and no run has followed.
     pub(super) still_waits: bool,
+    /// As in [`Timeline`]. It is the same in all entries.
+    pub(super) most_attempts: Option<u32>,
+    pub(super) attempt: Option<u32>,
+    pub(super) children: Vec<ChildSpan>,
 }
 
 /// The entries outside `page` are on other pages.
@@ -186,6 +204,9 @@ impl Entry {
             note: None,
             result: None,
             other_job: None,
+            attempt: None,
+            children: Vec::new(),
+            child_count: 0,
             waits: Vec::new(),
             outcome: None,
         }
@@ -220,13 +241,19 @@ impl Entry {
             _ if self.part_of.is_some() && result.is_none() => Span {
                 name: self.part_of.clone(),
                 note: Some(self.error.clone()?),
+                attempt: self.attempt,
                 ..self.since(SpanKind::FailedAttempt, step_began)
             },
             Some(JournalEvent::Step) => Span { name: note, result, ..self.since(SpanKind::Step, step_began) },
             Some(JournalEvent::Children) => {
-                let count = result.and_then(|range| serde_json::from_str::<[i64; 3]>(&range).ok());
-                let count = count.map(|[.., count]| format!("{count} enqueued"));
-                Span { name: note, note: count, ..self.since(SpanKind::Children, step_began) }
+                let range = result.and_then(|range| serde_json::from_str::<[i64; 3]>(&range).ok());
+                Span {
+                    name: note,
+                    note: range.map(|[.., count]| format!("{count} enqueued")),
+                    children: self.children.clone(),
+                    child_count: range.map_or(0, |[.., count]| count.unsigned_abs()),
+                    ..self.since(SpanKind::Children, step_began)
+                }
             }
             Some(JournalEvent::Signal) => {
                 let remark = self.is_too_late.then(|| TOO_LATE.to_owned());
@@ -295,6 +322,13 @@ impl SpanKind {
 }
 
 impl Span {
+    /// Only for the dashboard. The step whose next attempt this wait is for.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn retried_step(&self) -> Option<&str> {
+        self.waits.iter().find(|wait| wait.cause == Cause::Attempt).map(|wait| &*wait.name)
+    }
+
     /// How it has ended, as a word such as `retried`, or that it is in progress.
     #[must_use]
     pub fn outcome(&self) -> &'static str {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::child::{CHILDREN_OF_A_STEP, ChildSpan, STEPS_WITH_CHILDREN};
 use super::failures::{FailureGroup, Failures};
 use super::scheduled::ScheduledCounts;
 use super::timeline::{ChildCounts, EXAMINED_CHILDREN, Entry};
@@ -9,6 +10,7 @@ use crate::features::admin::queries::find::FoundJobs;
 use crate::job::error_pattern::{READ, pattern};
 use crate::job::id::JobId;
 use crate::job::journal::JournalEvent;
+use crate::job::policy::DEFAULT_BACKSTOP;
 use crate::sql::prelude::*;
 use crate::sql::rows::waits;
 
@@ -116,7 +118,14 @@ impl Operation for ReadTimeline {
     const DOING: &'static str = "reading a timeline";
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(self.job), param(self.from), param(self.most)]
+        vec![
+            param(self.job),
+            param(self.from),
+            param(self.most),
+            param(DEFAULT_BACKSTOP.and_then(|most| i32::try_from(most).ok())),
+            param(STEPS_WITH_CHILDREN),
+            param(CHILDREN_OF_A_STEP),
+        ]
     }
 
     /// Leaves out an entry that a person has spoilt, as the journal does.
@@ -145,6 +154,9 @@ fn entry(row: &Row) -> Result<Entry, ReadError> {
         run_began: get(row, "run_began")?,
         wait_ended: get(row, "wait_ended")?,
         still_waits: get(row, "still_waits")?,
+        most_attempts: get::<Option<i32>>(row, "most_attempts")?.and_then(|most| most.try_into().ok()),
+        attempt: get::<Option<&str>>(row, "attempt")?.and_then(|number| number.parse().ok()),
+        children: get::<Option<&str>>(row, "children")?.map(ChildSpan::all_of).unwrap_or_default(),
     })
 }
 
