@@ -161,7 +161,7 @@ pub(crate) async fn no_such_page() -> Failure {
 }
 
 pub(crate) async fn style() -> Response {
-    file("text/css; charset=utf-8", include_str!("style.css"))
+    file("text/css; charset=utf-8", concat!(include_str!("style.css"), include_str!("job.css")))
 }
 
 pub(crate) async fn script() -> Response {

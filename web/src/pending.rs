@@ -15,18 +15,22 @@ use crate::pages::job::id_of;
 use crate::pages::{button, duration};
 use crate::visit::Visit;
 
-pub(crate) fn forms(access: &Access, job: &JobInfo) -> Markup {
+/// A button for each priority that the job does not have.
+pub(crate) fn priorities(access: &Access, job: &JobInfo) -> Markup {
     let id = job.id.to_string();
     let others =
         What::ALL.into_iter().filter(|what| matches!(what, What::SetPriority(other) if *other != job.priority));
     html! {
-        @if job.status == JobStatus::Pending && access.user().is_some() {
-            div.actions {
-                @for what in others { (button(access, "job", &[("id", &id), ("what", what.name())], what.short())) }
-            }
-            @if job.run_count == 0 { (postponement(job.id, "")) }
+        @if job.status == JobStatus::Pending {
+            @for what in others { (button(access, "job", &[("id", &id), ("what", what.name())], what.short())) }
         }
     }
+}
+
+/// The form that postpones a job that has never run.
+pub(crate) fn form(access: &Access, job: &JobInfo) -> Markup {
+    let is_possible = job.status == JobStatus::Pending && job.run_count == 0 && access.user().is_some();
+    html! { @if is_possible { (postponement(job.id, "")) } }
 }
 
 fn postponement(id: JobId, delay: &str) -> Markup {

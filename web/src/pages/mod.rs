@@ -134,7 +134,7 @@ pub(crate) fn notice(done: Option<&str>) -> Markup {
         "has_begun" => "The job has begun meanwhile, so nothing was changed.",
         "leases_ended" => "The leases have ended. A running worker recovers the jobs in a moment.",
         "leases_locked" => {
-            "Some jobs stay claimed, because an open transaction locks them. End that session, and try again."
+            "Some jobs still count as running, because an open transaction locks them. End that session, and try again."
         }
         "enqueued_without_lane" => "The job is stored without a lane, so its kind's rules for lanes don't hold for it.",
         "stored_without_lane" => {

@@ -1,5 +1,7 @@
 //! The workers and their jobs.
 
+use std::collections::BTreeMap;
+
 use axum::extract::Query;
 use maud::{Markup, html};
 use venturi::{LiveWorker, WorkerClaims};
@@ -9,9 +11,9 @@ use crate::access::Access;
 use crate::frame::Shown;
 use crate::list::badge;
 use crate::page::Page;
-use crate::table::Column::{Number, Text};
+use crate::table::Column::Text;
 use crate::table::cards;
-use crate::text::{age, none, number, when};
+use crate::text::{age, none, number, when_known};
 use crate::visit::Visit;
 use crate::which::Which;
 
@@ -21,51 +23,36 @@ pub(crate) struct Holder {
     process: Option<i32>,
 }
 
+/// One line of the page. A worker may have claims without a heartbeat, and the other way round.
+struct Worker<'a> {
+    name: &'a str,
+    is_live: bool,
+    heartbeat: Option<&'a LiveWorker>,
+    claims: Option<&'a WorkerClaims>,
+}
+
 pub(crate) async fn show(visit: Visit, Query(after): Query<After>, Query(holder): Query<Holder>) -> Shown {
-    let workers = visit.queue().workers().await?;
-    let live = visit.queue().live_workers().await?;
+    let claims = visit.queue().workers().await?;
+    let heartbeats = visit.queue().live_workers().await?;
     let unserved = visit.queue().unserved_kinds().await?;
+    let (live, expired): (Vec<_>, Vec<_>) = join(&heartbeats, &claims).into_iter().partition(|it| it.is_live);
     let body = html! {
         (notice(after.done.as_deref()))
         @if let Some(process) = holder.process {
             p { "One such session is the server's process " (process) "." }
         }
-        @for lost in workers.iter().filter(|it| !it.is_live) { (abandoned(&visit.access, lost)) }
-        @if !unserved.is_empty() {
-            p.failure {
-                "These kinds have jobs, and no live worker runs them: "
-                @for (nth, kind) in unserved.iter().enumerate() {
-                    @if nth > 0 { ", " }
-                    a href=(Which::of(kind, None).link("jobs")) { (kind) }
-                }
-            }
+        @for lost in claims.iter().filter(|it| !it.is_live) { (abandoned(&visit.access, lost)) }
+        @if !unserved.is_empty() { (without_worker(&unserved)) }
+        section #live {
+            h2 { "Live workers" }
+            @if live.is_empty() { p.empty { "No worker is live." } } @else { (table("Worker", &live)) }
         }
-        h2 { "Live workers" }
-        (live_workers(&live, &workers))
-        h2 { "Running jobs" }
-        @if workers.is_empty() {
-            p.empty { "No worker runs a job at this moment." }
-        } @else {
-            @let columns = [Text("Worker"), Number("Jobs"), Text("Lease left"), Text("Longest run"), Text("Kinds")];
-            (cards(None, columns, html! {
-                @for it in &workers {
-                    tr {
-                        th scope="row" { (it.worker) }
-                        td.number data-label="Jobs" { (number(it.claims)) }
-                        td data-label="Lease left" {
-                            @if let Some(left) = it.lease_left { (age(left)) } @else {
-                                span.badge.dead { "expired: " (number(it.expired)) }
-                            }
-                        }
-                        td data-label="Longest run" {
-                            @if let Some(run) = &it.oldest_run {
-                                (age(run.ran)) ", " a href={ "job?id=" (run.job) } { "job " (run.job) } " (" (run.kind) ")"
-                            } @else { (none()) }
-                        }
-                        td { (it.kinds.join(", ")) }
-                    }
-                }
-            }))
+        @if !expired.is_empty() {
+            section #expired {
+                h2 { "Expired workers" }
+                p.small { "They have stopped, or their heartbeat is overdue." }
+                (table("Expired worker", &expired))
+            }
         }
     };
     Ok(Page { name: "workers", title: "Workers".to_owned(), refreshes: true, body })
@@ -86,30 +73,105 @@ pub(crate) fn abandoned(access: &Access, lost: &WorkerClaims) -> Markup {
     }
 }
 
-fn live_workers(workers: &[LiveWorker], claims: &[WorkerClaims]) -> Markup {
-    let jobs = |worker: &LiveWorker| claims.iter().find(|it| it.worker == worker.name).map_or(0, |it| it.claims);
+fn without_worker(kinds: &[String]) -> Markup {
     html! {
-        @if workers.is_empty() {
-            p.empty { "No worker has sent a heartbeat." }
+        p.failure {
+            "These kinds have jobs, and no live worker runs them: "
+            @for (nth, kind) in kinds.iter().enumerate() {
+                @if nth > 0 { ", " }
+                a href=(Which::of(kind, None).link("jobs")) { (kind) }
+            }
+        }
+    }
+}
+
+fn join<'a>(heartbeats: &'a [LiveWorker], claims: &'a [WorkerClaims]) -> Vec<Worker<'a>> {
+    let mut workers = BTreeMap::new();
+    for it in heartbeats {
+        workers.insert(&it.name, Worker { name: &it.name, is_live: !it.expired, heartbeat: Some(it), claims: None });
+    }
+    for it in claims {
+        let unlisted = Worker { name: &it.worker, is_live: it.is_live, heartbeat: None, claims: None };
+        workers.entry(&it.worker).or_insert(unlisted).claims = Some(it);
+    }
+    workers.into_values().collect()
+}
+
+/// A refresh tells tables apart by their first title.
+fn table(title: &'static str, workers: &[Worker<'_>]) -> Markup {
+    let columns = [title, "State", "Use of slots", "Longest run", "Lease left", "Last seen", "Kinds"].map(Text);
+    html! { div.workers { (cards(None, columns, html! { @for worker in workers { (row(worker)) } })) } }
+}
+
+fn row(worker: &Worker<'_>) -> Markup {
+    let jobs = worker.claims.map_or(0, |it| it.claims);
+    let state = match (worker.is_live, jobs) {
+        (false, _) => "expired",
+        (true, 0) => "idle",
+        (true, _) => "busy",
+    };
+    html! {
+        tr {
+            th scope="row" { (worker.name) }
+            td.status { (badge(state)) }
+            td.slots { (slots(jobs, worker.heartbeat.and_then(|it| it.slots))) }
+            td.longest data-label="Longest run" { (longest_run(worker.claims)) }
+            td.status data-label="Lease left" { (worker.claims.map_or_else(none, lease)) }
+            td data-label="Last seen" { (when_known(worker.heartbeat.map(|it| it.last_seen))) }
+            td.kinds { (kinds(worker)) }
+        }
+    }
+}
+
+/// The server knows only claims. A batch takes one slot for many, and a job that is fetched ahead
+/// takes none. So the bar stops at its end, and the words never call jobs slots.
+fn slots(jobs: u64, slots: Option<u32>) -> Markup {
+    html! {
+        @if let Some(slots) = slots.map(u64::from) {
+            progress value=(jobs.min(slots)) max=(slots.max(1)) aria-label="Use of slots" {}
+            (counted(jobs, "job")) ", " (counted(slots, "slot"))
+            @if jobs > slots { small { "batched or fetched ahead" } }
         } @else {
-            @let columns = [
-                Text("Worker"), Text("State"), Number("Jobs"), Number("Slots"), Text("Version"), Text("Last seen"),
-                Text("Kinds and their limits"),
-            ];
-            (cards(None, columns, html! {
-                @for it in workers {
-                    tr {
-                        th scope="row" { (it.name) }
-                        td.status { (badge(if it.expired { "expired" } else if jobs(it) > 0 { "busy" } else { "idle" })) }
-                        td.number data-label="Jobs" { (number(jobs(it))) }
-                        td.number data-label="Slots" { @if let Some(slots) = it.slots { (number(slots.into())) } @else { (none()) } }
-                        td data-label="Version" { (it.version) }
-                        td data-label="Last seen" { (when(it.last_seen)) }
-                        td { @for kind in &it.kinds { div { (kind) } } }
+            (counted(jobs, "job"))
+        }
+    }
+}
+
+fn counted(count: u64, noun: &str) -> String {
+    format!("{} {noun}{}", number(count), if count == 1 { "" } else { "s" })
+}
+
+fn longest_run(claims: Option<&WorkerClaims>) -> Markup {
+    let Some(run) = claims.and_then(|it| it.oldest_run.as_ref()) else { return none() };
+    html! { (age(run.ran)) ", " a href={ "job?id=" (run.job) } title={ (run.kind) ", job " (run.job) } { (run.kind) } }
+}
+
+fn lease(claims: &WorkerClaims) -> Markup {
+    html! {
+        @if let Some(left) = claims.lease_left { (age(left)) } @else {
+            span.badge.dead { "expired: " (number(claims.expired)) }
+        }
+    }
+}
+
+fn kinds(worker: &Worker<'_>) -> Markup {
+    let running = worker.claims.map(|it| it.kinds.as_slice()).unwrap_or_default();
+    let count = worker.heartbeat.map_or(running.len(), |it| it.kinds.len());
+    html! {
+        details {
+            summary { (counted(count as u64, "kind")) }
+            // A refresh knows an open fold by this.
+            input type="hidden" name="worker" value=(worker.name);
+            @if let Some(heartbeat) = worker.heartbeat {
+                ul {
+                    @for kind in &heartbeat.kinds {
+                        li { (kind) @if running.contains(&kind.kind) { " " (badge("running")) } }
                     }
                 }
-            }))
-            p.small { "Workers report about once a minute. A killed one shows as expired within a minute and a half." }
+                small { "venturi " (heartbeat.version) }
+            } @else {
+                ul { @for kind in running { li { (kind) } } }
+            }
         }
     }
 }

@@ -4,6 +4,7 @@
 
 mod at_work;
 mod driver;
+mod job_and_workers;
 mod questions;
 mod refreshing;
 mod second_clicks;

@@ -3,10 +3,13 @@
 
 mod at_work;
 mod forms;
+mod job;
 mod on_call;
 #[path = "../shared/mod.rs"]
 mod shared;
+mod shop;
 mod visible;
+mod workers;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -74,7 +77,7 @@ async fn each_page_shows_what_is_there_and_escapes_it() {
         ("jobs", "&lt;script&gt;"),
         ("jobs?kind=mail&status=pending", "mail"),
         (page.as_str(), "as many of its lane run as may run"),
-        ("workers", "No worker runs a job"),
+        ("workers", "No worker is live"),
         ("limits", "0 per lane"),
         ("schedules", "There are no schedules"),
         ("doctor", "Doctor"),
