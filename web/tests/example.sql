@@ -1,4 +1,4 @@
--- Jobs for the pictures of the dashboard.
+-- A queue in which each page of the dashboard has something to show.
 SELECT venturi.enqueue('send_email', json_build_object('to', format('user%s@example.org', i)), lane => 'customer-' || i % 7)
 FROM generate_series(1, 1240) i;
 SELECT venturi.enqueue('sync_account', json_build_object('account', i), lane => (ARRAY['acme', 'acme', 'bolt'])[1 + i % 3])

@@ -12,7 +12,9 @@ pub(super) enum Activity {
     ChildRunning,
     Retrying,
     Waiting,
-    /// Before the first run, or between a job's end and its requeue.
+    /// From its end until a requeue, or until a signal that comes later.
+    Finished,
+    /// Before its first run, or the first one after a requeue.
     Queued,
 }
 

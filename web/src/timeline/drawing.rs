@@ -29,6 +29,7 @@ pub(super) fn shares(axis: &Axis, is_whole: bool) -> Markup {
         Share { colour: "pause", word: "waiting or sleeping", time: waiting },
         Share { colour: "backoff", word: "retrying", time: axis.time_of(Activity::Retrying) },
         Share { colour: "queued", word: "ready or scheduled", time: axis.time_of(Activity::Queued) },
+        Share { colour: "over", word: "finished", time: axis.time_of(Activity::Finished) },
     ];
     shares.retain(|share| !share.time.is_zero());
     let total = shares.iter().fold(Duration::ZERO, |sum, share| sum.saturating_add(share.time));

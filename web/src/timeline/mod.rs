@@ -64,7 +64,19 @@ fn stretches(spans: &[Span], enqueued: Option<SystemTime>) -> Vec<Stretch> {
     let end = stretches.iter().map(|it| it.until).max();
     let runs = spans.iter().flat_map(|span| &span.children).filter_map(last_run);
     stretches.extend(runs.filter(|run| Some(run.until) <= end));
+    stretches.extend(spans.iter().filter_map(|span| time_after_end(span, spans, end?)));
     stretches
+}
+
+/// `None` means that this span does not end its job.
+fn time_after_end(span: &Span, spans: &[Span], last: SystemTime) -> Option<Stretch> {
+    if !matches!(span.event?, JournalEvent::Completed | JournalEvent::Dead | JournalEvent::Cancelled) {
+        return None;
+    }
+    let from = stretch(span)?.until;
+    let requeues = spans.iter().filter(|it| it.event == Some(JournalEvent::Requeued)).filter_map(|it| it.began_at);
+    let until = requeues.filter(|at| *at >= from).min().unwrap_or(last);
+    Some(Stretch { from, until, activity: Activity::Finished })
 }
 
 fn stretch(span: &Span) -> Option<Stretch> {

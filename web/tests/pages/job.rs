@@ -62,6 +62,13 @@ async fn a_timeline_sums_up_its_time_and_has_the_first_children_of_a_step() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_time_in_which_a_job_was_dead_is_not_called_ready() {
+    let fixture = with_attempts();
+    fixture.post("ada", "job", &[("id", "4"), ("what", "retry")]).await;
+    says(&fixture, 4, &["ready or scheduled 5ms", "finished 3days", "attempt 1 of 12"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn each_page_of_a_thousand_steps_has_its_own_axis() {
     let fixture = with_attempts();
     fixture.execute(
