@@ -127,6 +127,11 @@ impl Counts {
         Ok(Self { stats, later: queue.scheduled_up_to(share).await?, failures: queue.failures_up_to(MOST).await? })
     }
 
+    /// True if counting has stopped early somewhere, and so has taken much longer than a list does.
+    pub(crate) fn is_large(&self) -> bool {
+        self.stats.kinds.values().any(|it| it.ready.max(it.scheduled).max(it.dead) >= MOST.into())
+    }
+
     /// The numbers of one kind or of all, with links to their jobs on the page `list`.
     pub(crate) fn cells(&self, kind: Option<&str>, list: &str) -> Markup {
         html! {

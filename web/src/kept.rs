@@ -40,6 +40,8 @@ pub(crate) struct Reading {
 
 struct Slot<T> {
     answer: Option<Answer<T>>,
+    /// The last answer, even if it is forgotten. It only tells what the next one will cost.
+    latest: Option<T>,
     /// Counts the changes, so that a reading that began before one is thrown away.
     changes: u64,
     is_renewing: bool,
@@ -53,16 +55,23 @@ struct Answer<T> {
 
 impl<T: Clone + Send + 'static> Kept<T> {
     pub(crate) fn new() -> Self {
-        Self(Arc::new(Mutex::new(Slot { answer: None, changes: 0, is_renewing: false })))
+        Self(Arc::new(Mutex::new(Slot { answer: None, latest: None, changes: 0, is_renewing: false })))
     }
 
-    /// Waits for `read` only if there is no usable answer.
-    pub(crate) async fn get(&self, read: impl Future<Output = T> + Send + 'static) -> T {
-        let Some(value) = self.younger_than(|ages| ages.usable) else { return self.read(read).await };
+    /// Waits for `read` only if there is no usable answer, and the last one was cheap.
+    pub(crate) async fn get(
+        &self,
+        read: impl Future<Output = T> + Send + 'static,
+        is_costly: fn(&T) -> bool,
+    ) -> Option<T> {
+        let usable = self.younger_than(|ages| ages.usable);
+        if usable.is_none() && !self.slot().latest.as_ref().is_some_and(is_costly) {
+            return Some(self.read(read).await);
+        }
         if self.younger_than(|ages| ages.fresh).is_none() {
             self.renew(read);
         }
-        value
+        usable
     }
 
     /// Never waits. An answer that is older than `age` is returned, and renewed for a later call.
@@ -82,6 +91,7 @@ impl<T: Clone + Send + 'static> Kept<T> {
 
     pub(crate) fn keep(&self, Reading { changes, began }: Reading, value: T) {
         let mut slot = self.slot();
+        slot.latest = Some(value.clone());
         if slot.changes == changes {
             slot.answer = Some(Answer { value, began, ages: Ages::of(began.elapsed()) });
         }
@@ -141,16 +151,24 @@ mod tests {
     #[tokio::test]
     async fn a_request_waits_only_if_the_answer_is_too_old_or_forgotten() {
         let fresh = with_answer(HOUR, HOUR).await;
-        assert_eq!(fresh.get(pending()).await, 1);
+        assert_eq!(fresh.get(pending(), |_| false).await, Some(1));
         assert!(!fresh.slot().is_renewing);
         fresh.forget();
-        assert_eq!(fresh.get(ready(2)).await, 2);
+        assert_eq!(fresh.get(ready(2), |_| false).await, Some(2));
 
         let usable = with_answer(Duration::ZERO, HOUR).await;
-        assert_eq!(usable.get(pending()).await, 1);
+        assert_eq!(usable.get(pending(), |_| false).await, Some(1));
         assert!(usable.slot().is_renewing);
 
-        assert_eq!(with_answer(Duration::ZERO, Duration::ZERO).await.get(ready(2)).await, 2);
+        assert_eq!(with_answer(Duration::ZERO, Duration::ZERO).await.get(ready(2), |_| false).await, Some(2));
+    }
+
+    #[tokio::test]
+    async fn no_request_waits_for_a_costly_answer() {
+        let kept = with_answer(HOUR, HOUR).await;
+        kept.forget();
+        assert_eq!(kept.get(pending(), |_| true).await, None);
+        assert!(kept.slot().is_renewing);
     }
 
     #[tokio::test]

@@ -68,11 +68,13 @@ impl Visit {
         Ok(counts)
     }
 
-    /// In a large queue they may be some seconds old. A list is of use without them, so a failure
-    /// is only `None`.
+    /// In a large queue they may be some seconds old, or come only with the next refresh. A list is
+    /// of use without them, so a failure is only `None`.
     pub(crate) async fn recent_counts(&self) -> Option<Arc<Counts>> {
         let queue = self.queue().clone();
-        self.site.counts.get(async move { Counts::read(&queue).await.ok().map(Arc::new) }).await
+        let read = async move { Counts::read(&queue).await.ok().map(Arc::new) };
+        let is_large = |counts: &Option<Arc<Counts>>| counts.as_ref().is_some_and(|it| it.is_large());
+        self.site.counts.get(read, is_large).await.flatten()
     }
 
     /// No page waits for them, so the first one gets none.

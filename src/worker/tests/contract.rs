@@ -1,11 +1,12 @@
 //! Tests the shutdown contract in simulated time, and lists the tests of each of its rules.
 //!
-//! The rules have the numbers C-01 to C-42. `docs/reference/shutdown.md` says what they promise. Some need real rows, threads or
-//! processes, so their tests use a server: `suite/…` is in `tests/suite/`, and `processes` is
-//! `tests/shutdown/processes.rs`. These are beside this file: `threads` is `contract_threads.rs`, `trouble` is
-//! `contract_trouble.rs`, and `stories` is `reliability.rs`. `pool`, `task` and `config` are the unit tests of
-//! `src/threads/pool.rs`, `async/task.rs` and `src/worker/settings.rs`. `tests/shutdown/contract.rs` checks that all tests in
-//! this table exist.
+//! The rules have the numbers C-01 to C-42. `docs/reference/shutdown.md` says what they promise.
+//! Some need real rows, threads or processes, so their tests use a server: `suite/…` is in
+//! `tests/suite/`, and `processes` is `tests/shutdown/processes.rs`. These are beside this file:
+//! `threads` is `contract_threads.rs`, `trouble` is `contract_trouble.rs`, and `stories` is
+//! `reliability.rs`. `pool`, `task` and `config` are the unit tests of `src/threads/pool.rs`,
+//! `async/task.rs` and `src/worker/settings.rs`. `tests/shutdown/contract.rs` checks that all tests
+//! in this table exist.
 //!
 //! ```text
 //! C-01  an_idle_worker_stops_at_once_and_touches_no_row
