@@ -3,10 +3,14 @@
 
 mod at_work;
 mod forms;
+mod job;
 mod on_call;
 #[path = "../shared/mod.rs"]
 mod shared;
+mod shop;
+mod states;
 mod visible;
+mod workers;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -74,7 +78,7 @@ async fn each_page_shows_what_is_there_and_escapes_it() {
         ("jobs", "&lt;script&gt;"),
         ("jobs?kind=mail&status=pending", "mail"),
         (page.as_str(), "as many of its lane run as may run"),
-        ("workers", "No worker runs a job"),
+        ("workers", "No worker is live"),
         ("limits", "0 per lane"),
         ("schedules", "There are no schedules"),
         ("doctor", "Doctor"),
@@ -600,7 +604,7 @@ async fn a_healthy_kind_stays_in_the_overview_and_the_last_minute_includes_the_p
     );
     let page = fixture.get("ada", "overview").await.text;
     assert!(page.contains("kind=welcome") && page.contains("kind=idle") && !page.contains("nightly"), "{page}");
-    assert!(page.contains("Ended last minute</dt><dd>21<"), "{page}");
+    assert!(page.contains("Finished last minute</a></dt><dd>21<"), "{page}");
     assert!(fixture.get("ada", "overview?period=day").await.text.contains("Runs in the last day: 5 completed"));
 }
 
