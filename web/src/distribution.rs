@@ -37,15 +37,15 @@ pub(crate) fn distribution(run_times: &Histogram) -> Markup {
     plot.figure()
 }
 
-/// The place of a time, in columns. Column 0 ends at a millisecond.
-fn place(time: Duration) -> f64 {
+/// The position of a time, in columns. Column 0 ends at a millisecond.
+fn position(time: Duration) -> f64 {
     (time.as_secs_f64() * 1_000.0).log2() * PER_DOUBLING
 }
 
 /// By its end, because the first range begins at 0, which has no logarithm.
 #[expect(clippy::cast_possible_truncation, reason = "the logarithm of a duration is small")]
 fn column_of(range: &Range<Duration>) -> i32 {
-    place(range.end).round() as i32
+    position(range.end).round() as i32
 }
 
 fn drawing(bars: &[Option<u64>], top: u64) -> Markup {
@@ -70,9 +70,9 @@ fn ticks(shown: &RangeInclusive<i32>) -> Vec<Tick> {
     let left = f64::from(shown.start() - 1);
     let mut ticks: Vec<Tick> = Vec::new();
     for time in round_milliseconds() {
-        let place = (place(Duration::from_millis(time)) - left) / (f64::from(*shown.end()) - left);
-        if (0.0..=1.0).contains(&place) && ticks.last().is_none_or(|last| place - last.place >= LABEL) {
-            ticks.push(Tick { place, label: round_time(time) });
+        let position = (position(Duration::from_millis(time)) - left) / (f64::from(*shown.end()) - left);
+        if (0.0..=1.0).contains(&position) && ticks.last().is_none_or(|last| position - last.position >= LABEL) {
+            ticks.push(Tick { position, label: round_time(time) });
         }
     }
     ticks

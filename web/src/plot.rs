@@ -38,7 +38,7 @@ pub(crate) struct Scale {
 /// A mark on the lower axis.
 pub(crate) struct Tick {
     /// From 0 at the left to 1 at the right.
-    pub(crate) place: f64,
+    pub(crate) position: f64,
     pub(crate) label: String,
 }
 
@@ -74,7 +74,7 @@ impl Plot {
                     }
                     svg.ticks id={ (self.id) "-end" } aria-hidden="true" {
                         @for tick in &self.ticks {
-                            @let x = percent(tick.place);
+                            @let x = percent(tick.position);
                             line x1=(x) x2=(x) y1="0" y2="4" {}
                             text x=(x) y="17" { (tick.label) }
                         }
@@ -158,7 +158,7 @@ impl TimeAxis {
         let whole = columns as u64 * each;
         let step = whole / 6;
         let times = (0..6).map(|nth| self.since.next_multiple_of(step) + nth * step);
-        times.map(|at| Tick { place: (at - self.since) as f64 / whole as f64, label: clock(at) }).collect()
+        times.map(|at| Tick { position: (at - self.since) as f64 / whole as f64, label: clock(at) }).collect()
     }
 
     pub(crate) fn values(self, column: usize, lines: Vec<(&'static str, String)>) -> Values {

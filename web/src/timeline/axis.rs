@@ -28,7 +28,7 @@ pub(super) struct Stretch {
 /// The time between two neighbouring ends of stretches.
 struct Piece {
     stretch: Stretch,
-    /// Its place on the axis, in seconds of work.
+    /// Its position on the axis, in seconds of work.
     left: f64,
     width: f64,
 }
@@ -77,18 +77,18 @@ impl Axis {
     }
 
     /// Where a time lies, in percent.
-    pub(super) fn place(&self, at: SystemTime) -> f64 {
+    pub(super) fn position(&self, at: SystemTime) -> f64 {
         let nth = self.pieces.partition_point(|piece| piece.stretch.until < at);
         let Some(piece) = self.pieces.get(nth) else { return if nth == 0 { 0.0 } else { 100.0 } };
         let passed = at.duration_since(piece.stretch.from).unwrap_or_default();
         100.0 * (piece.left + piece.width * passed.div_duration_f64(piece.stretch.length())) / self.width()
     }
 
-    /// The time from the beginning of the axis to a place in percent.
+    /// The time from the beginning of the axis to a position in percent.
     pub(super) fn time_at(&self, percent: f64) -> Duration {
-        let place = self.width() * percent / 100.0;
+        let position = self.width() * percent / 100.0;
         let passed = |piece: &Piece| {
-            let share = ((place - piece.left) / piece.width).clamp(0.0, 1.0);
+            let share = ((position - piece.left) / piece.width).clamp(0.0, 1.0);
             piece.stretch.length().as_secs_f64() * share
         };
         Duration::try_from_secs_f64(self.pieces.iter().map(passed).sum()).unwrap_or_default()
@@ -155,7 +155,7 @@ mod tests {
     fn short_waits_are_drawn_to_scale() {
         let axis = axis(&[(0, 100, Running), (20, 30, Running), (100, 300, Waiting), (300, 400, Running)]);
         assert!(axis.is_to_scale());
-        assert_eq!([0, 100, 200, 400].map(|time| axis.place(at(time)).round()), [0.0, 25.0, 50.0, 100.0]);
+        assert_eq!([0, 100, 200, 400].map(|time| axis.position(at(time)).round()), [0.0, 25.0, 50.0, 100.0]);
         assert_eq!([Running, Waiting].map(|it| axis.time_of(it).as_millis()), [200, 200]);
     }
 
@@ -163,14 +163,14 @@ mod tests {
     fn a_wait_of_days_leaves_half_of_the_axis_to_steps_of_milliseconds() {
         let axis = axis(&[(0, 5, Running), (5, 3 * DAY, Waiting), (3 * DAY, 3 * DAY + 5, Running)]);
         assert!(!axis.is_to_scale());
-        assert_eq!([5, 3 * DAY].map(|time| axis.place(at(time)).round()), [25.0, 75.0]);
+        assert_eq!([5, 3 * DAY].map(|time| axis.position(at(time)).round()), [25.0, 75.0]);
         assert_eq!(axis.time_at(50.0).as_secs(), 129_600);
     }
 
     #[test]
     fn an_axis_without_length_has_a_place_for_each_time() {
         for axis in [axis(&[]), axis(&[(7, 7, Running)])] {
-            assert_eq!((axis.place(at(7)), axis.time_at(50.0)), (0.0, Duration::ZERO));
+            assert_eq!((axis.position(at(7)), axis.time_at(50.0)), (0.0, Duration::ZERO));
         }
     }
 }

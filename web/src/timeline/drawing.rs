@@ -1,4 +1,4 @@
-//! The pictures of a timeline. Places are SVG attributes, because the pages allow no inline style.
+//! The pictures of a timeline. Positions are SVG attributes: the pages allow no inline style.
 
 use std::time::Duration;
 
@@ -80,8 +80,8 @@ pub(super) fn ticks(axis: &Axis) -> Markup {
 
 /// A wait is a line, which is dashed if the axis shortens it. Work is a bar of the class `colour`.
 pub(super) fn bar(axis: &Axis, stretch: &Stretch, colour: &'static str) -> Markup {
-    let left = axis.place(stretch.from);
-    let right = axis.place(stretch.until);
+    let left = axis.position(stretch.from);
+    let right = axis.position(stretch.until);
     if stretch.is_work() || right - left < THINNEST {
         return rect(colour, left, right - left);
     }

@@ -113,7 +113,7 @@ fn head(axis: &Axis) -> Markup {
 
 fn before_first_run(job: &JobInfo, spans: &[Span], axis: &Axis) -> Markup {
     let first = spans.iter().find(|span| span.run_count > 0).and_then(|span| span.began_at);
-    let Some(until) = first.filter(|at| *at > job.created_at && axis.place(*at) >= NOTABLE_DELAY) else {
+    let Some(until) = first.filter(|at| *at > job.created_at && axis.position(*at) >= NOTABLE_DELAY) else {
         return html! {};
     };
     let stretch = Stretch { from: job.created_at, until, activity: Activity::Queued };

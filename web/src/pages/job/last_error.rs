@@ -10,7 +10,7 @@ pub(super) fn last_error(job: &JobInfo, past: &Timeline) -> Markup {
     let error = job.error().map(|error| (error, job.run_count)).or_else(|| error_before_this_run(job, spans));
     html! {
         @if let Some((error, run)) = error {
-            section.last-error { h2 { "Last error" (place(job, spans, error, run)) } pre tabindex="0" { (error) } }
+            section.last-error { h2 { "Last error" (step_of_error(job, spans, error, run)) } pre tabindex="0" { (error) } }
         } @else if let (Some(note), None) = (&job.note, job.waits().next()) {
             section.last-note { h2 { "Last note or error" } pre tabindex="0" { (note) } }
         }
@@ -36,7 +36,7 @@ fn error_before_this_run<'a>(job: &JobInfo, spans: &'a [Span]) -> Option<(&'a st
 
 /// Only a step with attempts of its own stores its failure. Of any other error, the journal
 /// knows only which step was stored before it.
-fn place(job: &JobInfo, spans: &[Span], error: &str, run: u32) -> Markup {
+fn step_of_error(job: &JobInfo, spans: &[Span], error: &str, run: u32) -> Markup {
     html! {
         @if let Some(span) = failed_attempt(spans, error, run) {
             ", in the step “" (span.name.as_deref().unwrap_or_default()) "”"
