@@ -46,6 +46,7 @@ BEGIN
         is_cancelled_alone, {kept_columns},
         claimed_at + make_interval(secs => slot_wait) AS claimed_at,
         {status.completed} AS status, {event.completed} AS outcome, 0 AS failed,
+        NULL::text AS failed_step,
         NULL::json AS new_carry, last_note AS note, attachments[width_bucket(job.id, ids)] AS attachment),
     stored AS (
       {finish}

@@ -171,6 +171,8 @@ CREATE TABLE {schema}.finished (
   -- It was cancelled while it was dead, so no retry of many jobs brings it back.
   cancel_requested_at timestamptz,
   follows             bigint,
+  -- The step whose error has ended the last run.
+  failed_step         text,
   CONSTRAINT finished_pkey PRIMARY KEY (id),
   CONSTRAINT finished_valid CHECK (
     priority BETWEEN 0 AND 2
@@ -242,6 +244,9 @@ CREATE TABLE {schema}.journal (
   -- True: the attachment is a copy of how children have ended. Their erasure deletes the entry.
   -- NULL: the writer has not said so, as workers of schema 42 never do.
   copies_children boolean,
+  -- The step whose error has ended the run. It is only shown, and no replay reads it. An entry of
+  -- its own would make the job a workflow that has begun, although it has stored no step.
+  failed_step     text,
   -- It begins with the job, because a journal is read by job, and each entry pays for each index.
   CONSTRAINT journal_pkey PRIMARY KEY (job_id, id),
   CONSTRAINT journal_valid CHECK (

@@ -177,6 +177,16 @@ impl TaskError {
         Arc::downgrade(self.0.meaning.token.get_or_insert_default())
     }
 
+    /// Notes that the work of this step has returned it, unless a step in that work has done so.
+    pub(crate) fn in_step(mut self, name: &Arc<str>) -> Self {
+        self.0.meaning.step.get_or_insert_with(|| Arc::clone(name));
+        self
+    }
+
+    pub(crate) fn step(&self) -> Option<Arc<str>> {
+        self.0.meaning.step.clone()
+    }
+
     pub(crate) fn is_from_step(&self) -> bool {
         self.0.meaning.token.is_some()
     }
@@ -184,7 +194,7 @@ impl TaskError {
     /// An error that ends the job in the same way, with the same message.
     pub(crate) fn copy(&self) -> Self {
         let Meaning { permanent, panicked, retry_after, .. } = self.0.meaning;
-        let meaning = Meaning { panicked, retry_after, ..Meaning::new(permanent) };
+        let meaning = Meaning { panicked, retry_after, step: self.step(), ..Meaning::new(permanent) };
         Self(RunError { source: self.to_string().into(), meaning })
     }
 

@@ -26,6 +26,8 @@ pub(crate) struct RunReport {
     pub(crate) has_children: bool,
     /// The waits of its pause.
     pub(crate) waits: Box<[Wait]>,
+    /// The step whose error the handler has returned.
+    pub(crate) failed_step: Option<Arc<str>>,
     /// Its error is that of a whole batch, so another job may be the cause.
     pub(crate) has_shared_error: bool,
     /// It counts only if the run has completed.
@@ -91,6 +93,7 @@ impl RunReport {
             degraded: None,
             has_children: false,
             waits: Box::default(),
+            failed_step: None,
             has_shared_error: false,
             successor: None,
         }

@@ -52,6 +52,7 @@ pub(crate) fn conclude<C: Serialize + Default>(
     result: Result<Outcome, TaskError>,
 ) -> RunReport {
     let attachment = context.take_attachment();
+    let failed_step = result.as_ref().err().and_then(TaskError::step);
     let mut report = RunReport::new(match result {
         Ok(Outcome::Completed { note }) => match context.completed_by {
             // The row is already written, so a note comes too late.
@@ -65,6 +66,7 @@ pub(crate) fn conclude<C: Serialize + Default>(
         },
     });
     report.attachment = attachment;
+    report.failed_step = failed_step;
     report.successor = context.successor.take();
     if let Some(steps) = context.steps() {
         report.has_children = steps.has_children();

@@ -102,6 +102,7 @@ pub(super) trait Front {
     ) -> Tried<Vec<JobInfo>>;
     /// A step whose work is this line.
     async fn nest(run: &Run, name: &str, line: usize, recorder: &Recorder<'_>) -> Tried<String>;
+    async fn failing_step(run: &Run, name: &str, error: TaskError) -> Tried<()>;
     async fn complete_in(run: &mut Run, state: &State, sql: &str) -> Tried<()>;
 }
 
@@ -196,6 +197,10 @@ impl Front for Threads {
             recorder.enter(line, name);
             block_on(step_or_wait::<Self>(line, run, recorder))
         })
+    }
+
+    async fn failing_step(run: &Run, name: &str, error: TaskError) -> Tried<()> {
+        blocking::Steps::step(run, name, || Err(error))
     }
 
     async fn complete_in(run: &mut Run, state: &State, sql: &str) -> Tried<()> {
@@ -318,6 +323,10 @@ impl Front for Futures {
             step_or_wait::<Self>(line, run, recorder)
         })
         .await
+    }
+
+    async fn failing_step(run: &Run, name: &str, error: TaskError) -> Tried<()> {
+        r#async::Steps::step(run, name, || async { Err(error) }).await
     }
 
     async fn complete_in(run: &mut Run, state: &State, sql: &str) -> Tried<()> {

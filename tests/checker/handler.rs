@@ -147,6 +147,10 @@ async fn together<F: Front>(
     Ok(String::new())
 }
 
+/// The step in which some jobs have their [`Op::Die`], and its error.
+pub(super) const FATAL_STEP: &str = "fatal";
+pub(super) const IT_DIES_IN_A_STEP: &str = "it dies in a step";
+
 /// Returns what the handler has learned from this line. Each replay must learn the same.
 async fn follow<F: Front>(
     line: usize,
@@ -168,6 +172,9 @@ async fn follow<F: Front>(
             let (kind, lane) = (context.kind().parse()?, claim.lane.clone().filter(|_| of_lane));
             history.cooldowns.push(Cooldown { kind, lane, worker: state.worker, time: *time, asked, stored: None });
             if of_lane { context.cool_down_lane(ms(*time)) } else { context.cool_down_kind(ms(*time)) }
+        }
+        Op::Die if claim.requeues == 0 && job % 3 == 0 => {
+            F::failing_step(context, FATAL_STEP, TaskError::permanent(IT_DIES_IN_A_STEP)).await?;
         }
         Op::Die if claim.requeues == 0 => return Err(TaskError::permanent("it dies")),
         Op::Carry => *context.carry_mut() = Some((*number, line, float((job, number, line)))),

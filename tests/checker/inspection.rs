@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use venturi::{FailureGroup, JobFilter, JournalEvent, PendingState, Search, SpanKind, Timeline};
+use venturi::{FailureGroup, JobFilter, JournalEvent, PendingState, Search, Span, SpanKind, Timeline};
 
 use super::Outcomes;
 use super::fronts::{Queue, ask};
+use super::handler::{FATAL_STEP, IT_DIES_IN_A_STEP};
 use super::history::now;
 use super::oracle::Check;
 use super::stage::Stage;
@@ -110,6 +111,13 @@ fn judge(stage: &Stage<'_>, job: &JobRow, answers: &Answers) -> Option<String> {
         return Some("a search for its lane misses it".to_owned());
     }
     let timeline = answers.timelines.get(&job.id).filter(|it| it.next.is_none())?;
+    let misnames_step = |it: &&Span| {
+        let has_its_error = it.note.as_deref().is_some_and(|note| note.ends_with(IT_DIES_IN_A_STEP));
+        it.kind == SpanKind::Run && has_its_error != (it.failed_step.as_deref() == Some(FATAL_STEP))
+    };
+    if let Some(run) = timeline.spans.iter().find(misnames_step) {
+        return Some(format!("its timeline is wrong about the step that has failed: {run:?}"));
+    }
     let shows = |number, claimed| {
         timeline.spans.iter().any(|it| (it.kind, it.run_count, it.began_at) == (SpanKind::Run, number, Some(claimed)))
     };

@@ -114,6 +114,9 @@ pub struct Span {
     /// Only for the dashboard. The number of a failed attempt among those of its step.
     #[doc(hidden)]
     pub attempt: Option<u32>,
+    /// Only for the dashboard. The step whose error has ended this run.
+    #[doc(hidden)]
+    pub failed_step: Option<String>,
     /// Only for the dashboard. A few of the children that this step has enqueued.
     #[doc(hidden)]
     pub children: Vec<ChildSpan>,
@@ -150,6 +153,7 @@ pub(crate) struct Entry {
     /// The step that venturi has written it for.
     pub(super) part_of: Option<String>,
     pub(super) error: Option<String>,
+    pub(super) failed_step: Option<String>,
     pub(super) mark: Mark,
     /// Only the entry of a step has its own beginning here.
     pub(super) step_began: Option<SystemTime>,
@@ -205,6 +209,7 @@ impl Entry {
             result: None,
             other_job: None,
             attempt: None,
+            failed_step: None,
             children: Vec::new(),
             child_count: 0,
             waits: Vec::new(),
@@ -268,6 +273,7 @@ impl Entry {
             event => Span {
                 is_open: event.is_none(),
                 claimed_by: self.claimed_by.clone(),
+                failed_step: self.failed_step.clone(),
                 // The note of a workflow's pause only repeats its waits.
                 note: note.filter(|_| self.waits.is_empty()),
                 result,

@@ -27,6 +27,8 @@ pub(crate) struct Meaning {
     pub(super) serial: u64,
     /// The error of a step has it, so that its run can see when it is dropped.
     pub(super) token: Option<Arc<()>>,
+    /// The step whose work has returned it. Of nested steps, it is the innermost one.
+    pub(crate) step: Option<Arc<str>>,
 }
 
 thread_local! {
@@ -38,7 +40,7 @@ impl Meaning {
     pub(crate) fn new(permanent: bool) -> Self {
         static MADE: AtomicU64 = AtomicU64::new(0);
         let serial = MADE.fetch_add(1, Ordering::Relaxed);
-        Self { permanent, panicked: false, retry_after: None, serial, token: None }
+        Self { permanent, panicked: false, retry_after: None, serial, token: None, step: None }
     }
 
     /// The outermost cause that has a meaning decides. Without one, the error is retryable.
@@ -176,6 +178,14 @@ mod tests {
         assert_eq!((back.is_from_step(), back.serial()), (true, serial));
         drop(back);
         assert_eq!(held.strong_count(), 0);
+    }
+
+    #[test]
+    fn an_error_names_its_innermost_step_in_other_errors_and_in_copies() {
+        let nested = || TaskError::retryable("down").in_step(&"inner".into()).in_step(&"outer".into());
+        for error in ways(nested) {
+            assert_eq!(error.copy().step().as_deref(), Some("inner"));
+        }
     }
 
     #[test]

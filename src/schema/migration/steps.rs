@@ -83,4 +83,5 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
     step!(47, "0047_start_workers_cheaply", compatible_from = 5),
     step!(48, "0048_agree_on_keys", compatible_from = 5),
     step!(49, "0049_fetch_ahead", compatible_from = 5),
+    step!(50, "0050_name_failed_steps", compatible_from = 5),
 ];

@@ -421,6 +421,7 @@ fn keyed(key: &str, decision: Option<Decision>) -> Arc<KeyedJob> {
 fn full_settlement(id: RunId) -> Settlement {
     Settlement {
         note: Some("note".into()),
+        failed_step: Some("step".into()),
         attachment: Some(json("[1]")),
         carry: Some(json("2")),
         ..bare(id, JournalEvent::Retried)
@@ -531,6 +532,7 @@ pub(crate) fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
         outcome,
         delay: 0.0,
         note: None,
+        failed_step: None,
         attachment: None,
         carry: None,
         unstarted: false,

@@ -54,6 +54,8 @@ pub(crate) struct Settlement {
     /// Seconds until it may run again; for retried and paused.
     pub(crate) delay: f64,
     pub(crate) note: Option<String>,
+    /// The step whose error is in the note.
+    pub(crate) failed_step: Option<Arc<str>>,
     pub(crate) attachment: Option<Json>,
     /// `None` means that the stored one stays.
     pub(crate) carry: Option<Json>,
@@ -106,11 +108,14 @@ impl Settlement {
         let note = self.note.as_deref().and_then(text::escaped);
         let [attachment, carry] = [&self.attachment, &self.carry].map(|it| it.as_ref().and_then(text::escaped_json));
         let payload = self.successor.as_ref().and_then(|it| text::escaped_json(&it.payload));
-        let has_changed = note.is_some() || attachment.is_some() || carry.is_some() || payload.is_some();
+        let step = self.failed_step.as_deref().and_then(text::escaped);
+        let has_changed =
+            note.is_some() || step.is_some() || attachment.is_some() || carry.is_some() || payload.is_some();
         if let Some((successor, payload)) = self.successor.as_mut().zip(payload) {
             successor.payload = payload;
         }
         self.note = note.or(self.note.take());
+        self.failed_step = step.map(Arc::from).or(self.failed_step.take());
         self.attachment = attachment.or(self.attachment.take());
         self.carry = carry.or(self.carry.take());
         // An escaped name is another one, so its wait begins again.
@@ -163,6 +168,9 @@ impl Settle {
         }
         if !self.brief || !self.discard {
             params.push(param(slot_waits));
+        }
+        if !self.brief {
+            params.push(column(&rows, |row| row.failed_step.as_deref()));
         }
         params
     }

@@ -15,6 +15,7 @@
 --     None of its children may be in the input.
 --   $20 slot_waits float8[] seconds from the claim to the start, from which the stored run counts.
 --     NULL: no job was fetched ahead
+--   $21 failed_steps text[] the step whose error has ended the run (4, 6; NULL: none)
 -- A job that someone asked to cancel ends as cancelled, unless its run has completed without a successor.
 -- Rows: one per run of the input: job, run, successor (if this statement has stored one), unread (of all completed jobs, as parts/unread.sql),
 --   freed_kinds (the kinds whose jobs may wait in the lanes of any of these runs), answer
@@ -38,9 +39,9 @@ WITH result AS MATERIALIZED (
   SELECT r.*, r.outcome > {event.completed} OR r.next_kind IS NOT NULL AS obeys_cancel
   FROM unnest($2::bigint[], $3::int[], $4::smallint[], $5::float8[], $6::text[], $7::json[], $8::json[], $10::bool[],
               $11::json[], $12::bool[], $13::bool[], $14::int[], $15::bool[], $16::bool[], $17::text[], $18::json[], $19::text[],
-              $20::float8[])
+              $20::float8[], $21::text[])
     r (id, run_count, outcome, delay, note, attachment, carry, unstarted, waits, suspect, deferred, batch_limit, spared, resets, next_kind,
-       next_payload, next_lane, slot_wait)),
+       next_payload, next_lane, slot_wait, failed_step)),
 locked AS MATERIALIZED (
   SELECT l.ctid AS tid, r.*,
          CASE WHEN r.unstarted AND l.ahead_run = l.run_count THEN now()
@@ -66,7 +67,7 @@ gone AS (
     j.claimed_by, h.began_at AS claimed_at, j.carry, j.is_cancelled_alone, {kept_columns},
     h.event AS status, h.event AS outcome, (h.event = {event.dead})::int AS failed,
     CASE h.event WHEN {event.dead} THEN h.carry END AS new_carry, coalesce(h.note, 'continued as job ' || h.successor) AS note, h.attachment,
-    h.continues),
+    h.failed_step, h.continues),
 stored AS (
   {finish}
   WHERE status > {status.completed} OR NOT $9::bool
@@ -92,12 +93,18 @@ back AS (
     claim_expires_at = NULL
   FROM held h
   WHERE h.event >= {event.retried} AND j.ctid = h.tid
-  RETURNING j.id, j.run_count, h.began_at AS claimed_at, h.event, h.note, h.attachment, h.waits),
+  RETURNING j.id, j.run_count, h.began_at AS claimed_at, h.event, h.note, h.attachment, h.waits,
+    h.failed_step),
 noted AS (
-  INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, claimed_at, note, attachment, waits)
-  SELECT id, greatest(run_count, 0), event, $1::text, claimed_at, note, attachment, waits::jsonb FROM back
+  INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, claimed_at, note, attachment,
+    failed_step, waits)
+  SELECT id, greatest(run_count, 0), event, $1::text, claimed_at, note, attachment,
+    failed_step, waits::jsonb
+  FROM back
   UNION ALL
-  SELECT id, greatest(run_count, 0), status, $1::text, claimed_at, note, attachment, NULL FROM gone
+  SELECT id, greatest(run_count, 0), status, $1::text, claimed_at, note, attachment,
+    failed_step, NULL
+  FROM gone
   WHERE (status > {status.completed} OR NOT $9::bool) AND id NOT IN (SELECT id FROM stored)
   ON CONFLICT DO NOTHING),
 answered AS MATERIALIZED (

@@ -101,7 +101,9 @@ impl RunResult {
 
 /// The result to store for a run that has ended like this.
 fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settlement {
-    let RunReport { end, carry, attachment, degraded, waits, successor, .. } = report;
+    let RunReport { end, carry, attachment, degraded, waits, successor, failed_step, has_shared_error, .. } = report;
+    // The error of a whole batch may come from a step of another job.
+    let failed_step = failed_step.filter(|_| !has_shared_error);
     let note = |text: Option<String>| join_notes(text, degraded.clone());
     let retried = |text: String| of_failure(rules, id, run, None, note(Some(text)));
     match end {
@@ -121,11 +123,14 @@ fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settleme
             Settlement { delay, waits, attachment, carry, note: note(text), ..bare(id, JournalEvent::Paused) }
         }
         RunEnd::Failed { message, permanent: true } => {
-            Settlement { attachment, note: note(Some(message)), ..bare(id, JournalEvent::Dead) }
+            Settlement { attachment, failed_step, note: note(Some(message)), ..bare(id, JournalEvent::Dead) }
         }
-        RunEnd::Failed { message, permanent: false } => Settlement { attachment, carry, ..retried(message) },
+        RunEnd::Failed { message, permanent: false } => {
+            Settlement { attachment, carry, failed_step, ..retried(message) }
+        }
         RunEnd::Deferred { message, after } => {
-            Settlement { attachment, carry, ..of_failure(rules, id, run, Some(after), note(Some(message.into()))) }
+            let failure = of_failure(rules, id, run, Some(after), note(Some(message.into())));
+            Settlement { attachment, carry, failed_step, ..failure }
         }
         // A test should not have to wait for the backoff.
         RunEnd::Crashed => Settlement { delay: 0.0, ..retried(CRASHED.into()) },
@@ -178,6 +183,7 @@ fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
         outcome,
         delay: 0.0,
         note: None,
+        failed_step: None,
         attachment: None,
         carry: None,
         unstarted: false,

@@ -9,6 +9,7 @@ mod cancelled_dead;
 mod chains;
 mod cost;
 mod crashing;
+mod failed_step;
 mod family;
 mod flow;
 mod handovers;

@@ -57,12 +57,12 @@ async fn main() -> Result<(), Box<dyn Error>> {
 
 fn worker(database: &Database, name: &str, slots: usize) -> WorkerBuilder {
     // Nobody wants to wait for the long jobs of a demo.
-    let patience = Duration::from_millis(500);
+    let grace = Duration::from_millis(500);
     Worker::recommended(())
         .database(database.clone())
         .claimed_by(name)
         .concurrency(slots)
-        .shutdown_timeout(patience)
+        .shutdown_timeout(grace)
         .spawner(tokio::spawn)
 }
 

@@ -154,6 +154,8 @@ fn title(span: &Span) -> Markup {
             a href={ "job?id=" (job) } { (span) }
         } @else if let (SpanKind::FailedAttempt, Some(name), Some(nth)) = (span.kind, &span.name, span.attempt) {
             (format!("step {name:?}, attempt {nth}"))
+        } @else if let Some(step) = &span.failed_step {
+            (format!("{span}, in step {step:?}"))
         } @else {
             (span)
         }

@@ -48,6 +48,8 @@ async fn the_last_error_names_its_step_or_the_step_before_it() {
     let fixture = with_attempts();
     says(&fixture, 5, &["a step has failed", "in the step “hotel” (its attempt 3)", "no rooms"]).await;
     says(&fixture, 6, &["attempt 1 of 12 failed", "after the step “invoice”"]).await;
+    fixture.execute("UPDATE {schema}.journal SET failed_step = '<mail>' WHERE job_id = 6 AND event = 6");
+    says(&fixture, 6, &["in the step “&lt;mail&gt;”", "run 3, in step &quot;&lt;mail&gt;&quot;"]).await;
     fixture.execute("UPDATE {schema}.live SET visible_at = now(), state = 0 WHERE id = 5");
     says(&fixture, 5, &["a step has failed", "in the step “hotel” (its attempt 3)"]).await;
 }

@@ -147,6 +147,7 @@ fn entry(row: &Row) -> Result<Entry, ReadError> {
         waits: waits(row, None)?,
         part_of: get(row, "part_of")?,
         error: get(row, "error")?,
+        failed_step: get(row, "failed_step")?,
         mark: get::<Option<&str>>(row, "mark")?.and_then(|json| serde_json::from_str(json).ok()).unwrap_or_default(),
         step_began: get(row, "step_began")?,
         is_too_late: get(row, "is_too_late")?,

@@ -10,22 +10,27 @@
 WITH job AS MATERIALIZED (
   SELECT l.run_count, NULL::smallint AS outcome, clock_timestamp() AS at, l.claimed_at, l.claimed_by, NULL::text AS note,
     NULL::json AS attachment, l.state < {state.claimed} AS is_pending, NULL::smallint AS status,
-    l.kind
+    l.kind, NULL::text AS failed_step
   FROM {schema}.live l WHERE l.id = $1::bigint
   UNION ALL
   SELECT f.run_count, f.outcome, f.finished_at, f.claimed_at, f.claimed_by, f.note, f.attachment,
-    false, f.status, f.kind
+    false, f.status, f.kind, f.failed_step
   FROM {schema}.finished f WHERE f.id = $1::bigint
   ORDER BY outcome NULLS FIRST LIMIT 1),
 entry AS MATERIALIZED (
-  (SELECT e.id AS entry, e.run_no, e.event, e.at, e.claimed_by, e.note, e.attachment, e.waits, e.part_of, e.claimed_at
+  (SELECT e.id AS entry, e.run_no, e.event, e.at, e.claimed_by, e.note, e.attachment, e.waits,
+     e.part_of, e.claimed_at, e.failed_step
    FROM {schema}.journal e WHERE e.job_id = $1::bigint AND e.id <= $2::bigint
    ORDER BY e.job_id DESC, e.id DESC LIMIT 10)
   UNION ALL
-  (SELECT e.id, e.run_no, e.event, e.at, e.claimed_by, e.note, e.attachment, e.waits, e.part_of, e.claimed_at
+  (SELECT e.id, e.run_no, e.event, e.at, e.claimed_by, e.note, e.attachment, e.waits,
+     e.part_of, e.claimed_at, e.failed_step
    FROM {schema}.journal e WHERE e.job_id = $1::bigint AND e.id > $2::bigint ORDER BY e.job_id, e.id LIMIT $3::int)
   UNION ALL
-  SELECT NULL, j.run_count, j.outcome, j.at, j.claimed_by, j.note, j.attachment, NULL, NULL, NULL FROM job j WHERE NOT j.is_pending
+  SELECT NULL, j.run_count, j.outcome, j.at, j.claimed_by, j.note, j.attachment, NULL,
+    NULL, NULL, j.failed_step
+  FROM job j
+  WHERE NOT j.is_pending
   ORDER BY entry LIMIT $3::int),
 run AS MATERIALIZED (
   SELECT r.run_no, coalesce((
@@ -59,6 +64,7 @@ SELECT e.entry, e.run_no, e.event, e.at, e.claimed_by, left(e.note, 2000) AS not
   own.claimed_at AS run_began, CASE WHEN e.run_no < j.run_count THEN next.claimed_at ELSE j.at END AS wait_ended,
   e.run_no = j.run_count AND j.is_pending AS still_waits,
   (SELECT a.most FROM attempts a) AS most_attempts,
+  e.failed_step,
   CASE WHEN e.part_of IS NOT NULL AND e.attachment::text ^@ '{"failed"'
     THEN left(e.attachment -> 'failed' ->> 0, 20) END AS attempt,
   CASE WHEN e.event = {event.children} THEN (

@@ -129,12 +129,15 @@ set_aside AS (
     c.copies_children
   FROM cut c WHERE c.event <> {event.paused}),
 noted AS (
-  INSERT INTO {schema}.journal (job_id, run_no, event, at, claimed_by, claimed_at, note, attachment)
-  SELECT g.id, g.run_count, e.event, e.at, e.claimed_by, e.claimed_at, e.note, e.attachment
+  INSERT INTO {schema}.journal (job_id, run_no, event, at, claimed_by, claimed_at, note, attachment,
+    failed_step)
+  SELECT g.id, g.run_count, e.event, e.at, e.claimed_by, e.claimed_at, e.note, e.attachment,
+    e.failed_step
   FROM gone g
   CROSS JOIN LATERAL (VALUES
-    (1, g.outcome, g.finished_at, g.claimed_by, g.claimed_at, g.note, g.attachment),
-    (2, {event.requeued}, clock_timestamp(), NULL, NULL, 'by ' || $3::text, NULL)) e (nth, event, at, claimed_by, claimed_at, note, attachment)
+    (1, g.outcome, g.finished_at, g.claimed_by, g.claimed_at, g.note, g.attachment, g.failed_step),
+    (2, {event.requeued}, clock_timestamp(), NULL, NULL, 'by ' || $3::text, NULL, NULL))
+    e (nth, event, at, claimed_by, claimed_at, note, attachment, failed_step)
   ORDER BY g.id, e.nth
   -- Rows that were written by hand may have an entry for the run already. It stays.
   ON CONFLICT DO NOTHING)

@@ -168,7 +168,7 @@ pub(super) async fn perform<'a, T, F: Future<Output = Result<T, TaskError>>>(
         let_others_finish(step).await;
     }
     error.watch();
-    Err(error)
+    Err(error.in_step(&step.name))
 }
 
 /// Notes each poll of a running step.

@@ -32,7 +32,8 @@ WITH held AS MATERIALIZED (
     FOR UPDATE SKIP LOCKED) l),
 gone AS (
   DELETE FROM {schema}.live j USING held h WHERE h.status IS NOT NULL AND j.id = ANY (ARRAY[h.id])
-  RETURNING j.*, h.status, {event.stale_recovered} AS outcome, h.failed, NULL::json AS new_carry, h.note, NULL::json AS attachment, h.delay),
+  RETURNING j.*, h.status, {event.stale_recovered} AS outcome, h.failed, NULL::json AS new_carry,
+    h.note, NULL::json AS attachment, NULL::text AS failed_step, h.delay),
 stored AS (
   {finish}
   ON CONFLICT DO NOTHING

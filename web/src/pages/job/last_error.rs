@@ -34,14 +34,13 @@ fn error_before_this_run<'a>(job: &JobInfo, spans: &'a [Span]) -> Option<(&'a st
     Some((failed.note.as_deref()?, run))
 }
 
-/// Only a step with attempts of its own stores its failure. Of any other error, the journal
-/// knows only which step was stored before it.
+/// Of an error that no step has returned, the journal knows only which step was stored before it.
 fn step_of_error(job: &JobInfo, spans: &[Span], error: &str, run: u32) -> Markup {
     html! {
         @if let Some(span) = failed_attempt(spans, error, run) {
             ", in the step “" (span.name.as_deref().unwrap_or_default()) "”"
             @if let Some(nth) = span.attempt { " (its attempt " (nth) ")" }
-        } @else if let Some(step) = retried_step(job) {
+        } @else if let Some(step) = retried_step(job).or_else(|| failed_step(spans, run)) {
             ", in the step “" (step) "”"
         } @else if let Some(step) = last_step(spans, run) {
             ", after the step “" (step) "”"
@@ -60,6 +59,10 @@ fn retried_step(job: &JobInfo) -> Option<&str> {
     let mut times = job.waits().filter(|(what, _)| *what == WaitsFor::DueTime);
     let (_, name) = times.next().filter(|_| is_step_retrying(job))?;
     times.next().is_none().then_some(name)
+}
+
+fn failed_step(spans: &[Span], run: u32) -> Option<&str> {
+    spans.iter().filter(|span| span.run_count == run).find_map(|span| span.failed_step.as_deref())
 }
 
 fn last_step(spans: &[Span], run: u32) -> Option<&str> {
