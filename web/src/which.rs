@@ -51,6 +51,11 @@ impl Which {
         Self { state: state.to_string(), ..Self::of(kind, None) }
     }
 
+    /// The retrying ones of these jobs.
+    pub(crate) fn retrying(&self) -> Self {
+        Self { state: PendingState::Retrying.to_string(), ..self.clone() }
+    }
+
     /// The status of all these jobs, as it is stored. Empty means any.
     pub(crate) fn status(&self) -> &str {
         match self.status.as_str() {

@@ -15,7 +15,7 @@ use crate::part::{Part, next_part};
 use crate::state::word;
 use crate::text::number;
 use crate::visit::Visit;
-use crate::which::Which;
+use crate::which::{WAITING_OR_SLEEPING, Which};
 
 const COMPLETED: &str = "completed";
 
@@ -120,7 +120,9 @@ impl What {
             Self::Replay => Some(
                 "Their handlers run again, with the deployed code. No sleep or timeout ends, and other jobs stay as they are.",
             ),
-            Self::Retry if which.status() != "pending" => Some("Their dead children are retried with them."),
+            Self::Retry if which.status() != "pending" => {
+                Some("Their dead children are retried with them. A dead job that was cancelled stays dead.")
+            }
             Self::Requeue if which.status == COMPLETED => {
                 Some("They would repeat all their effects, also those of their steps and transactions.")
             }
@@ -151,6 +153,8 @@ impl What {
         match self {
             Self::Requeue => which.status == COMPLETED,
             Self::Retry if !which.state.is_empty() => which.state == PendingState::Retrying.as_str(),
+            // Ready jobs are due already, and workflows keep waiting.
+            Self::Run if ["ready", "waiting", "sleeping", WAITING_OR_SLEEPING].contains(&&*which.state) => false,
             _ => !self.statuses(which.status()).is_empty(),
         }
     }
@@ -172,7 +176,7 @@ impl What {
     /// Among pending jobs, a retry is only about the retrying ones.
     fn narrow(self, which: &Which) -> Which {
         if self == Self::Retry && which.status == JobStatus::Pending.as_str() && which.state.is_empty() {
-            return Which { state: PendingState::Retrying.to_string(), ..which.clone() };
+            return which.retrying();
         }
         which.clone()
     }
@@ -217,7 +221,8 @@ pub(crate) async fn show(visit: Visit, Query(Asked { what, counted, newest, aske
     let body = html! {
         div #part {
             p {
-                strong { (number(jobs)) @if next.is_some() && jobs > 0 { "+" } } " jobs fit"
+                strong { (number(jobs)) @if next.is_some() && jobs > 0 { "+" } }
+                @if jobs == 1 && next.is_none() { " job fits" } @else { " jobs fit" }
                 @if next.is_some() { " so far" } ": " (what.words(&all)) "."
             }
             @if let Some(next) = &next {

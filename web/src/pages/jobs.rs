@@ -107,10 +107,20 @@ fn changes(which: &Which) -> Markup {
         section.changes {
             h2 { "Change all " (all.words()) }
             @for what in What::ALL.into_iter().filter(|what| what.fits(which)) {
-                a.action href={ (all.link("change")) "&what=" (what.name()) } { (what.short()) "…" }
+                // One filter can't choose both the dead and the retrying jobs.
+                @if what == What::Retry && which.status().is_empty() {
+                    (question(&all.retrying(), what, "Retry the retrying"))
+                    (question(&all, what, "Retry the dead"))
+                } @else {
+                    (question(&all, what, what.short()))
+                }
             }
             @if !which.lane.is_empty() { a.action href=(erase::link(&which.lane)) { "Erase the lane…" } }
             @if which.status().is_empty() { p.small { "To delete jobs, choose the tab Completed, Dead or Cancelled." } }
         }
     }
+}
+
+fn question(which: &Which, what: What, words: &str) -> Markup {
+    html! { a.action href={ (which.link("change")) "&what=" (what.name()) } { (words) "…" } }
 }

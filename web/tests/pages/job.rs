@@ -55,6 +55,14 @@ async fn the_last_error_names_its_step_or_the_step_before_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_ready_job_says_that_its_kind_has_no_worker() {
+    let fixture = with_attempts();
+    fixture.execute("INSERT INTO {schema}.live (id, kind, state, payload) VALUES (99, 'snyc', 0, '1')");
+    says(&fixture, 99, &["No live worker serves this kind"]).await;
+    assert!(!fixture.get("ada", "job?id=3").await.text.contains("No live worker"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_timeline_sums_up_its_time_and_has_the_first_children_of_a_step() {
     let fixture = with_attempts();
     let texts = ["running 87ms", "waiting or sleeping 3days", "dashed waits shortened", ">part 14<", "and 2 more"];

@@ -65,6 +65,23 @@ async fn a_state_has_one_word_and_old_addresses_keep_their_meaning() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_list_offers_the_changes_that_can_reach_its_jobs() {
+    let fixture = crowded();
+    let all = fixture.get("ada", "jobs?kind=send_mail_3").await.text;
+    for link in [
+        "change?kind=send_mail_3&amp;state=retrying&amp;what=retry\">Retry the retrying…",
+        "change?kind=send_mail_3&amp;what=retry\">Retry the dead…",
+    ] {
+        assert!(all.contains(link), "{all}");
+    }
+    for (state, is_offered) in [("delayed", true), ("retrying", true), ("ready", false), ("waiting+or+sleeping", false)]
+    {
+        let page = fixture.get("ada", &format!("jobs?state={state}")).await.text;
+        assert_eq!(page.contains("Run now…"), is_offered, "{state}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn tabs_keep_the_filters_and_say_what_they_count() {
     let fixture = crowded();
     let plain = fixture.get("ada", "jobs?kind=send_mail_3").await.text;

@@ -51,6 +51,8 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
             .await?;
     let claims = if job.status == JobStatus::Claimed { visit.queue().workers().await? } else { Vec::new() };
     let lost = claims.iter().find(|it| !it.is_live && Some(&it.worker) == job.claimed_by.as_ref());
+    let lacks_worker =
+        job.waits_for == Some(WaitsFor::FreeWorker) && visit.queue().unserved_kinds().await?.contains(&job.kind);
     let body = html! {
         (notice(asked.done.as_deref()))
         @if let Some(lost) = lost { (workers::abandoned(&visit.access, lost)) }
@@ -58,6 +60,7 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
             p { "This job has handed over. The current job of its chain is " a href={ "job?id=" (later) } { "job " (later) } "." }
         }
         (summary(&job, &past))
+        @if lacks_worker { p.failure { "No live worker serves this kind. Start one, or check the kind's spelling." } }
         (buttons::buttons(&visit.access, &job, past.children))
         div.job {
             div { (last_error::last_error(&job, &past)) (payload(&visit.access, &job)) }
@@ -105,7 +108,7 @@ fn payload(access: &Access, job: &JobInfo) -> Markup {
     html! {
         @if access.shows_payloads() {
             (json("Payload", job.payload_json()))
-            (json("Carry", job.carry_json()))
+            (json("Carry", job.carry_json().filter(|carry| *carry != "null")))
             (json("Result (attachment)", job.attachment_json()))
         } @else {
             section {
