@@ -14,6 +14,8 @@ use crate::{fit, out};
 pub(crate) const PAUSED: &str = " (paused)";
 /// The column with the patterns of errors.
 pub(crate) const ERROR: &str = "ERROR";
+/// Most notes are errors, so this column is cut in the same way.
+const NOTE: &str = "NOTE";
 const SHORTENED: &str = "(shortened; add `| cat` to see all)";
 
 pub(crate) enum Answer {
@@ -168,7 +170,7 @@ fn cell(column: &str, text: &str, width: usize) -> Cell {
     // The mark matters more than the end of the name.
     let cell = Cell::new(match shown.strip_suffix(PAUSED).filter(|_| width > PAUSED.len()) {
         Some(name) => fit::cut(name, width - PAUSED.len()) + PAUSED,
-        None if column == ERROR => fit::cut_error(&shown, width),
+        None if column == ERROR || column == NOTE => fit::cut_error(&shown, width),
         None => fit::cut(&shown, width),
     });
     match colour(text) {

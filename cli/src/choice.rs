@@ -33,9 +33,13 @@ enum Wanted {
 impl Choice {
     /// Call it before the question, so that nobody confirms a change whose jobs are unclear.
     pub(crate) fn new(queues: &Schemas<Queue>, which: &Which) -> Result<Self, Failure> {
-        let mut choice = Self { others: without_error(which), wanted: Wanted::new(which) };
+        let mut choice = Self { others: without_texts(which), wanted: Wanted::new(which) };
         if matches!(choice.wanted, Wanted::Nothing(_)) {
             remark(NO_JOB);
+        }
+        if let Some(note) = &which.note {
+            let part = shortened::part_of_note(queues, &choice.others, note)?;
+            choice.others = choice.others.note(part);
         }
         if let Some(error) = &which.error {
             choice.others = choice.others.error(shortened::whole_error(queues, which, error)?);
@@ -127,10 +131,9 @@ impl Which {
 }
 
 /// `--key` finds all that the column KEY shows.
-fn without_error(which: &Which) -> JobFilter {
+fn without_texts(which: &Which) -> JobFilter {
     let filter = which.key.iter().fold(JobFilter::new(), JobFilter::key);
     let filter = which.kind.iter().fold(filter, JobFilter::kind);
     let filter = which.lane.iter().fold(filter, JobFilter::lane);
-    let filter = which.parent.map(JobId::from).into_iter().fold(filter, JobFilter::parent);
-    which.note.iter().fold(filter, JobFilter::note)
+    which.parent.map(JobId::from).into_iter().fold(filter, JobFilter::parent)
 }

@@ -11,7 +11,7 @@ use crate::plain::plain;
 use crate::show::{age, instant};
 use crate::states::for_people_or_pipe;
 use crate::when::until;
-use crate::{cooldowns, live_workers};
+use crate::{cooldowns, live_workers, out};
 
 /// So many scheduled jobs of each kind are told apart, because `--watch` repeats that work.
 const SCHEDULED: u32 = 5_000;
@@ -21,6 +21,8 @@ const COOLDOWNS: usize = 3;
 pub(crate) struct Overview {
     pub(crate) stats: Stats,
     scheduled: BTreeMap<String, ScheduledCounts>,
+    /// The retrying jobs of each kind that are due. It is empty in a pipe, where they are ready.
+    due_retries: BTreeMap<String, u64>,
     live_workers: usize,
     unserved_kinds: Vec<String>,
     /// Empty unless some jobs are abandoned.
@@ -31,10 +33,13 @@ pub(crate) struct Overview {
 impl Overview {
     pub(crate) fn read(queue: &Queue) -> Result<Self, Error> {
         let stats = queue.stats()?;
+        let scheduled = queue.scheduled_up_to(SCHEDULED)?;
+        let shows_due_retries = out::is_terminal() && stats.total().ready > 0;
         Ok(Self {
             claims: if stats.total().abandoned > 0 { queue.workers()? } else { Vec::new() },
+            due_retries: if shows_due_retries { due_retries(queue, &stats, &scheduled)? } else { BTreeMap::new() },
             stats,
-            scheduled: queue.scheduled_up_to(SCHEDULED)?,
+            scheduled,
             live_workers: queue.live_workers()?.iter().filter(|worker| !worker.expired).count(),
             unserved_kinds: queue.unserved_kinds()?,
             cooldowns: queue.cooldowns()?,
@@ -44,8 +49,12 @@ impl Overview {
     pub(crate) fn table(&self) -> Table {
         let row = |(kind, it): (&String, &KindStats)| {
             let name = if it.paused { format!("{kind}{PAUSED}") } else { kind.clone() };
-            let mut row = numbers(name, it);
-            row.extend([retrying, states].map(|cell| self.scheduled.get(kind).map(cell).unwrap_or_default()));
+            let due_retries = self.due_retries.get(kind).copied().unwrap_or_default();
+            let later = self.scheduled.get(kind);
+            let mut shown = it.clone();
+            shown.ready -= due_retries;
+            let mut row = numbers(name, &shown);
+            row.extend([retrying(later, due_retries), later.map(states).unwrap_or_default()]);
             row
         };
         let split = for_people_or_pipe("OF THE LATER", "OF THE SCHEDULED");
@@ -104,6 +113,24 @@ impl Overview {
     }
 }
 
+/// The statistics call each due job ready. Then a queue that is stuck would seem to recover as its
+/// backoffs end. The failures have all retrying jobs, so those that are not due later are due.
+fn due_retries(
+    queue: &Queue,
+    stats: &Stats,
+    scheduled: &BTreeMap<String, ScheduledCounts>,
+) -> Result<BTreeMap<String, u64>, Error> {
+    let failures = queue.failures()?;
+    let of_kind = |(kind, it): (&String, &KindStats)| {
+        let groups = || failures.groups.iter().filter(|group| !group.is_dead && group.kind == *kind);
+        let all: u64 = groups().map(|group| group.jobs).sum();
+        let perhaps_due: u64 = groups().filter(|group| group.at <= stats.at).map(|group| group.jobs).sum();
+        let later = scheduled.get(kind).map_or(0, |later| later.retrying);
+        (kind.clone(), all.saturating_sub(later).min(perhaps_due).min(it.ready))
+    };
+    Ok(stats.kinds.iter().map(of_kind).collect())
+}
+
 /// The sum of each schema, and of all.
 pub(crate) fn sums<'a>(schemas: impl Iterator<Item = (&'a str, &'a Stats)>) -> Table {
     let sums: Vec<(&str, KindStats)> = schemas.map(|(schema, stats)| (schema, stats.total())).collect();
@@ -134,10 +161,10 @@ fn numbers(name: String, it: &KindStats) -> Vec<String> {
 }
 
 /// It has a column of its own, so that an outage does not look like scheduled work on a narrow terminal.
-fn retrying(it: &ScheduledCounts) -> String {
-    match it.retrying {
+fn retrying(later: Option<&ScheduledCounts>, due: u64) -> String {
+    match later.map_or(0, |it| it.retrying) + due {
         0 => String::new(),
-        jobs if it.is_exact => jobs.to_string(),
+        jobs if later.is_none_or(|it| it.is_exact) => jobs.to_string(),
         jobs => format!("{jobs}+"),
     }
 }

@@ -1,4 +1,4 @@
-//! Finds the whole error for one that `failures` has shortened on a terminal.
+//! Finds what an error or a note stands for that a list has shortened on a terminal.
 
 use std::collections::BTreeSet;
 
@@ -19,11 +19,12 @@ const ELLIPSIS: char = '…';
 const MOST_NAMED: usize = 5;
 
 const NO_GROUP: &str = "warning: this shortened --error fits no group of `venturi failures` that the other options \
-                        allow; `venturi failures | cat` has the whole kinds and errors";
+                        allow; `venturi failures | cat` has the whole kinds and errors, and --note takes a text \
+                        of `jobs list`";
 
 /// An error that fits no group stays as it is. It matches no job, which is no failure.
 pub(crate) fn whole_error(queues: &Schemas<Queue>, which: &Which, given: &str) -> Result<String, Failure> {
-    if !looks_shortened(given) || is_whole(queues, given)? {
+    if !looks_shortened(given) || any_job_fits(queues, &JobFilter::new().error(given))? {
         return Ok(given.to_owned());
     }
     let mut errors = BTreeSet::new();
@@ -47,14 +48,28 @@ pub(crate) fn whole_error(queues: &Schemas<Queue>, which: &Which, given: &str) -
     }
 }
 
+/// A note is searched for a part, so what a list shows of it will do without the ellipses.
+pub(crate) fn part_of_note<'a>(
+    queues: &Schemas<Queue>,
+    others: &JobFilter,
+    given: &'a str,
+) -> Result<&'a str, Failure> {
+    let part = given.trim().trim_matches(ELLIPSIS);
+    if !looks_shortened(given) || part.is_empty() || any_job_fits(queues, &others.clone().note(given))? {
+        return Ok(given);
+    }
+    remark(&format!("--note looks for: {part}"));
+    Ok(part)
+}
+
 fn looks_shortened(error: &str) -> bool {
     error.trim().starts_with(ELLIPSIS) || error.trim().ends_with(ELLIPSIS)
 }
 
-/// The error of a job may have an ellipsis of its own.
-fn is_whole(queues: &Schemas<Queue>, error: &str) -> Result<bool, Failure> {
+/// The error or the note of a job may have an ellipsis of its own.
+fn any_job_fits(queues: &Schemas<Queue>, filter: &JobFilter) -> Result<bool, Failure> {
     for (schema, queue) in queues.iter() {
-        let jobs = newest(queue, JobFilter::new().error(error).without_content(), 1);
+        let jobs = newest(queue, filter.clone().without_content(), 1);
         if !jobs.map_err(|failure| queues.named(schema, failure))?.is_empty() {
             return Ok(true);
         }

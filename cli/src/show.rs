@@ -270,8 +270,9 @@ pub(crate) fn job(job: &JobInfo, past: &Timeline, lacks_worker: bool) -> String 
             lines.push(wrap::behind(&label(name), &plain(&value), INDENT, out::width()));
         }
     }
+    let carry = job.carry_json().filter(|carry| *carry != "null" || !out::is_terminal());
     // A line break within a string would spoil the JSON for copying.
-    for (name, value) in [("payload", job.payload_json()), ("carry", job.carry_json())] {
+    for (name, value) in [("payload", job.payload_json()), ("carry", carry)] {
         if let Some(value) = shown(value.map(indented)) {
             lines.push(label(name) + &value);
         }

@@ -61,3 +61,19 @@ fn an_error_that_itself_ends_in_an_ellipsis_is_not_shortened() {
     let found = fixture.venturi(&["jobs", "list", "--json", "--error", "still loading…"]).json();
     assert!(found[0]["id"] == 1 && found[1].is_null(), "{found}");
 }
+
+#[test]
+fn a_note_is_found_by_what_the_list_of_jobs_shows_of_it() {
+    let fixture = Fixture::new();
+    add_dead(&fixture, "mail", "Failed to upload the readme of serde to its bucket: timed out");
+    add_dead(&fixture, "mail", "still loading…");
+    add_dead(&fixture, "mail", "still loading the keys");
+    let shown = at_width(&fixture, 80, &["jobs", "list", "--note", "upload"]);
+    let (_, rest) = shown.split_once('…').expect("a cut");
+    let note = format!("…{}", rest.lines().next().expect("a row").trim_end());
+    assert!(note.ends_with("timed out"), "{shown}");
+    for (note, job) in [(&*note, 1), ("still loading…", 2)] {
+        let found = fixture.venturi(&["jobs", "list", "--json", "--note", note]).json();
+        assert!(found[0]["id"] == job && found[1].is_null(), "{found}");
+    }
+}

@@ -123,3 +123,23 @@ fn at_80_columns_an_outage_shows_its_cause_and_its_retrying_jobs() {
         assert!(shown.contains(text), "{shown}");
     }
 }
+
+#[test]
+fn on_a_terminal_a_job_stays_retrying_when_its_backoff_ends() {
+    let fixture = Fixture::new();
+    fixture.run(
+        "INSERT INTO {schema}.live (id, kind, state, visible_at, run_count, failure_count, payload)
+         VALUES (1, 'mail', 0, now(), 1, 1, '1'), (2, 'mail', 0, now(), 1, 1, '1'),
+           (3, 'mail', 1, now() + interval '1 h', 1, 1, '1'), (4, 'mail', 0, now(), 0, 0, '1');
+         INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note)
+         SELECT job, 1, 6, 'ada', 'down' FROM generate_series(1, 3) job",
+    );
+    let ready_of = |shown: &str| {
+        let row = shown.lines().find(|line| line.contains("mail")).expect("a row");
+        row.split_whitespace().nth(1).map(str::to_owned)
+    };
+    let shown = at_width(&fixture, 200, &["status"]);
+    assert_eq!(ready_of(&shown).as_deref(), Some("1"), "{shown}");
+    assert!(shown.split_whitespace().collect::<Vec<_>>().join(" ").contains(" 3 1 retrying"), "{shown}");
+    assert_eq!(fixture.venturi(&["status", "--json"]).json()["kinds"][0]["ready"], 3);
+}
