@@ -51,7 +51,7 @@ impl Overview {
             let name = if it.paused { format!("{kind}{PAUSED}") } else { kind.clone() };
             let due_retries = self.due_retries.get(kind).copied().unwrap_or_default();
             let later = self.scheduled.get(kind);
-            let mut shown = it.clone();
+            let mut shown = *it;
             shown.ready -= due_retries;
             let mut row = numbers(name, &shown);
             row.extend([retrying(later, due_retries), later.map(states).unwrap_or_default()]);

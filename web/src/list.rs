@@ -144,8 +144,19 @@ fn note_cell(job: &JobInfo) -> Markup {
     }
     let note = note(job);
     html! {
-        td.rest.failed[job.error().is_some()] title=[note.map(|note| cut(note, TOOLTIP))] { (short(note.unwrap_or_default())) }
+        td.rest.failed[job.error().is_some()] title=[note.map(|note| cut(note, TOOLTIP))] {
+            @if let Some((context, cause)) = job.error().and_then(context_and_cause) {
+                span.error { span.context { (short(context)) } span.cause { ": " (short(cause)) } }
+            } @else {
+                (short(note.unwrap_or_default()))
+            }
+        }
     }
+}
+
+/// An error ends with its cause, which would be cut off first. Further lines are a backtrace.
+fn context_and_cause(error: &str) -> Option<(&str, &str)> {
+    error.lines().next()?.rsplit_once(": ")
 }
 
 fn key(job: &JobInfo) -> Option<&str> {

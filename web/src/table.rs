@@ -13,7 +13,7 @@ pub(crate) fn cards(caption: Option<&str>, columns: impl IntoIterator<Item = Col
     html! { div.cards { (table(caption, columns, rows)) } }
 }
 
-pub(crate) fn table(caption: Option<&str>, columns: impl IntoIterator<Item = Column>, rows: Markup) -> Markup {
+fn table(caption: Option<&str>, columns: impl IntoIterator<Item = Column>, rows: Markup) -> Markup {
     let head = |column| match column {
         Column::Text(title) => html! { th scope="col" { (title) } },
         Column::Number(title) => html! { th.number scope="col" { (title) } },

@@ -13,7 +13,7 @@ use crate::once::token;
 use crate::page::Page;
 use crate::state::State;
 use crate::table::Column::{Number, Text};
-use crate::table::{cards, table};
+use crate::table::cards;
 use crate::text::{age, none, number, when};
 use crate::visit::Visit;
 use crate::which::Which;
@@ -47,15 +47,15 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
 fn list(access: &Access, all: &[LimitsInfo]) -> Markup {
     html! {
         @let columns = [Text("Kind"), Text("Lane"), Text("Limits"), Text("From"), Text("Since"), Text("")];
-        (table(None, columns, html! {
+        (cards(None, columns, html! {
             @for it in all {
                 @let lane = it.lane.as_deref().unwrap_or_default();
                 tr {
                     th scope="row" { (it.kind) }
-                    td { @if lane.is_empty() { (none()) } @else { (lane) } }
+                    td data-label="Lane" { @if lane.is_empty() { (none()) } @else { (lane) } }
                     td { (it.limits) }
-                    td { (if it.declared { "code" } else { "an operator" }) }
-                    td { (when(it.changed_at)) }
+                    td data-label="From" { (if it.declared { "code" } else { "an operator" }) }
+                    td data-label="Since" { (when(it.changed_at)) }
                     td {
                         @if access.user().is_some() {
                             @let query = serde_urlencoded::to_string([("kind", &*it.kind), ("lane", lane)]);
@@ -201,16 +201,16 @@ fn largest(access: &Access, lanes: &[LaneStats], all: &[LimitsInfo]) -> Markup {
     let may_stop = |kind: &str| all.iter().any(|it| it.kind == kind && it.limits.on_dead == OnDead::Stop);
     html! {
         @let columns = [Text("Kind"), Text("Lane"), Number("Due"), Number("Running"), Number("Retrying"), Text("Oldest due"), Text("")];
-        (table(None, columns, html! {
+        (cards(None, columns, html! {
             @for it in lanes {
                 @let jobs = Which { lane: it.lane.clone(), ..Which::of(&it.kind, None) };
                 tr {
                     th scope="row" { (it.kind) }
-                    td { a href=(jobs.link("jobs")) { (it.lane) } }
-                    td.number title="The ready jobs, and the retrying ones whose time has come" { (number(it.ready)) }
-                    td.number { (in_state(it, State::Running, it.claimed)) }
-                    td.number { (in_state(it, State::Retrying, it.retrying)) }
-                    td { @if let Some(oldest) = it.oldest_ready { (age(oldest)) } @else { (none()) } }
+                    td data-label="Lane" { a href=(jobs.link("jobs")) { (it.lane) } }
+                    td.number data-label="Due" title="The ready jobs, and the retrying ones whose time has come" { (number(it.ready)) }
+                    td.number data-label="Running" { (in_state(it, State::Running, it.claimed)) }
+                    td.number data-label="Retrying" { (in_state(it, State::Retrying, it.retrying)) }
+                    td data-label="Oldest due" { @if let Some(oldest) = it.oldest_ready { (age(oldest)) } @else { (none()) } }
                     td {
                         @if may_stop(&it.kind) {
                             (button(access, "lane", &[("kind", &it.kind), ("lane", &it.lane)], "Resume after a dead job"))

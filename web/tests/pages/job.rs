@@ -63,6 +63,14 @@ async fn a_ready_job_says_that_its_kind_has_no_worker() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_list_keeps_the_cause_of_an_error_apart_from_its_context() {
+    let fixture = with_attempts();
+    fixture.execute("UPDATE {schema}.finished SET note = E'<a>: calling: <down>\\nat: main' WHERE id = 3");
+    let list = fixture.get("ada", "jobs?status=dead").await.text;
+    assert!(list.contains(">&lt;a&gt;: calling</span><span class=\"cause\">: &lt;down&gt;</span>"), "{list}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_timeline_sums_up_its_time_and_has_the_first_children_of_a_step() {
     let fixture = with_attempts();
     let texts = ["running 87ms", "waiting or sleeping 3days", "dashed waits shortened", ">part 14<", "and 2 more"];
