@@ -286,7 +286,7 @@ pub(crate) fn the_doctor_finds_leases_that_ran_out(front: &dyn Front) {
                    VALUES ('gone', '1', 2, 1, 'nobody', now() - interval '1 minute')";
     let (severity, evidence) = planted(&stage, "expired_leases", expired);
     assert_eq!(severity, Severity::Warning);
-    assert!(evidence.starts_with("1 claimed"), "{evidence}");
+    assert!(evidence.starts_with("1 running"), "{evidence}");
     let workers = stage.queue().workers().expect("an answer");
     assert!(workers.iter().all(|worker| worker.expired == 1 && worker.lease_left.is_none()), "{workers:?}");
 }
