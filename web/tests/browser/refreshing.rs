@@ -22,14 +22,17 @@ fn hurry(tab: &Tab) {
 async fn a_refresh_keeps_input_and_scroll_position_and_says_when_the_server_is_gone() {
     let Some(mut tab) = Tab::open() else { return };
     let fixture = Fixture::new();
-    fixture.execute("INSERT INTO {schema}.limits (kind, per_lane) SELECT 'kind' || i, 1 FROM generate_series(1, 30) i");
+    fixture.execute(
+        "INSERT INTO {schema}.limits (kind, per_lane) SELECT repeat('kind', 20) || i, 1 FROM generate_series(1, 30) i",
+    );
     let is_gone = Arc::new(AtomicBool::new(false));
     let flag = Arc::clone(&is_gone);
     let proxy = from_fn(move |request: Request, next: Next| {
         let is_gone = flag.load(Ordering::SeqCst);
         async move { if is_gone { StatusCode::BAD_GATEWAY.into_response() } else { next.run(request).await } }
     });
-    tab.set_width(390);
+    // The table is too wide for this window, and not yet shown as cards.
+    tab.set_width(650);
     enter(&mut tab, fixture.router().layer(proxy), "ada").await;
     hurry(&tab);
     tab.go("limits");
