@@ -33,7 +33,7 @@ enum Wanted {
 impl Choice {
     /// Call it before the question, so that nobody confirms a change whose jobs are unclear.
     pub(crate) fn new(queues: &Schemas<Queue>, which: &Which) -> Result<Self, Failure> {
-        let mut choice = Self { others: without_texts(which), wanted: Wanted::new(which) };
+        let mut choice = Self { others: without_note_and_error(which), wanted: Wanted::new(which) };
         if matches!(choice.wanted, Wanted::Nothing(_)) {
             remark(NO_JOB);
         }
@@ -131,7 +131,7 @@ impl Which {
 }
 
 /// `--key` finds all that the column KEY shows.
-fn without_texts(which: &Which) -> JobFilter {
+fn without_note_and_error(which: &Which) -> JobFilter {
     let filter = which.key.iter().fold(JobFilter::new(), JobFilter::key);
     let filter = which.kind.iter().fold(filter, JobFilter::kind);
     let filter = which.lane.iter().fold(filter, JobFilter::lane);

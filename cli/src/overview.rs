@@ -113,8 +113,10 @@ impl Overview {
     }
 }
 
-/// The statistics call each due job ready. Then a queue that is stuck would seem to recover as its
-/// backoffs end. The failures have all retrying jobs, so those that are not due later are due.
+/// Counts the retrying jobs that are due: all retrying jobs, less those that are due later.
+///
+/// The statistics count them as ready. By those alone, a queue that is stuck would seem to recover
+/// as its backoffs end.
 fn due_retries(
     queue: &Queue,
     stats: &Stats,

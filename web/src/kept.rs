@@ -40,8 +40,8 @@ pub(crate) struct Reading {
 
 struct Slot<T> {
     answer: Option<Answer<T>>,
-    /// The last answer, even if it is forgotten. It only tells what the next one will cost.
-    latest: Option<T>,
+    /// It stays when the answer is forgotten, because it tells what the next reading will cost.
+    last_read: Option<T>,
     /// Counts the changes, so that a reading that began before one is thrown away.
     changes: u64,
     is_renewing: bool,
@@ -55,7 +55,7 @@ struct Answer<T> {
 
 impl<T: Clone + Send + 'static> Kept<T> {
     pub(crate) fn new() -> Self {
-        Self(Arc::new(Mutex::new(Slot { answer: None, latest: None, changes: 0, is_renewing: false })))
+        Self(Arc::new(Mutex::new(Slot { answer: None, last_read: None, changes: 0, is_renewing: false })))
     }
 
     /// Waits for `read` only if there is no usable answer, and the last one was cheap.
@@ -65,7 +65,7 @@ impl<T: Clone + Send + 'static> Kept<T> {
         is_costly: fn(&T) -> bool,
     ) -> Option<T> {
         let usable = self.younger_than(|ages| ages.usable);
-        if usable.is_none() && !self.slot().latest.as_ref().is_some_and(is_costly) {
+        if usable.is_none() && !self.slot().last_read.as_ref().is_some_and(is_costly) {
             return Some(self.read(read).await);
         }
         if self.younger_than(|ages| ages.fresh).is_none() {
@@ -91,7 +91,7 @@ impl<T: Clone + Send + 'static> Kept<T> {
 
     pub(crate) fn keep(&self, Reading { changes, began }: Reading, value: T) {
         let mut slot = self.slot();
-        slot.latest = Some(value.clone());
+        slot.last_read = Some(value.clone());
         if slot.changes == changes {
             slot.answer = Some(Answer { value, began, ages: Ages::of(began.elapsed()) });
         }

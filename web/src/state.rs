@@ -73,7 +73,11 @@ impl State {
 }
 
 pub(crate) fn word_of(job: &JobInfo) -> &'static str {
-    word(job.pending_state.map_or(job.status.as_str(), PendingState::as_str))
+    word_of_state(job.status, job.pending_state)
+}
+
+pub(crate) fn word_of_state(status: JobStatus, state: Option<PendingState>) -> &'static str {
+    word(state.map_or(status.as_str(), PendingState::as_str))
 }
 
 /// The word that people see for a status or a state of a route.

@@ -107,12 +107,12 @@ fn changes(which: &Which) -> Markup {
         section.changes {
             h2 { "Change all " (all.words()) }
             @for what in What::ALL.into_iter().filter(|what| what.fits(which)) {
-                // One filter can't choose both the dead and the retrying jobs.
+                // The question counts its jobs, and no filter lists both the dead and the retrying.
                 @if what == What::Retry && which.status().is_empty() {
-                    (question(&all.retrying(), what, "Retry the retrying"))
-                    (question(&all, what, "Retry the dead"))
+                    (link_to_question(&all.retrying(), what, "Retry the retrying"))
+                    (link_to_question(&all, what, "Retry the dead"))
                 } @else {
-                    (question(&all, what, what.short()))
+                    (link_to_question(&all, what, what.short()))
                 }
             }
             @if !which.lane.is_empty() { a.action href=(erase::link(&which.lane)) { "Erase the lane…" } }
@@ -121,6 +121,6 @@ fn changes(which: &Which) -> Markup {
     }
 }
 
-fn question(which: &Which, what: What, words: &str) -> Markup {
+fn link_to_question(which: &Which, what: What, words: &str) -> Markup {
     html! { a.action href={ (which.link("change")) "&what=" (what.name()) } { (words) "…" } }
 }

@@ -7,12 +7,13 @@ use std::time::SystemTime;
 
 use maud::{Markup, html};
 use venturi::admin::ChildSpan;
-use venturi::{JobId, JobInfo, JobStatus, JournalEvent, PendingState, Span, SpanKind, Timeline};
+use venturi::{JobId, JobInfo, JobStatus, JournalEvent, Span, SpanKind, Timeline};
 
 use self::axis::{Activity, Axis, Stretch};
 use self::drawing::bar;
 use crate::access::Access;
 use crate::list::{badge, badges};
+use crate::state::word_of_state;
 use crate::text::{length, none, number, when, when_known};
 use crate::which::Which;
 
@@ -219,7 +220,7 @@ fn child(child: &ChildSpan, axis: &Axis) -> Markup {
     html! {
         tr.child {
             th scope="row" { a href={ "job?id=" (child.id) } { (child.kind) " " (child.id) } }
-            td.status { (badge(state_of(child))) }
+            td.status { (badge(word_of_state(child.status, child.pending_state))) }
             td.axis {
                 svg aria-hidden="true" {
                     (bar(axis, &life, "queued"))
@@ -230,14 +231,5 @@ fn child(child: &ChildSpan, axis: &Axis) -> Markup {
             td { (when(child.created_at)) }
             td {}
         }
-    }
-}
-
-fn state_of(child: &ChildSpan) -> &'static str {
-    match (child.status, child.pending_state) {
-        (_, Some(PendingState::Delayed)) => "scheduled",
-        (_, Some(state)) => state.as_str(),
-        (JobStatus::Claimed, None) => "running",
-        (status, None) => status.as_str(),
     }
 }

@@ -34,7 +34,7 @@ entry AS MATERIALIZED (
   ORDER BY entry LIMIT $3::int),
 run AS MATERIALIZED (
   SELECT r.run_no, coalesce((
-      SELECT e.claimed_at FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
+      SELECT e.claimed_at FROM {schema}.journal e, {hint.in_index_order}
       WHERE e.job_id = $1::bigint AND e.run_no BETWEEN r.run_no AND r.run_no AND e.claimed_by IS NOT NULL ORDER BY e.run_no LIMIT 1),
     (SELECT j.claimed_at FROM job j WHERE j.run_count = r.run_no)) AS claimed_at
   FROM (SELECT e.run_no::bigint FROM entry e UNION SELECT e.run_no::bigint + 1 FROM entry e) r),
@@ -79,17 +79,17 @@ SELECT e.entry, e.run_no, e.event, e.at, e.claimed_by, left(e.note, 2000) AS not
         FROM (
           SELECT l.id, l.kind, l.state, l.created_at, l.claimed_at, l.run_count, l.failure_count,
             l.visible_at
-          FROM {schema}.live l, generate_series(1, (SELECT 1)) in_order
+          FROM {schema}.live l, {hint.in_index_order}
           WHERE (l.parent, l.id) >= ($1::bigint, m.first_id) AND l.parent <= $1::bigint
           ORDER BY l.parent, l.id LIMIT $6::int) j
         CROSS JOIN LATERAL (
           {last_run}
-          OFFSET 0) r
+          {hint.keep_subquery}) r
         UNION ALL
         (SELECT f.id, f.kind, f.created_at, f.claimed_at, f.finished_at, true,
            CASE f.status WHEN {status.completed} THEN 'completed' WHEN {status.dead} THEN 'dead'
              ELSE 'cancelled' END
-         FROM {schema}.finished f, generate_series(1, (SELECT 1)) in_order
+         FROM {schema}.finished f, {hint.in_index_order}
          WHERE (f.parent, f.id) >= ($1::bigint, m.first_id) AND f.parent <= $1::bigint
          ORDER BY f.parent, f.id LIMIT $6::int)) c
       WHERE c.id <= m.last_id
