@@ -148,8 +148,8 @@ impl PriorityQuotas {
         };
         self.widest = self.widest.max(slots);
         // While claims are partial, no quota is paid, so these numbers would grow for days. Then
-        // they would all be paid at once, and High would have to wait. One claim's worth is enough
-        // to be served. The second is for the slots that are earned while the other priority is.
+        // they would all be paid at once, and High would have to wait. So a quota stops at two
+        // claims: one to be served, and one for what it earns while the other priority goes first.
         let most = i64::from(self.widest) * 2;
         self.low = self.low.saturating_add_unsigned(low).min(most);
         self.normal = self.normal.saturating_add_unsigned(normal).min(most);

@@ -54,7 +54,7 @@ impl Piece {
 }
 
 impl Axis {
-    /// Long waits share at most as much room as the work has. Half of it is divided equally, so
+    /// Long waits share at most the width that the work has. Half of it is divided equally, so
     /// that none vanishes, and half by the roots of their lengths, so that longer stays longer.
     pub(super) fn new(stretches: &[Stretch]) -> Self {
         let parts = without_overlaps(stretches);
@@ -64,12 +64,12 @@ impl Axis {
         let is_to_scale = work == 0.0 || seconds(false).sum::<f64>() <= MOST_IDLE * work;
         let roots: f64 = seconds(false).map(f64::sqrt).sum();
         let waits = seconds(false).count() as f64;
-        let room = |length: f64| work / 2.0 * (1.0 / waits + length.sqrt() / roots);
+        let widest = |length: f64| work / 2.0 * (1.0 / waits + length.sqrt() / roots);
         let mut pieces = Vec::new();
         let mut left = 0.0;
         for stretch in parts {
             let length = stretch.length().as_secs_f64();
-            let width = if is_to_scale || stretch.is_work() { length } else { length.min(room(length)) };
+            let width = if is_to_scale || stretch.is_work() { length } else { length.min(widest(length)) };
             pieces.push(Piece { stretch, left, width });
             left += width;
         }
