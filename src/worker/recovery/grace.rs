@@ -3,8 +3,8 @@
 //! During an outage no worker can renew its leases. When it is over, all leases may have expired although all workers are
 //! alive. So this worker waits before it takes their jobs, until they had time to renew.
 //!
-//! Only time with a connection counts, because other workers have theirs then, too. An outage adds the time that it
-//! takes, up to the whole delay. So a long outage is followed by the whole delay. But a connection that is lost for a moment,
+//! An outage adds a multiple of its length to what is left of the delay, up to the whole delay.
+//! So a long outage is followed by the whole delay. But a connection that is lost for a moment,
 //! again and again, doesn't stop this worker from recovering jobs.
 
 use std::time::{Duration, Instant};
@@ -18,6 +18,11 @@ const DELAY: Duration = Duration::from_secs(10);
 /// The longest delay, which also follows when the server's clock was set ahead. Each worker hears that clock after [`SILENCE`] at the latest, notices
 /// the jump and renews its leases. One that has missed a renewal in an outage tries again within seconds, however long its lease is.
 const LONGEST: Duration = SILENCE.saturating_add(DELAY);
+
+/// An outage adds this many times its length to the delay. A worker doubles its wait between two
+/// attempts to connect. So it may miss the time between two outages, and then wait as long as both
+/// of them and that time together.
+const OUTAGE_FACTOR: u32 = 3;
 
 #[derive(Default)]
 pub(super) struct Grace {
@@ -54,7 +59,8 @@ impl Grace {
     /// Adds an outage that ends now.
     fn add(&mut self, cx: &WorkerContext, since: Instant) {
         let (left, whole) = (self.end.after(since).map(|end| end - since), whole(cx, DELAY));
-        self.end.set(cx.after(left.map_or(whole, |left| left.saturating_add(cx.since(since)).min(whole).max(left))));
+        let added = cx.since(since).saturating_mul(OUTAGE_FACTOR);
+        self.end.set(cx.after(left.map_or(whole, |left| left.saturating_add(added).min(whole).max(left))));
     }
 }
 

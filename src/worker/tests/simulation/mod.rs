@@ -160,6 +160,11 @@ fn an_outage_behind_a_silent_connection_costs_no_claim() {
 }
 
 #[test]
+fn a_worker_that_misses_the_time_between_two_outages_keeps_its_claims() {
+    outcome(&script::script(108_001_285), None).unwrap_or_else(|failed| panic!("{failed}"));
+}
+
+#[test]
 fn short_jobs_beside_a_locked_row_in_a_lane_cause_no_busy_loop() {
     let mut script = script::plain_script(20_818_002_153);
     script.retain(|step| !matches!(step.action, script::Action::LoseCommits { .. }));
