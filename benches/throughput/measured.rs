@@ -34,7 +34,7 @@ impl Measured {
         drain::fill(server, case, jobs)?;
         let (schema, done) = match case.who {
             Who::Reference => (reference::SCHEMA, "SELECT count(*) FROM reference.jobs WHERE status = 'done'"),
-            _ => (drain::SCHEMA, "SELECT count(*) FROM throughput.jobs WHERE status = 'completed' AND run_count = 1"),
+            _ => (drain::SCHEMA, "SELECT count(*) FROM throughput.jobs WHERE status = 'completed'"),
         };
         server.tidy_up(schema)?;
         let before = meter.read()?;
@@ -43,6 +43,11 @@ impl Measured {
         let done = meter.count(done)?;
         if done != jobs {
             return Err(format!("{done} jobs are done, not {jobs}: {case:?}").into());
+        }
+        // Run numbers would not show this: a job that is released from the window uses one up.
+        let started: usize = accounts.iter().map(|account| account.jobs).sum();
+        if started != jobs {
+            return Err(format!("{started} handlers have started for {jobs} jobs: {case:?}").into());
         }
         server.drop_schema(schema)?;
         Ok(Self::new(case, jobs, &accounts, &cost))
