@@ -191,6 +191,25 @@ impl Tab {
         self.find(&format!("//main[contains(normalize-space(.), '{text}')]"));
     }
 
+    /// The same for a page without script, whose user has to ask for each part of long work.
+    /// Parts end by the clock, so on a busy machine even one job can take several.
+    pub(crate) fn goes_on_until_it_sees(&self, text: &str) {
+        let button = "//*[@id = 'part']//button";
+        let last_page = format!("//main[contains(normalize-space(.), '{text}')][not({button})]");
+        // The button is disabled, so that it gets no second click while the next page loads.
+        let click = "const button = document.querySelector('#part button');
+                     if (!button) return false;
+                     button.click();
+                     button.disabled = true;
+                     return true";
+        loop {
+            self.find(&format!("{last_page} | {button}[not(@disabled)]"));
+            if self.run(click, json!([])) == false {
+                return;
+            }
+        }
+    }
+
     /// Clicks on a button or a link.
     pub(crate) fn click(&self, text: &str) {
         self.click_in("main", text);

@@ -106,7 +106,7 @@ async fn enter(tab: &mut Tab, routes: Router, user: &str) {
     tab.enter(format!("http://{address}/admin/queue/"), user);
 }
 
-async fn take_all_steps(tab: &mut Tab) {
+async fn take_all_steps(tab: &mut Tab, wait_for_text: fn(&Tab, &str)) {
     let fixture = Fixture::new();
     fixture.execute(
         "INSERT INTO {schema}.schedule (name, kind, times) VALUES ('nightly', 'report', '0 7 * * *');
@@ -126,7 +126,7 @@ async fn take_all_steps(tab: &mut Tab) {
         }
         tab.fill(fields);
         tab.click(button);
-        tab.sees(says);
+        wait_for_text(tab, says);
     }
     tab.has_no_complaints();
 }
@@ -147,14 +147,14 @@ async fn an_operator_can_do_everything() {
     // A hidden page does not refresh. A refresh between a deletion and its redirect would get a 404, which the console reports.
     let hide = "Object.defineProperty(document, 'hidden', { value: true })";
     tab.tell("Page.addScriptToEvaluateOnNewDocument", json!({ "source": hide }));
-    take_all_steps(&mut tab).await;
+    take_all_steps(&mut tab, Tab::sees).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_operator_can_do_everything_without_script() {
     let Some(mut tab) = Tab::open() else { return };
     tab.tell("Emulation.setScriptExecutionDisabled", json!({ "value": true }));
-    take_all_steps(&mut tab).await;
+    take_all_steps(&mut tab, Tab::goes_on_until_it_sees).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
