@@ -7,7 +7,7 @@ use venturi::{FailureGroup, JobFilter, JournalEvent, PendingState, Search, Span,
 use super::Outcomes;
 use super::fronts::{Queue, ask};
 use super::handler::{FATAL_STEP, IT_DIES_IN_A_STEP};
-use super::history::now;
+use super::history::{Run, now};
 use super::oracle::Check;
 use super::stage::Stage;
 use super::summaries::{Steady, Summaries, judge_lanes_of};
@@ -118,9 +118,12 @@ fn judge(stage: &Stage<'_>, job: &JobRow, answers: &Answers) -> Option<String> {
     if let Some(run) = timeline.spans.iter().find(misnames_step) {
         return Some(format!("its timeline is wrong about the step that has failed: {run:?}"));
     }
-    let shows = |number, claimed| {
-        timeline.spans.iter().any(|it| (it.kind, it.run_count, it.began_at) == (SpanKind::Run, number, Some(claimed)))
+    let shows = |run: &Run| {
+        // A run that has waited in the window is stored with its start, instead of its claim.
+        let latest = if history.workers[run.worker].spec.fetch_ahead > 0 { run.began } else { run.claim.at };
+        let spans = timeline.spans.iter().filter(|it| (it.kind, it.run_count) == (SpanKind::Run, run.number));
+        spans.filter_map(|it| it.began_at).any(|began| (run.claim.at..=latest).contains(&began))
     };
-    let missing = history.runs_of(job.id).find(|run| run.number <= job.runs && !shows(run.number, run.claim.at))?;
-    Some(format!("its timeline lacks the claim of run {}: {:?}", missing.number, timeline.spans))
+    let missing = history.runs_of(job.id).find(|run| run.number <= job.runs && !shows(run))?;
+    Some(format!("its timeline lacks the start of run {}: {:?}", missing.number, timeline.spans))
 }

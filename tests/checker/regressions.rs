@@ -507,4 +507,9 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"Limit": [0, null, {"ordered": true}]}, {"Cleanup": "dead"}, {"Limit": [0, null, null]},
                 {"Enqueue": {"count": 1, "lanes": 1}}, "Rest"]}"#,
     ),
+    (
+        "the timeline has the runs that began from the window",
+        r#"{"workers": [{"fetch_ahead": 1000, "kinds": [0], "slots": 1}],
+            "actions": [{"Enqueue": {"count": 40, "via": "Bulk"}}, "Rest", "Inspect"]}"#,
+    ),
 ];

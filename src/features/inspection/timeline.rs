@@ -65,7 +65,7 @@ pub struct ChildCounts {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum SpanKind {
-    /// A run, from its claim to its end.
+    /// A run, from its start to its end.
     Run,
     /// A step that has succeeded. If its worker has not stored its beginning, it begins with its run or with the end of the step before it.
     Step,
