@@ -9,7 +9,7 @@ use crate::connection::fault::Fault;
 use crate::error::{Error, ErrorKind};
 use crate::schema::inventory::{Piece, astray, misplaced};
 use crate::schema::migration::attempts::{BEGIN, Holder, MigrationAttempts, UNDO, holders};
-use crate::schema::migration::commands::commands;
+use crate::schema::migration::commands::groups;
 use crate::schema::migration::{
     PendingMigrations, applied, bootstrap, check_whole, inventory, lock, misplacement, pending, pieces, plan,
 };
@@ -156,11 +156,15 @@ impl MigrationSession {
         Ok(Server::InCharge)
     }
 
-    /// Sends all commands at once, and returns the first error. The others fail with it, because they share a transaction.
+    /// Sends the commands group by group, and returns the first error. The rest of its group fails
+    /// with it, because they share a transaction.
     async fn run(&mut self, script: &str) -> Result<(), Fault> {
         let Connection { client, traffic, .. } = &mut self.0;
-        let sent = join_all(commands(script).into_iter().map(|command| client.batch_execute(command)));
-        traffic.drive(async { sent.await.into_iter().collect() }).await
+        for group in groups(script) {
+            let sent = join_all(group.into_iter().map(|command| client.batch_execute(command)));
+            traffic.drive(async { sent.await.into_iter().collect::<Result<(), _>>() }).await?;
+        }
+        Ok(())
     }
 
     /// Tries again while other sessions use the tables.

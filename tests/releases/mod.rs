@@ -14,5 +14,6 @@ mod locks;
 mod once;
 mod policies;
 mod renames;
+mod slow_steps;
 mod tasks;
 mod workflows;

@@ -3,6 +3,12 @@
 /// The begin and end of a function's body.
 const BODY: &str = "$venturi";
 
+/// The most bytes that are sent at once. It is half of a small buffer of a socket.
+///
+/// The server reads nothing while it runs a command. If its buffer stays full for the time of
+/// `tcp_user_timeout`, Linux drops the connection, although the server is alive.
+const BYTES_OF_A_GROUP: usize = 32_000;
+
 /// The commands of a script of ours. Each ends where a line ends with a semicolon, unless that is inside a function.
 pub(crate) fn commands(script: &str) -> Vec<&str> {
     let mut is_body = false;
@@ -24,9 +30,37 @@ pub(crate) fn commands(script: &str) -> Vec<&str> {
     commands
 }
 
+/// The commands of a script, in groups that are each sent in one round trip.
+///
+/// A longer command is a group of its own, because the server reads all of it before it begins.
+pub(crate) fn groups(script: &str) -> Vec<Vec<&str>> {
+    let (mut groups, mut bytes) = (Vec::<Vec<&str>>::new(), 0);
+    for command in commands(script) {
+        bytes += command.len();
+        match groups.last_mut() {
+            Some(group) if bytes <= BYTES_OF_A_GROUP => group.push(command),
+            _ => {
+                groups.push(vec![command]);
+                bytes = command.len();
+            }
+        }
+    }
+    groups
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn commands_share_a_group_as_long_as_they_fit() {
+        let half = BYTES_OF_A_GROUP / 2;
+        let command = |bytes: usize| format!("{};\n", "x".repeat(bytes - 2));
+        let script = [half, half, 10, 3 * half, 10, 10].map(command).concat();
+        let lengths = |group: Vec<&str>| Vec::from_iter(group.into_iter().map(str::len));
+        let lengths = Vec::from_iter(groups(&script).into_iter().map(lengths));
+        assert_eq!(lengths, [vec![half, half], vec![10], vec![3 * half], vec![10, 10]]);
+    }
 
     #[test]
     fn each_command_of_the_migrations_is_found() {
