@@ -101,6 +101,7 @@ type Params = Vec<Box<dyn ToSql + Sync>>;
 fn claim_params(kinds: &[String], want: i32, marks: &[Mark]) -> Params {
     // A mark for each of three priorities of a kind.
     let (created_at, ids): (Vec<SystemTime>, Vec<i64>) = marks.iter().flat_map(|mark| [*mark; 3]).unzip();
+    let (passes_busy, is_ahead) = (false, false);
     vec![
         Box::new(WORKER),
         Box::new(vec![LEASE; kinds.len()]),
@@ -116,7 +117,8 @@ fn claim_params(kinds: &[String], want: i32, marks: &[Mark]) -> Params {
         Box::new(true),
         Box::new(created_at),
         Box::new(ids),
-        Box::new(false),
+        Box::new(passes_busy),
+        Box::new(is_ahead),
     ]
 }
 

@@ -71,10 +71,12 @@ impl Worker {
         let (leases, capacities) = (vec![900.0; self.kinds.len()], vec![16; self.kinds.len()]);
         let (runs, none) = (vec![1; self.running.len()], Vec::<i64>::new());
         let (cursor, notes, attachments) = (None::<&str>, Vec::<&str>::new(), Vec::<Value>::new());
+        let (is_ahead, is_probe, slot_waits) = (false, false, None::<Vec<f64>>);
         #[rustfmt::skip]
         let rows = self.client.query(&self.exchange, &[
             &"bench", &leases, &self.kinds, &capacities, &0, &16, &0, &0.0, &none, &true, &cursor, &0.0,
-            &None::<i32>, &None::<SystemTime>, &"{}", &self.running, &runs, &none, &notes, &attachments,
+            &None::<i32>, &None::<SystemTime>, &"{}", &is_ahead, &is_probe,
+            &self.running, &runs, &none, &notes, &attachments, &slot_waits,
         ])?;
         self.running = rows.iter().filter_map(|row| row.get("id")).collect();
         self.running.sort_unstable();
