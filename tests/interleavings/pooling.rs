@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
-use std::time::{Instant, UNIX_EPOCH};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use serde_json::value::RawValue;
 
@@ -89,6 +89,8 @@ impl Rig {
             lane: None,
             suspect: false,
             expired: false,
+            needs_record: false,
+            slot_wait: Duration::ZERO,
             batch_limit: None,
             id: id(job),
             kind: String::new(),
