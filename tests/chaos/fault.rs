@@ -2,6 +2,8 @@
 
 use std::time::{Duration, Instant};
 
+use test_support::wait::until;
+
 use super::scene::{PRODUCERS, SEATS, Scene, WIRED, WORKERS};
 use super::{LEASE, Outcomes, chronicle, cluster};
 
@@ -213,12 +215,19 @@ fn terminate(scene: &Scene, times: u32, all: bool) -> Outcomes {
     Ok(())
 }
 
+/// Returns when the server has recovered. PostgreSQL 15 can hang in a fast shutdown before that.
 fn crash(scene: &Scene) -> Outcomes {
     let backend = "SELECT pid FROM pg_stat_activity WHERE usename = 'app' ORDER BY random() LIMIT 1";
-    if let Some(row) = scene.patient_client()?.query_opt(backend, &[])? {
-        cluster::signal(u32::try_from(row.get::<_, i32>(0))?, "KILL")?;
-    }
-    scene.patient_client().map(drop)
+    let Some(row) = scene.patient_client()?.query_opt(backend, &[])? else { return Ok(()) };
+    let pid: i32 = row.get(0);
+    cluster::signal(u32::try_from(pid)?, "KILL")?;
+    // Until the server notices the crash, it takes connections and still lists the backend.
+    let listed = "SELECT FROM pg_stat_activity WHERE pid = $1";
+    until("the server has recovered", || {
+        let client = scene.patient_client();
+        client.is_ok_and(|mut client| client.query(listed, &[&pid]).is_ok_and(|rows| rows.is_empty()))
+    });
+    Ok(())
 }
 
 fn lock(scene: &Scene, table: &str, lasting: Duration) -> Outcomes {
