@@ -33,7 +33,7 @@ pub(super) fn releases() -> BTreeSet<i32> {
     let folder = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/releases")).expect("the folder");
     let version = |entry: fs::DirEntry| entry.file_name().to_str()?.strip_prefix("schema_")?.parse().ok();
     let all: BTreeSet<_> = folder.flatten().filter_map(version).collect();
-    assert!([4, 10, 31, 37, 42, 46].iter().all(|version| all.contains(version)), "{all:?}");
+    assert!([4, 10, 31, 37, 42, 46, 50].iter().all(|version| all.contains(version)), "{all:?}");
     all
 }
 

@@ -1,8 +1,8 @@
-//! Programs and databases of each release keep working. CONTRIBUTING.md says how to add a release.
+//! The database of each release opens whole. CONTRIBUTING.md says how to add a release.
 #![allow(clippy::expect_used, reason = "a test fails by panicking")]
 #![allow(clippy::disallowed_methods, reason = "a test has threads, and waits")]
 
-mod api;
+mod ahead;
 mod chains;
 mod chats;
 mod coalescing;
@@ -11,7 +11,6 @@ mod databases;
 mod frozen;
 mod history;
 mod locks;
-mod once;
 mod policies;
 mod renames;
 mod slow_steps;

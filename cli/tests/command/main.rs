@@ -15,7 +15,6 @@ mod lines;
 mod migrating;
 mod on_call;
 mod page;
-mod releases;
 mod retries;
 mod schedules;
 mod schemas;

@@ -84,4 +84,5 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
     step!(48, "0048_agree_on_keys", compatible_from = 5),
     step!(49, "0049_fetch_ahead", compatible_from = 5),
     step!(50, "0050_name_failed_steps", compatible_from = 5),
+    step!(51, "0051_make_defaults_safe", compatible_from = 5),
 ];

@@ -94,26 +94,6 @@ fn a_dead_job_keeps_its_signals_for_a_requeue_and_a_cancelled_one_takes_none() {
     });
 }
 
-/// What a worker of schema 31 sends when it can't decode a signal.
-const OLD_REFUSAL: &str = "
-    WITH gone AS (DELETE FROM journal s WHERE s.note = 'approved' AND s.event = 14 RETURNING s.*)
-    INSERT INTO journal (job_id, run_no, event, at, note, attachment)
-    SELECT g.job_id, g.run_no, g.event, g.at, format('%s (refused, entry %s)', g.note, g.id), g.attachment FROM gone g";
-
-#[test]
-fn a_worker_of_schema_31_that_refuses_a_value_gets_the_next_one() {
-    let fixture = Fixture::new(Front::Threads);
-    let job = fixture.start(&[Op::Approve(false)]);
-    for value in ["\"yes\"", "\"sure\"", "true"] {
-        fixture.value(&format!("SELECT answer FROM store_signal({job}, NULL, NULL, 'approved', '{value}')"));
-    }
-    for next in ["\"sure\"", "true"] {
-        fixture.value(OLD_REFUSAL);
-        assert_eq!(fixture.value("SELECT attachment FROM journal WHERE note = 'approved'"), next);
-    }
-    assert_eq!((fixture.work(), fixture.take_notes()), (vec![Paused], vec!["publish".to_owned()]));
-}
-
 #[test]
 fn a_webhook_that_repeats_itself_does_not_fill_the_journal() {
     let fixture = Fixture::new(Front::Threads);

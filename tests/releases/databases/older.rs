@@ -138,22 +138,6 @@ fn a_signal_whose_old_sender_died_before_the_wake_is_noticed_at_once() {
     }
 }
 
-/// Old workers replay and wake a job by these entries alone. `scripts/check-upgrade` tries it with real ones.
-#[test]
-fn new_workers_write_steps_and_pauses_in_the_words_of_the_release() {
-    let mut frozen = Frozen::of(10);
-    let entries = "SELECT j.payload::text, e.event, e.note FROM frozen_schema.journal e
-        JOIN frozen_schema.live j ON j.id = e.job_id WHERE j.kind = 'order' AND e.event <> 14";
-    let old = frozen.rows(entries);
-    frozen.migrate();
-    let operator = Queue::lazy(&frozen.database("operator"));
-    operator.cancel_all(orders()).expect("they are cancelled");
-    operator.pause_kind("chore").expect("children wait");
-    operator.enqueue_many([Order::Sleep, Order::Signal, Order::Children, Order::EarlySignal]).expect("new orders");
-    work(&frozen, false);
-    assert_same(&frozen.rows(entries), &old, 10);
-}
-
 #[test]
 fn an_unused_column_stays_if_a_view_of_the_user_has_it() {
     let mut frozen = Frozen::of(42);

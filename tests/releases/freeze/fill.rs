@@ -1,5 +1,6 @@
 //! Fills a database. `scripts/release/freeze-release` builds it as an example of the release.
 
+mod ahead;
 mod chains;
 mod chats;
 mod coalescing;
@@ -12,6 +13,7 @@ use std::sync::mpsc::channel;
 use std::thread;
 use std::time::Duration;
 
+use ahead::{Import, Payout};
 use chains::{Auction, Subscription};
 use coalescing::{Refresh, refresh};
 use tasks::{Chore, HOUR, Hand, Held, chore};
@@ -73,6 +75,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     queue.postpone(queue.enqueue(refresh("postponed"))?.id, HOUR)?;
     queue.enqueue(refresh("pending"))?;
 
+    queue.enqueue(Payout)?;
+    worker().register::<Payout>().cron("leap-day", "0 0 29 2 *", Held).register::<Held>().build()?.drain()?;
+
     // The process ends while these two fill the worker's slots.
     queue.enqueue(chore("claimed", 1_200))?;
     let cancelling = queue.enqueue(chore("cancelling", 0))?.id;
@@ -89,8 +94,13 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     queue.pause_kind("held")?;
     queue.enqueue(Held)?;
 
-    // This comes last, so that the worker has no time to empty the outbox.
+    // These come last, so that the workers have no time to give jobs back, or to empty the outbox.
     let mut client = postgres::Client::connect(&std::env::var("DATABASE_URL")?, postgres::NoTls)?;
+    queue.enqueue_many((0..80).map(Import))?;
+    let fetching = Worker::builder(Hand { is_old: true, effects: effects.clone() }).database(database.clone());
+    let fetching = fetching.register::<Import>().concurrency(1).fetch_ahead(10).lease(HOUR).build()?;
+    thread::spawn(|| fetching.run(CancellationToken::new()));
+    done.iter().find(|effect| effect == "hangs");
     let mut transaction = client.transaction()?;
     transaction.batch_execute("SELECT frozen_schema.relay_news(1, true)")?;
     queue.enqueue_with(&mut transaction, chore("in the outbox", 0))?;

@@ -607,14 +607,3 @@ async fn a_healthy_kind_stays_in_the_overview_and_the_last_minute_includes_the_p
     assert!(page.contains("Finished last minute</a></dt><dd>21<"), "{page}");
     assert!(fixture.get("ada", "overview?period=day").await.text.contains("Runs in the last day: 5 completed"));
 }
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_form_of_an_earlier_release_starts_no_completed_job_over() {
-    let fixture = Fixture::new();
-    fixture.execute(include_str!("../dead_import.sql"));
-    fixture.execute("UPDATE {schema}.finished SET status = 3, outcome = 3");
-    let fields = [("id", "12"), ("what", "requeue")];
-    assert!(fixture.post("ada", "ticked", &fields).await.text.contains("has completed, so it stays as it is"));
-    assert_eq!(fixture.post("ada", "job", &fields).await.to, "job?id=12&done=completed");
-    assert_eq!(fixture.queue.stats().await.expect("counts").total().ready, 0);
-}

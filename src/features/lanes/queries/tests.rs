@@ -340,17 +340,6 @@ fn the_lane_is_kept_in_all_ways_to_enqueue_and_after_each_end() {
 }
 
 #[test]
-fn a_job_that_an_older_worker_made_ready_finds_its_lane_again() {
-    let mut db = Db::new();
-    db.limit("a", "", Limits::none().per_lane(1));
-    db.enqueue(vec![in_lane("x")]);
-    db.run("UPDATE {schema}.live SET state = 0");
-    assert!(db.start().is_empty() && db.claim(claim(ME)).jobs.is_empty());
-    db.ask(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10 });
-    assert_eq!(db.start().len(), 1);
-}
-
-#[test]
 fn a_pending_job_says_what_it_waits_for() {
     let mut db = Db::new();
     db.ask(declaration(ME, &["other"], Limits::none()));

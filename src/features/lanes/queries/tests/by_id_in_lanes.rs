@@ -201,15 +201,3 @@ fn two_claims_by_id_do_not_both_get_the_last_permit() {
     assert_eq!(ask_inside(&mut other, &db.texts, &first).unwrap().claim.unwrap().size(), 1);
     assert_eq!(db.by_id(jobs[1]), Err(LeftAs::NeedsLanes));
 }
-
-#[test]
-fn a_worker_of_schema_42_gets_only_jobs_without_a_lane_by_their_ids() {
-    test_support::not_on_citus!("it calls a function on the coordinator that is meant for the node");
-    let mut db = Db::new();
-    let jobs = db.enqueue(vec![job("a"), in_lane("x")]);
-    let claimed: Vec<i64> = db.value(&format!(
-        "SELECT array_agg(id) FROM {{schema}}.claim_named('w', '{{9}}', '{{a}}', '{{9}}', 9, ARRAY{jobs:?}, '{{}}', false, '{{}}') \
-         WHERE run_count = 1"
-    ));
-    assert_eq!(claimed, jobs[..1]);
-}

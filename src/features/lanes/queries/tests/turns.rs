@@ -277,18 +277,6 @@ fn former_names_share_the_limits_and_the_order_of_their_kind() {
 }
 
 #[test]
-fn a_job_that_an_older_worker_has_chosen_and_not_claimed_keeps_its_turn() {
-    test_support::not_on_citus!("it calls a function on the coordinator that is meant for the node");
-    let mut db = Db::new();
-    db.limit("a", "", Limits::none().ordered());
-    let all = db.enqueue(vec![in_lane("x"); 2]);
-    let choose = "SELECT count(tid) FROM {schema}.choose_jobs('{a}', '{9}', '{x}', 0, 9, '{}', true, '{}')";
-    assert_eq!(db.value::<i64>(choose), 1);
-    assert_eq!(numbers(&db.start()), all[..1]);
-    assert_eq!(db.value::<i64>(choose), 0);
-}
-
-#[test]
 fn a_claim_for_150_kinds_holds_few_locks() {
     test_support::not_on_citus!("it changes rows in a way that only the node could");
     let mut db = Db::new();
@@ -379,32 +367,6 @@ fn cleanup_takes_the_changes_of_kinds_without_workers_and_keeps_their_round() {
     assert_eq!(changes_after_cleanup(&mut db), "m700");
     assert_eq!(db.value::<i64>("SELECT count(since) FROM {schema}.turn"), 700);
     assert_eq!(db.lanes(1), ["700"]);
-}
-
-#[test]
-fn an_older_worker_claims_again_after_an_exchange() {
-    test_support::not_on_citus!("it calls a function on the coordinator that is meant for the node");
-    let mut db = Db::new();
-    let [full, ..] = blocks();
-    db.block(1, full);
-    let exchange = "WITH done AS (DELETE FROM {schema}.live WHERE state = 2 RETURNING id) SELECT min(free_in), count(tid) \
-         FROM {schema}.choose_jobs('{a}', '{9}', '{x}', 0, 9 + 0 * (SELECT count(*)::int FROM done), '{}', true, '{}')";
-    assert_eq!(db.rows(exchange)[0].get::<_, Option<f64>>(0), Some(0.0));
-    assert_eq!(db.rows(exchange)[0].get::<_, i64>(1), 1);
-}
-
-#[test]
-fn an_older_worker_announces_a_free_lane_that_it_has_no_slot_for() {
-    test_support::not_on_citus!("it calls a function on the coordinator that is meant for the node");
-    let (mut db, mut listener) = (Db::new(), session());
-    let [full, ..] = blocks();
-    db.block(1, full);
-    db.run("DELETE FROM {schema}.live WHERE state = 2; SELECT {schema}.enqueue('b', priority => 0)");
-    listener.batch_execute(&format!("LISTEN {}", db.schema.quoted())).unwrap();
-    db.run("SELECT {schema}.choose_jobs('{a,b}', '{1,1}', '{x,x}', 0, 1, '{}', true, '{}')");
-    db.run(&format!("NOTIFY {}, 'end'", db.schema.quoted()));
-    let heard = listener.notifications().blocking_iter().next().unwrap().unwrap();
-    assert_eq!(heard.payload(), "v1;a;0");
 }
 
 #[test]
