@@ -15,6 +15,7 @@ use venturi::{
     blocking,
 };
 
+use super::ahead::{Import, Payout};
 use super::chains::{Auction, Subscription};
 use super::chats::Chat;
 use super::coalescing::{Refresh, refresh};
@@ -133,7 +134,7 @@ fn assert_a_reader_finds_no_damage(frozen: &Frozen, version: i32) {
     let findings = queue.doctor().expect("findings");
     assert!(!findings.iter().any(|it| it.code.starts_with("schema") || it.code.starts_with("index")), "{findings:?}");
     assert_eq!(queue.paused_kinds().expect("kinds").len(), 1);
-    assert_eq!(queue.workers().expect("workers").len(), 1);
+    assert_eq!(queue.workers().expect("workers").len(), if version < 50 { 1 } else { 2 });
     let live = queue.live_workers().expect("workers");
     let first = live.first().and_then(|worker| worker.kinds.first());
     assert!(version != 10 || first.is_some_and(|kind| kind.limits.ordered), "{live:?}");
@@ -165,12 +166,14 @@ fn work(frozen: &Frozen, is_async: bool) -> Vec<String> {
             let worker =
                 worker.register_blocking::<Refund>().register_blocking::<Apology>().register_blocking::<Poll>();
             let worker = worker.register_blocking::<Subscription>().register_blocking::<Auction>();
-            let worker = worker.register_blocking::<Refresh>();
+            let worker =
+                worker.register_blocking::<Refresh>().register_blocking::<Import>().register_blocking::<Payout>();
             block_on(worker.database(database).build().expect("a worker").drain())
         } else {
             let worker = blocking::Worker::builder(hand).register::<Chore>().register::<Held>();
             let worker = worker.register::<Refund>().register::<Apology>().register::<Poll>().register::<Chat>();
             let worker = worker.register::<Subscription>().register::<Auction>().register::<Refresh>();
+            let worker = worker.register::<Import>().register::<Payout>();
             worker.register::<Order>().register::<Booking>().database(database).build().expect("a worker").drain()
         }
     };
@@ -246,6 +249,7 @@ fn each_job_is_finished_once_and_none_early() {
         due.extend((version >= 31).then_some("poll"));
         due.extend((version >= 42).then_some("auction: [1]"));
         due.extend((version >= 46).then_some("refresh: postponed"));
+        due.extend((version >= 50).then_some("payout: reserved before true"));
         let woken = [
             "booking 1.1",
             "booking 1.2",
@@ -278,6 +282,24 @@ fn each_job_is_finished_once_and_none_early() {
         assert_eq!(Vec::from_iter(rest), given_up);
         operator.cleanup(Cleanup::new().completed(HOUR)).expect("old jobs are deleted");
     }
+}
+
+#[test]
+fn jobs_that_were_fetched_ahead_a_failed_step_and_declared_schedules_are_as_they_were() {
+    let mut frozen = Frozen::of(50);
+    let ahead = frozen.rows("SELECT id, 0 FROM frozen_schema.live WHERE ahead_run = run_count");
+    frozen.migrate();
+    let operator = Queue::lazy(&frozen.database("operator"));
+    let schedules = operator.schedules().expect("schedules");
+    assert_eq!(Vec::from_iter(schedules.iter().map(|it| it.name.as_str())), ["leap-day", "rare"]);
+    let steps = frozen.rows("SELECT failed_step FROM frozen_schema.journal WHERE failed_step > ''");
+    assert_eq!(Vec::from_iter(steps), ["(transfer)"]);
+
+    frozen.schema.advance(2 * HOUR).expect("time passes");
+    operator.recover_stale().expect("the claims are taken back");
+    work(&frozen, false);
+    let ended = frozen.rows("SELECT id, failure_count FROM frozen_schema.finished WHERE status = 3");
+    assert!(ahead.len() > 1 && ahead.is_subset(&ended), "{ahead:?}");
 }
 
 #[test]

@@ -1,7 +1,6 @@
 //! Live workers and their declarations on a server.
 #![allow(clippy::disallowed_methods, reason = "the bans are for the library")]
 
-
 use std::time::Duration;
 
 use crate::job::limits::OnDead;

@@ -1,7 +1,5 @@
 //! The queue of turns: who is next, what brings a blocked lane back, and what a claim costs.
 
-use postgres::fallible_iterator::FallibleIterator;
-
 use super::*;
 
 /// Each reason to block a lane: its limits, and how the first job has ended.
