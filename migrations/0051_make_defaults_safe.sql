@@ -1,8 +1,43 @@
--- Safe while workers and queues run. It reads no finished job, and rewrites no page.
+-- Safe while workers and queues run. It reads the unfinished and the dead jobs, and no others.
 --
 -- The files in schema/ explain the new columns.
 
 -- Dedup keys
+
+ALTER TABLE {schema}.live ADD replaces_earlier boolean;
+ALTER TABLE {schema}.declaration ADD replaces boolean;
+ALTER TABLE {schema}.policy ADD replaces boolean;
+ALTER TYPE {schema}.merge_candidate ADD ATTRIBUTE needs_promotion boolean;
+
+DROP INDEX {schema}.live_dedup;
+CREATE INDEX live_dedup ON {schema}.live (kind, dedup_key, created_at)
+  WHERE dedup_key IS NOT NULL;
+
+-- It gets its body with the other functions.
+CREATE FUNCTION {schema}.keyed_run_ended() RETURNS trigger
+LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+
+CREATE TRIGGER keyed_run_ended AFTER UPDATE OF failure_count ON {schema}.live
+  FOR EACH ROW
+  WHEN (NEW.dedup_key IS NOT NULL AND OLD.state = 2 AND NEW.state < 2)
+  EXECUTE FUNCTION {schema}.keyed_run_ended();
+
+-- A later task has to find the jobs that are dead already.
+INSERT INTO {schema}.requeue_marker AS marker (kind, dedup_key, job_id, lane, task_at)
+SELECT DISTINCT ON (dead.kind, dead.dedup_key)
+  dead.kind, dead.dedup_key, dead.id, dead.lane, dead.created_at
+FROM {schema}.finished dead
+WHERE dead.status = 4 AND NOT starts_with(dead.dedup_key, 'equal:')
+ORDER BY dead.kind, dead.dedup_key, dead.created_at DESC, dead.id DESC
+ON CONFLICT (kind, dedup_key) DO UPDATE
+SET job_id = excluded.job_id, lane = excluded.lane, task_at = excluded.task_at
+WHERE (excluded.task_at, excluded.job_id) > (marker.task_at, marker.job_id);
+
+DROP FUNCTION IF EXISTS
+  {schema}.passed_over(text, text, bigint[], boolean, boolean),
+  {schema}.passed_over_on_node(text, text, bigint[], boolean, boolean),
+  {schema}.insert_task({schema}.new_task, timestamptz),
+  {schema}.insert_task_on_node({schema}.new_task, timestamptz);
 
 -- Lanes and limits
 

@@ -207,7 +207,7 @@ pub(crate) struct Enqueue {
     #[arg(long, allow_hyphen_values = true)]
     pub(crate) key: Option<String>,
     /// How to treat a pending job with this key. The task's own `merge` is not called.
-    #[arg(long, value_enum, default_value = "replace", requires = "key")]
+    #[arg(long, value_enum, default_value = "auto", requires = "key")]
     pub(crate) on_duplicate: Duplicate,
     /// Store nothing if a job with the same payload and lane is pending, as for a task with `coalesce`.
     #[arg(long, conflicts_with = "key")]
@@ -254,7 +254,10 @@ impl From<Urgency> for Priority {
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub(crate) enum Duplicate {
-    /// Replace its payload and priority, and forget its carry and failures. The earlier due time wins.
+    /// Replace it if the kind's workers replace tasks. If they combine them, store a second job.
+    Auto,
+    /// Replace its payload and priority, and forget its carry and failures. The earlier due time
+    /// wins, unless there is --due-at.
     Replace,
     /// Keep it, and store nothing.
     Keep,
@@ -265,6 +268,7 @@ pub(crate) enum Duplicate {
 impl From<Duplicate> for OnDuplicate {
     fn from(duplicate: Duplicate) -> Self {
         match duplicate {
+            Duplicate::Auto => Self::Auto,
             Duplicate::Replace => Self::Replace,
             Duplicate::Keep => Self::Keep,
             Duplicate::Independent => Self::Independent,
@@ -622,7 +626,7 @@ pub(crate) struct NewSchedule {
     /// The lane of its jobs.
     #[arg(long, allow_hyphen_values = true)]
     pub(crate) lane: Option<String>,
-    /// The dedup key. A pending job with this key stands for the new one.
+    /// The dedup key. A pending job with this key and payload stands for the new one.
     #[arg(long, allow_hyphen_values = true)]
     pub(crate) key: Option<String>,
 }

@@ -142,7 +142,5 @@ pub(crate) fn check_requeued(id: i64, outcome: RequeueOutcome) -> Result<(), Fai
 }
 
 fn conflict(other: JobId) -> Failure {
-    Failure::Failed(format!(
-        "job {other} is pending with the same kind and dedup key, has its unique key, or is its successor"
-    ))
+    Failure::Failed(format!("job {other} has taken its dedup key or its unique key, or is its successor"))
 }

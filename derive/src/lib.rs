@@ -54,6 +54,7 @@ fn implement(input: TokenStream) -> Result<TokenStream> {
         impl #parameters ::venturi::Task for #ident #arguments #conditions {
             const KIND: &'static str = #kind;
             const FORMERLY: &'static [&'static str] = &[#(#formerly),*];
+            const REPLACES: bool = true;
             type Carry = #carry;
             #(#methods)*
         }

@@ -17,6 +17,13 @@ AS $venturi_complete_jobs$
 DECLARE
   twin record;
 BEGIN
+  -- See check_dropped_task.
+  IF ids && nullif(current_setting('venturi.repeated_runs', true), '')::bigint[] THEN
+    RAISE EXCEPTION
+      'venturi: the job has enqueued a task with its own once key, which has dropped that task'
+      USING ERRCODE = '22023', HINT = 'Complete a unique job first, and then enqueue the task.';
+  END IF;
+
   FOR nth IN 1 .. cardinality(ids) LOOP
     PERFORM FROM live job
     WHERE job.id = ids[nth] AND job.run_count = runs[nth]

@@ -51,6 +51,7 @@ CREATE TABLE {schema}.declaration (
   follow_up   text,
   on_cancel   boolean,
   in_a_row    boolean          NOT NULL DEFAULT false,
+  replaces    boolean,
   CONSTRAINT declaration_pkey PRIMARY KEY (kind, worker)
 );
 
@@ -77,6 +78,8 @@ CREATE TABLE {schema}.policy (
   is_in_doubt boolean            NOT NULL DEFAULT false,
   -- A run that stores a new step or pauses resets the failures of its job.
   in_a_row    boolean            NOT NULL DEFAULT false,
+  -- A task makes the earlier ones with its dedup key obsolete. NULL: no worker has said so.
+  replaces    boolean,
   CONSTRAINT policy_pkey PRIMARY KEY (kind)
 );
 

@@ -80,6 +80,9 @@ CREATE TABLE {schema}.live (
   -- The run that was fetched ahead of a free slot, and so may not have begun. It applies while it
   -- equals `run_count`. See functions/fetch_ahead.sql.
   ahead_run           int,
+  -- An earlier job had its dedup key, so it becomes ready only when that one can't run any more.
+  -- See functions/enqueue/replacing.sql.
+  replaces_earlier    boolean,
   CONSTRAINT live_pkey PRIMARY KEY (id) WITH (fillfactor = 45),
   CONSTRAINT live_valid CHECK (
     priority BETWEEN 0 AND 2

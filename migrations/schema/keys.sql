@@ -1,17 +1,24 @@
 -- Keys, with which a call that comes twice has its effect once.
 --
 --   dedup key  merges a task into the pending job that has the same key. It is only a column of
---              `live`, and is free again as soon as that job starts.
+--              `live`. A task that comes during a run becomes a second job.
 --   once key   lets repeated calls return the first one's job, for a period or until that job has
 --              ended. Signals find a workflow by it. It has a row in `once`.
 --
 -- An enqueue takes an advisory lock on its key, and then looks for the job.
 
--- Finds the pending job of a dedup key. It is not unique, because a job that is retried may meet a
--- newer one with its key. A task that coalesces uses a hash of itself as the key. With the time, it
--- steps over the entries of ended jobs that an old snapshot keeps.
+-- Finds the jobs of a dedup key, of which one may run while a newer one waits. A task that
+-- coalesces uses a hash of itself as the key. With the time, it steps over the entries of ended
+-- jobs that an old snapshot keeps.
 CREATE INDEX live_dedup ON {schema}.live (kind, dedup_key, created_at)
-  WHERE state < 2 AND dedup_key IS NOT NULL;
+  WHERE dedup_key IS NOT NULL;
+
+-- Ends a job that is pending again, if a later one replaces it. Each end of a run sets
+-- `failure_count`, and neither a claim nor a renewal does, so those don't pay for the trigger.
+CREATE TRIGGER keyed_run_ended AFTER UPDATE OF failure_count ON {schema}.live
+  FOR EACH ROW
+  WHEN (NEW.dedup_key IS NOT NULL AND OLD.state = 2 AND NEW.state < 2)
+  EXECUTE FUNCTION {schema}.keyed_run_ended();
 
 -- Once keys. A row may outlast its job, and the end of a job writes nothing here.
 CREATE TABLE {schema}.once (
@@ -70,10 +77,9 @@ CREATE TABLE {schema}.wanted_lock (
 COMMENT ON TABLE {schema}.wanted_lock IS
   'Rows and keys that a worker or a queue could not lock. Signals and enqueues give way.';
 
--- What a bulk requeue has brought back, for each dedup key. Of several dead jobs with one key, only
--- the one with the newest task may return. A later batch or call may find only an older one, and
--- learns here that it has to stay. A cancel is recorded in the same way, so that no older job
--- undoes it. Workers delete a row two years after its task.
+-- The newest task of each dedup key that has a dead or cancelled job. In a kind that replaces, only
+-- that task may be retried. The history has no index by key, and the newer job may be deleted, so a
+-- retry learns here that an older job has to stay. Workers delete a row two years after its task.
 CREATE TABLE {schema}.requeue_marker (
   job_id    bigint      NOT NULL,
   -- When the job was enqueued, or a task was last merged into it.

@@ -33,7 +33,8 @@ CREATE TYPE {schema}.merge_candidate AS (
   start_by      timestamptz,
   run_count     int,
   failure_count int,
-  is_deferred   boolean     -- an error has named its due time
+  is_deferred   boolean,    -- an error has named its due time
+  needs_promotion boolean   -- it may have to wait for an earlier job with its key
 );
 
 -- What has become of the task.

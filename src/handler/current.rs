@@ -1,29 +1,31 @@
-//! The job whose handler this thread is running, so that a call can refuse to wait for its own caller.
+//! The jobs whose handler this thread is running, so that a call knows its own caller.
 
-use std::cell::Cell;
+use std::cell::RefCell;
+use std::sync::Arc;
 
 use crate::job::id::JobId;
 
 thread_local! {
-    static CURRENT: Cell<Option<JobId>> = const { Cell::new(None) };
+    static CURRENT: RefCell<Option<Arc<[JobId]>>> = const { RefCell::new(None) };
 }
 
-/// `None` also in a batch, and in the threads and tasks that a handler starts.
-pub(crate) fn running_job() -> Option<JobId> {
-    CURRENT.get()
+/// Several in a batch, and none in the threads and tasks that a handler starts.
+pub(crate) fn running_jobs() -> Arc<[JobId]> {
+    // A destructor may enqueue while its thread ends.
+    CURRENT.try_with(|jobs| jobs.borrow().clone()).ok().flatten().unwrap_or_default()
 }
 
-/// `call` runs the handler of this job, or polls it once.
-pub(crate) fn as_job<T>(job: JobId, call: impl FnOnce() -> T) -> T {
-    let _outer = Restore(CURRENT.replace(Some(job)));
+/// `call` runs the handler of these jobs, or polls it once.
+pub(crate) fn as_jobs<T>(jobs: &Arc<[JobId]>, call: impl FnOnce() -> T) -> T {
+    let _outer = Restore(CURRENT.replace(Some(Arc::clone(jobs))));
     call()
 }
 
 /// The handler may panic.
-struct Restore(Option<JobId>);
+struct Restore(Option<Arc<[JobId]>>);
 
 impl Drop for Restore {
     fn drop(&mut self) {
-        CURRENT.set(self.0);
+        CURRENT.set(self.0.take());
     }
 }

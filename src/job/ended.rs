@@ -64,7 +64,8 @@ pub enum Ended<A> {
     Completed(A),
     /// It failed for good. The note is its last error.
     Dead(Option<String>),
-    /// It was cancelled. The note says why, if there is one.
+    /// It was cancelled. The note says why, if there is one. It is `replaced by job 12` if that
+    /// later job has [taken over](crate::Task::REPLACES) its dedup key.
     Cancelled(Option<String>),
     /// There is no such job any more. It was deleted, a failover has lost it, or its worker
     /// [discards completed jobs](crate::blocking::WorkerBuilder::discard_completed).

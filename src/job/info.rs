@@ -123,7 +123,7 @@ pub enum WaitsFor {
     FullLane,
     /// The rate of its lane allows the next start at this time.
     RateOfLane(SystemTime),
-    /// An earlier job of its lane, which runs in order.
+    /// An earlier job of its ordered lane, or the run of an earlier job with its dedup key.
     EarlierJob,
     /// A dead job has stopped its lane. Requeue that job, or resume the lane with `resume_lane`.
     DeadJob,

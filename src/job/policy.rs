@@ -17,6 +17,8 @@ pub(crate) struct Policy {
     pub(crate) backoff: Backoff,
     pub(crate) jitter: f64,
     pub(crate) follow_up: Option<FollowUp>,
+    /// It ends as replaced if a later job has its dedup key.
+    pub(crate) replaces: bool,
 }
 
 impl Default for Policy {
@@ -27,6 +29,7 @@ impl Default for Policy {
             backoff: Backoff::default(),
             jitter: DEFAULT_JITTER,
             follow_up: None,
+            replaces: false,
         }
     }
 }

@@ -325,6 +325,8 @@ impl<'a, T: Task> Submit<'a, T> {
     /// A call that comes while the job runs is dropped, although the job may have read its data already. If that matters, use a
     /// [dedup key](Self::dedup_key). An ended job can't be requeued while another one has its key.
     ///
+    /// If the job's own handler enqueues a task with the key, that task is stored, and takes it.
+    ///
     /// The key is a [once key](Self::once), and replaces one that was set before.
     ///
     /// ```

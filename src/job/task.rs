@@ -77,6 +77,14 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
     #[doc(alias = "deduplicate")]
     const COALESCE: bool = false;
 
+    /// Says that a task makes each earlier one with its [dedup key](Self::dedup_key) obsolete.
+    /// `#[derive(Task)]` sets it. Default: `false`, because a [`merge`](Self::merge) may need both.
+    ///
+    /// The last task then wins: its job starts when the earlier run has ended, and the earlier job
+    /// is not run again. Otherwise the kind *combines*, and no retry or call from SQL drops a task.
+    /// Set it if you implement this trait yourself, and write no `merge`.
+    const REPLACES: bool = false;
+
     /// Data that a run hands to the next run of the same job, such as progress, a cursor or a count. `()` means none.
     type Carry: Serialize + DeserializeOwned + Default + Send + 'static;
 
@@ -237,7 +245,7 @@ pub enum Merge<T: Task> {
     /// Drops the new task. The pending job stays as it is, with its due time and priority.
     Keep,
     /// Replaces the payload and priority of the pending job with those of the new task. Its carry is cleared, and the
-    /// job is due at the earlier of the two times.
+    /// job is due at the task's [`due_at`](crate::Submit::due_at), or else at the earlier time.
     ///
     /// Another payload also clears the failures. With the same payload, the job keeps them, waits for its backoff, and has the
     /// higher priority of both. It always waits for a time that [its error has named](crate::TaskError::after).
@@ -273,7 +281,7 @@ impl<T: Task> fmt::Debug for Merge<T> {
     }
 }
 
-/// The pending job that a new task meets. If several jobs have the same key, it is the oldest. A [debounced](crate::Submit::debounce) task meets the newest.
+/// The pending job that a new task meets. If several jobs have the same key, it is the newest.
 ///
 /// The job is not locked. If it changes before the decision is stored, [`Task::merge`] is called again.
 #[non_exhaustive]

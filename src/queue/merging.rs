@@ -6,6 +6,8 @@
 //! 3. The next request stores the decision if the pending job has not changed. If it has, the response is its new
 //!    state, and `merge` decides again.
 
+mod fold;
+
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -13,6 +15,7 @@ use log::Level;
 use serde_json::value::RawValue;
 
 use crate::error::{Error, ErrorKind};
+use crate::handler::current::running_jobs;
 use crate::job::decode::{DecodeError, decode_job};
 use crate::job::enqueued::Enqueued;
 use crate::job::id::JobId;
@@ -23,13 +26,11 @@ use crate::queue::queries::keyed::{Candidate, Decision, Found, KeyedJob, Stance}
 use crate::text::{encode, not_encoded};
 
 use super::call::{KeyedRequest, KeyedResponse};
+use fold::Fold;
 
 /// How often a task decides before it gives up. Calls of the same queue wait in line, so only other
 /// sessions can change the pending job that often.
 const MAX_ROUNDS: u32 = 100;
-
-/// How many unreadable pending jobs to skip before the task gets a job of its own.
-const MAX_SKIPPED: usize = 16;
 
 /// A task that has a key or coalesces, or one in the same lane.
 pub(super) struct KeyedTask<'a> {
@@ -45,13 +46,28 @@ pub(super) struct KeyedTask<'a> {
     /// The task's deadline, from the first response. `None` means that it has none.
     until: Option<Instant>,
     done: bool,
+    /// Later tasks of its batch have its dedup key.
+    pub(super) has_followers: bool,
+    /// Set while its decision about a pending job can take in later tasks.
+    fold: Option<Fold>,
 }
 
 impl<'a> KeyedTask<'a> {
     pub(super) fn new(position: usize, (own, task): AnyTask<'a>, max_payload: usize) -> Self {
         let own = Arc::new(own);
-        let next = KeyedJob { job: Arc::clone(&own), stance: None, skip: Vec::new() };
-        Self { position, task, own, max_payload, next, rounds: 0, until: None, done: false }
+        let next = first_round(Arc::clone(&own), None);
+        Self {
+            position,
+            task,
+            own,
+            max_payload,
+            next,
+            rounds: 0,
+            until: None,
+            done: false,
+            has_followers: false,
+            fold: None,
+        }
     }
 
     /// The once key and the dedup key. The server locks them in this order.
@@ -102,6 +118,7 @@ impl<'a> KeyedTask<'a> {
                 self.until = until;
                 self.next.job = Arc::clone(&self.own);
                 self.next.stance = None;
+                self.fold = None;
                 if let Some(candidate) = candidate {
                     self.meet(candidate)?;
                 }
@@ -124,6 +141,7 @@ impl<'a> KeyedTask<'a> {
     fn meet(&mut self, candidate: Candidate) -> Result<(), Error> {
         let Candidate { id, version, found } = candidate;
         let kind = &self.own.kind;
+        let met = found.as_ref().ok().filter(|_| self.has_followers).cloned();
         let merged = found.and_then(|found| match &self.task {
             Some(task) => task.merge_with(id, found, &self.own, self.max_payload),
             None => Ok(Err("found no task".to_owned())),
@@ -139,21 +157,21 @@ impl<'a> KeyedTask<'a> {
                     Level::Warn,
                     format_args!("an enqueue skips the pending job {id}, a {kind} with the same dedup key: {why}"),
                 );
-                self.skip(id);
+                self.next.skip.push(id);
                 return Ok(());
             }
         };
+        self.fold = met.and_then(|found| Fold::new(id, found, &decision, &job));
         self.next.job = job;
         self.next.stance = Some(Stance { decision, expected: version });
         Ok(())
     }
+}
 
-    fn skip(&mut self, id: i64) {
-        self.next.skip.push(id);
-        if self.next.skip.len() > MAX_SKIPPED {
-            self.next.stance = Some(Stance { decision: Decision::Independent, expected: "*".to_owned() });
-        }
-    }
+/// Call it where the task is enqueued. If that is a handler, its own job can't stand for the task.
+pub(super) fn first_round(job: Arc<NewJob>, stance: Option<Stance>) -> KeyedJob {
+    let skip = if job.once.is_some() { running_jobs().iter().map(|job| job.get()).collect() } else { Vec::new() };
+    KeyedJob { job, stance, skip }
 }
 
 /// A job, with its task if that may have to merge. The task has lost its type, so that the code for

@@ -120,7 +120,8 @@ impl Prepared {
             }
             _ if *coalesces => "coalesce",
             Some(OnDuplicate::Coalesce) => "coalesce",
-            None | Some(OnDuplicate::Replace) => "replace",
+            None | Some(OnDuplicate::Auto) => "auto",
+            Some(OnDuplicate::Replace) => "replace",
             Some(OnDuplicate::Keep) => "keep",
             Some(OnDuplicate::Independent) => "independent",
         };
@@ -139,7 +140,7 @@ impl Prepared {
 /// The form with six to nine parameters.
 impl Prepared {
     /// The statement that enqueues the job. It returns one row with one column, the job's `id`, a `bigint`.
-    /// A pending job with the same dedup key is replaced.
+    /// A pending job with the same dedup key is treated as by [`OnDuplicate::Auto`].
     ///
     /// Its parameters `$1` to `$6` are the values below, in their order. After them come the [`trace`](Self::trace), the
     /// [`once_key`](Self::once_key) and the [`lane`](Self::lane), if the job has them.

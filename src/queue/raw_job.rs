@@ -14,7 +14,8 @@ use crate::job::submit::{NewJob, NewJobs, Once, checked_trace, payload_too_large
 use crate::job::task::{Priority, check_kind};
 use crate::queue::call::{KeyedRequest, KeyedResponse, Request, Response};
 use crate::queue::enqueue_tasks::{MAX_BATCH, ROW};
-use crate::queue::queries::keyed::{Decision, KeyedJob, Stance};
+use crate::queue::merging::first_round;
+use crate::queue::queries::keyed::{Decision, Stance};
 
 /// A job given by the name of its kind and its payload as JSON text, for tools and gateways that have no [`Task`] type
 /// for it.
@@ -44,9 +45,12 @@ pub struct RawJob {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum OnDuplicate {
-    /// The pending job gets the new payload and priority, and the earlier due time of both. Its carry is deleted.
-    /// [`Merge::Replace`](crate::Merge::Replace) has the rules for a job that has failed.
+    /// `Replace` if the kind's workers have declared that it [replaces](crate::Task::REPLACES).
+    /// Otherwise the new job is stored beside the pending one, so that no task is lost.
     #[default]
+    Auto,
+    /// The pending job gets the new payload and priority, and its carry is deleted.
+    /// [`Merge::Replace`](crate::Merge::Replace) has the rules for its due time and its failures.
     Replace,
     /// The pending job stays as it is.
     Keep,
@@ -156,7 +160,7 @@ impl RawJob {
     }
 
     /// Says how to treat a pending job with the same kind and dedup key. Without a key, only `Coalesce` has an effect.
-    /// Default: [`OnDuplicate::Replace`].
+    /// Default: [`OnDuplicate::Auto`].
     pub fn on_duplicate(mut self, what: OnDuplicate) -> Self {
         self.on_duplicate = what;
         self.job.coalesces = what == OnDuplicate::Coalesce;
@@ -180,6 +184,7 @@ impl RawJob {
             return Ok(Request::Enqueue(NewJobs::new(vec![job])));
         }
         let decision = match on_duplicate {
+            OnDuplicate::Auto => Some(Decision::Auto),
             OnDuplicate::Replace => Some(Decision::Replace),
             OnDuplicate::Keep => Some(Decision::Keep),
             OnDuplicate::Independent => Some(Decision::Independent),
@@ -187,7 +192,7 @@ impl RawJob {
         };
         // The star means any pending job, or none.
         let stance = decision.map(|decision| Stance { decision, expected: "*".to_owned() });
-        let keyed = Arc::new(KeyedJob { job: Arc::new(job), stance, skip: Vec::new() });
+        let keyed = Arc::new(first_round(Arc::new(job), stance));
         Ok(Request::Keyed(KeyedRequest { keyed, followers: Vec::new(), until: None }))
     }
 

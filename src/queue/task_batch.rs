@@ -4,7 +4,7 @@
 //! their order. It also takes the tasks without a key that share a lane with a keyed one.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::mem;
+use std::{iter, mem};
 
 use crate::error::{Error, ErrorKind};
 use crate::job::enqueued::{Effect, Enqueued};
@@ -25,6 +25,8 @@ pub(crate) struct TaskBatch<'a> {
     /// The position of each row's task in the batch.
     row_positions: Vec<usize>,
     keyed: Vec<KeyedTask<'a>>,
+    /// For each task of `keyed`, the index of the next one with its dedup key.
+    followers: Vec<Option<usize>>,
     /// The tasks of `keyed` go in chains. Otherwise they are sorted by their keys.
     is_chained: bool,
     /// The indexes in `keyed` whose keys are still to be locked, in this order.
@@ -72,7 +74,18 @@ impl<'a> TaskBatch<'a> {
             keyed.sort_by(|one, other| one.keys().cmp(&other.keys()));
         }
         let rows = (!rows.is_empty()).then(|| NewJobs::new(rows));
-        Self { rows, row_positions, keyed, is_chained, unlocked: Vec::new(), states, sent: Vec::new(), failure: None }
+        let followers = link_followers(&mut keyed);
+        Self {
+            rows,
+            row_positions,
+            keyed,
+            followers,
+            is_chained,
+            unlocked: Vec::new(),
+            states,
+            sent: Vec::new(),
+            failure: None,
+        }
     }
 
     /// For a caller that waits for keys. Chains would take them in any order, so two such callers could deadlock.
@@ -159,15 +172,54 @@ impl<'a> TaskBatch<'a> {
 
     fn keyed_answered(&mut self, index: usize, answer: Result<Response, Error>) -> Result<(), Error> {
         let task = self.keyed.get_mut(index).ok_or_else(wrong_answer)?;
-        let position = task.position;
         let result = answer.and_then(|response| match response {
             Response::Keyed(response) => task.answered(response),
             _ => Err(wrong_answer()),
         });
-        if let Some(stored) = result.inspect_err(|error| self.failed(position, error))? {
-            self.set(position, TaskState::Stored(stored));
+        let Some(stored) = result.inspect_err(|error| self.keyed_failed(index, error))? else {
+            self.fold_followers(index);
+            return Ok(());
+        };
+        for (index, effect) in self.sent_with(index) {
+            let Some(task) = self.keyed.get_mut(index) else { continue };
+            task.set_done();
+            let position = task.position;
+            self.set(position, TaskState::Stored(Enqueued { effect: effect.unwrap_or(stored.effect), ..stored }));
         }
         Ok(())
+    }
+
+    /// This task and the later ones with its dedup key.
+    fn line_from(&self, index: usize) -> impl Iterator<Item = usize> + '_ {
+        iter::successors(Some(index), |index| *self.followers.get(*index)?)
+    }
+
+    /// The tasks that the request of this one stands for, with their effects if they are several.
+    fn sent_with(&self, index: usize) -> Vec<(usize, Option<Effect>)> {
+        match self.keyed.get(index).map(KeyedTask::folded) {
+            Some(effects @ [_, _, ..]) => self.line_from(index).zip(effects.iter().copied().map(Some)).collect(),
+            _ => vec![(index, None)],
+        }
+    }
+
+    fn fold_followers(&mut self, index: usize) {
+        let folded = self.keyed.get(index).map_or(0, |task| task.folded().len());
+        let mut next = self.line_from(index).nth(folded).filter(|_| folded > 0);
+        while let Some(later) = next {
+            let Some((earlier, [task, ..])) = self.keyed.split_at_mut_checked(later) else { break };
+            if earlier.get_mut(index).and_then(|first| first.take_in(task)).is_none() {
+                break;
+            }
+            next = self.line_from(later).nth(1);
+        }
+    }
+
+    fn keyed_failed(&mut self, index: usize, error: &Error) {
+        for (index, _) in self.sent_with(index) {
+            if let Some(position) = self.keyed.get(index).map(|task| task.position) {
+                self.failed(position, error);
+            }
+        }
     }
 
     fn chain_answered(&mut self, indexes: &[usize], answer: Result<Response, Error>) -> Result<(), Error> {
@@ -175,8 +227,7 @@ impl<'a> TaskBatch<'a> {
             Response::Chain(responses) if responses.len() == indexes.len() => Ok(responses),
             _ => Err(wrong_answer()),
         });
-        let positions: Vec<usize> = indexes.iter().filter_map(|it| Some(self.keyed.get(*it)?.position)).collect();
-        let responses = responses.inspect_err(|error| positions.iter().for_each(|it| self.failed(*it, error)))?;
+        let responses = responses.inspect_err(|error| indexes.iter().for_each(|it| self.keyed_failed(*it, error)))?;
         // Only a task that is not stored can fail here, and nothing behind it was written.
         indexes.iter().zip(responses).try_for_each(|(index, it)| self.keyed_answered(*index, Ok(Response::Keyed(it))))
     }
@@ -212,6 +263,21 @@ impl<'a> TaskBatch<'a> {
         let in_doubt = touched.saturating_sub(first.len());
         (first, in_doubt)
     }
+}
+
+/// For each task, the index of the next one with its dedup key.
+fn link_followers(tasks: &mut [KeyedTask<'_>]) -> Vec<Option<usize>> {
+    let mut next_of_key = BTreeMap::new();
+    let mut followers = Vec::with_capacity(tasks.len());
+    for (index, task) in tasks.iter().enumerate().rev() {
+        let [_, dedup] = task.keys();
+        followers.push(dedup.and_then(|key| next_of_key.insert(key, index)));
+    }
+    followers.reverse();
+    for (task, follower) in tasks.iter_mut().zip(&followers) {
+        task.has_followers = follower.is_some();
+    }
+    followers
 }
 
 /// Two tasks share a lane, or only one of their keys. A sort by both keys could swap them.

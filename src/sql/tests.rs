@@ -133,6 +133,14 @@ impl Db {
         self.claim_one(worker, id)
     }
 
+    /// Stores what a worker with a derived task of this kind would declare.
+    pub(crate) fn declare_replacing(&mut self, kind: &str) {
+        self.run(&format!(
+            "INSERT INTO {{schema}}.policy (kind, delays, least_delay, jitter, on_cancel, replaces)
+             VALUES ('{kind}', '{{1}}', 1, 0, false, true)"
+        ));
+    }
+
     pub(crate) fn claim_one(&mut self, worker: &str, id: i64) -> RunId {
         let reply = self.claim(claim(worker));
         reply.jobs.iter().map(|job| job.id).find(|run| run.job == id).unwrap()

@@ -30,6 +30,8 @@ pub(crate) struct KindRule {
     /// Only failures in a row count for its attempts.
     pub(crate) in_a_row: bool,
     pub(crate) follow_up: Option<FollowUp>,
+    /// As `Task::REPLACES`.
+    pub(crate) replaces: bool,
     /// How many jobs of this kind may run at the same time. `None` means no limit besides the worker's slots.
     pub(crate) cap: Option<usize>,
     /// How many slots of the worker other kinds don't use.
@@ -152,6 +154,7 @@ struct Policies {
     attempts: Option<u32>,
     attempts_in_a_row: Option<u32>,
     follow_up: Option<FollowUp>,
+    replaces: bool,
     limits: Limits,
 }
 
@@ -175,6 +178,7 @@ impl<R> Registry<R> {
                 attempts: T::attempts(),
                 attempts_in_a_row: T::attempts_in_a_row(),
                 follow_up: T::follow_up(),
+                replaces: T::REPLACES,
                 limits: T::limits(),
             },
         });
@@ -288,6 +292,7 @@ impl Entry {
             attempts: policies.attempts.or(policies.attempts_in_a_row),
             in_a_row: policies.attempts_in_a_row.is_some(),
             follow_up: policies.follow_up,
+            replaces: policies.replaces,
             cap: if let Share::AtMost(most) = share { Some(most.max(1)) } else { None },
             reserved: if let Share::AtLeast(slots) = share { slots } else { 0 },
             batch: if let Share::Batches(batch) = share { Some(batch) } else { None },

@@ -204,6 +204,7 @@ impl Rules {
             backoff: rule.map_or(*backoff, |rule| rule.backoff),
             jitter: *jitter,
             follow_up: rule.and_then(|rule| rule.follow_up),
+            replaces: rule.is_some_and(|rule| rule.replaces),
         }
     }
 

@@ -28,6 +28,7 @@ mod erasure;
 mod fronts;
 mod handler;
 mod inspection;
+mod last_task;
 mod leases;
 mod operator;
 mod play;

@@ -105,7 +105,8 @@ fn in_transaction<T: Task>(
 fn by_sql(stage: &Stage<'_>, batch: &Batch, origin: impl Fn(usize) -> Origin) -> Outcomes<Vec<i64>> {
     let sql = "SELECT venturi.enqueue($1, $2, priority => $3, delay => $4, start_within => $5, lane => $6,
                                       dedup_key => $7, once_key => $8, once_for => $9, notify => $10,
-                                      until_ended => $11, debounce => $12, debounce_at_most => $13)";
+                                      until_ended => $11, debounce => $12, debounce_at_most => $13,
+                                      on_duplicate => 'replace')";
     let client = stage.site.connect()?;
     let statement = block_on(client.prepare(sql))?;
     let seconds = |time| ms(time).as_secs_f64();

@@ -5,7 +5,7 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 
 use serde::{Deserialize, Serialize};
 use test_support::dice::Dice;
-use venturi::{DeadJob, FollowUp, Lane, Limits, Merge, Pending, Priority, RawJob, Submit, Task};
+use venturi::{DeadJob, FollowUp, Lane, Limits, Merge, OnDuplicate, Pending, Priority, RawJob, Submit, Task};
 
 use super::Outcomes;
 use super::names::Names;
@@ -199,7 +199,8 @@ impl Batch {
 
     pub(super) fn raw_job(&self, nth: usize, origin: Origin) -> Outcomes<RawJob> {
         let job = RawJob::new(KINDS[self.kind], serde_json::to_string(&self.payload(origin))?)?;
-        let job = job.priority(PRIORITIES[self.priority(nth)]).delay(self.delay(nth));
+        let job =
+            job.on_duplicate(OnDuplicate::Replace).priority(PRIORITIES[self.priority(nth)]).delay(self.delay(nth));
         let job = self.start_within.into_iter().fold(job, |job, time| job.start_within(ms(time)));
         let job = self.lane(nth).iter().try_fold(job, |job, lane| job.lane(lane_named(lane)))?;
         let job = self.dedup_key(nth).into_iter().try_fold(job, RawJob::dedup_key)?;

@@ -49,6 +49,13 @@ impl Producer {
     }
 }
 
+/// A worker has said that the kind replaces.
+fn declared_schema() -> SpareSchema {
+    let schema = SpareSchema::new();
+    Worker::builder(()).database(schema.database()).register::<Feed>().build().unwrap().drain().unwrap();
+    schema
+}
+
 fn beside_a_worker(schema: &SpareSchema, work: impl FnOnce()) {
     let worker = Worker::builder(()).database(schema.database()).concurrency(1).register::<Feed>().build().unwrap();
     let stop = CancellationToken::new();
@@ -63,7 +70,7 @@ fn beside_a_worker(schema: &SpareSchema, work: impl FnOnce()) {
 
 /// The jobs of the backlog are newer, and keep the worker busy for longer than a test waits.
 fn runs_although_busy(options: &str, limits: Limits, backlog: usize) {
-    let schema = SpareSchema::new();
+    let schema = declared_schema();
     let queue = Queue::connect(&schema.database()).unwrap();
     if limits != Limits::none() {
         queue.set_limits("feed", None, limits).unwrap();
@@ -105,7 +112,7 @@ fn newer_jobs_do_not_overtake_the_job_of_a_busy_key_forever() {
 
 #[test]
 fn a_busy_key_has_one_job_while_its_lane_is_full() {
-    let schema = SpareSchema::new();
+    let schema = declared_schema();
     let queue = Queue::connect(&schema.database()).unwrap();
     queue.set_limits("feed", None, Limits::none().per_lane(0)).unwrap();
     let (mut producer, job) = Producer::begin(&schema, "dedup_key => 'k', lane => 'l'");

@@ -77,8 +77,7 @@ fn no_bulk_retry_undoes_the_cancel_of_a_dead_job_through_an_older_one() {
         assert_eq!(ask!(site, requeue_all(JobFilter::new())).unwrap().requeued, 0);
         assert_eq!(site.ran(), []);
 
-        ask!(site, retry(older)).unwrap();
-        assert_eq!(site.ran(), [older], "a retry by its ID still brings it back");
+        assert_eq!(ask!(site, retry(older)).unwrap(), RetryOutcome::Conflict(newer));
     }
 }
 
@@ -92,6 +91,7 @@ fn the_cancel_of_a_pending_or_running_job_counts_for_older_dead_ones_too() {
         }
         ask!(site, cancel_all(JobFilter::new().status(site.job(newer).status))).unwrap();
         assert_eq!(ask!(site, retry_all(JobFilter::new())).unwrap().requeued, 0);
+        site.sql("DELETE FROM live");
 
         let newest = site.lose(page(3));
         ask!(site, retry_all(JobFilter::new())).unwrap();

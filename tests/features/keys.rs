@@ -100,7 +100,7 @@ impl Site {
                 let argument = task.prepare().unwrap().on_duplicate(way).argument().unwrap();
                 self.client.query_one(&Prepared::statement(&database), &[&argument]).unwrap().get::<_, i64>(0).into()
             }
-            6 if edit > 0 => {
+            6 if edit > 0 && matches!(key, Key::Unique) => {
                 let it = task.prepare().unwrap();
                 let (kind, payload, priority, delay) = (it.kind(), it.payload(), it.priority(), it.delay());
                 let all: [&(dyn postgres::types::ToSql + Sync); 7] =

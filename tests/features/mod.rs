@@ -15,6 +15,7 @@ mod method_names;
 mod metrics;
 mod on_call;
 mod outages;
+mod replacing;
 mod retries;
 mod schedules;
 mod sessions;

@@ -31,7 +31,12 @@ fn jobs_go_into_the_first_schema_of_venturi_on_the_search_path_with_the_commit()
         client.batch_execute("BEGIN").unwrap();
         let effects = either_way!(is_text, &mut client, |session| [
             blocking::enqueue_with(session, Greet).unwrap().effect,
-            blocking::enqueue_raw_with(session, raw().dedup_key("k").unwrap()).unwrap().effect,
+            blocking::enqueue_raw_with(
+                session,
+                raw().dedup_key("k").unwrap().on_duplicate(venturi::OnDuplicate::Replace)
+            )
+            .unwrap()
+            .effect,
             blocking::enqueue_raw_with(session, raw()).unwrap().effect,
         ]);
         assert_eq!(effects, [Effect::Inserted, Effect::Replaced, Effect::Inserted]);

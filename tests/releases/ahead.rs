@@ -1,4 +1,4 @@
-//! The backlog and the failed step of the frozen databases, from schema 50 on. Only add to this file.
+//! The backlog and the failed step of the frozen databases, from schema 50 on. Only add to it.
 
 use std::thread;
 

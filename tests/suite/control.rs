@@ -163,7 +163,7 @@ pub(crate) fn many_waiting_jobs_are_run_now_by_filter(front: &dyn Front) {
 
 pub(crate) fn a_requeued_job_whose_key_is_taken_stays_as_it_is(front: &dyn Front) {
     let stage = Stage::new(front);
-    let insert = "INSERT INTO live (kind, payload, dedup_key) VALUES ('plain', '{}', 'one') RETURNING id";
+    let insert = "INSERT INTO live (kind, payload, dedup_key) VALUES ('plain', '{}', 'equal:one') RETURNING id";
     let first = stage.fixture.insert(insert);
     assert_eq!(stage.queue().cancel(first).expect("an answer"), CancelOutcome::Cancelled);
     let second = stage.fixture.insert(insert);

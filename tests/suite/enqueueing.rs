@@ -210,11 +210,12 @@ pub(crate) fn a_job_without_a_type_is_stored_and_run_like_any_other(front: &dyn 
     let (first, effect) = enqueue(later(raw()));
     assert_eq!(effect, Effect::Inserted);
     assert_eq!(enqueue(later(raw()).on_duplicate(OnDuplicate::Keep)), (first, Effect::Kept));
-    assert_ne!(enqueue(later(raw()).on_duplicate(OnDuplicate::Independent)).0, first);
+    let (second, _) = enqueue(later(raw()).on_duplicate(OnDuplicate::Independent));
+    assert_ne!(second, first);
     stage.work_idle(&WorkerSpec::without_polls());
-    let (replaced, effect) = enqueue(raw().dedup_key("k").expect("a key"));
-    assert_eq!((replaced, effect), (first, Effect::Replaced));
-    stage.fixture.wait_status(first, "completed");
+    let (replaced, effect) = enqueue(raw().dedup_key("k").expect("a key").on_duplicate(OnDuplicate::Replace));
+    assert_eq!((replaced, effect), (second, Effect::Replaced));
+    stage.fixture.wait_status(second, "completed");
     stage.fixture.wait_status(enqueue(raw()).0, "completed");
 }
 

@@ -242,18 +242,18 @@ pub(crate) fn running_and_finished_jobs_are_never_merged_into(front: &dyn Front)
     assert_eq!(after.effect, Effect::Inserted);
 }
 
-pub(crate) fn the_oldest_pending_job_is_the_one_that_is_merged_into(front: &dyn Front) {
+pub(crate) fn the_newest_pending_job_is_the_one_that_is_merged_into(front: &dyn Front) {
     let stage = Stage::new(front);
     let ids: Vec<i64> = (0..3).map(|_| stage.enqueue(job("it").keyed("k", Manner::Independent))).collect();
-    assert_eq!(stage.enqueue(add("k")), ids[0]);
-    stage.fixture.run(&format!("UPDATE live SET created_at = created_at - interval '1 hour' WHERE id = {}", ids[2]));
     assert_eq!(stage.enqueue(add("k")), ids[2]);
+    stage.fixture.run(&format!("UPDATE live SET created_at = created_at - interval '1 hour' WHERE id = {}", ids[2]));
+    assert_eq!(stage.enqueue(add("k")), ids[1]);
     stage.fixture.run(&format!(
         "UPDATE live SET state = 2, run_count = 1, claimed_by = 'another', claim_expires_at = now() + interval '1 hour' \
          WHERE id = {}",
-        ids[2]
+        ids[1]
     ));
-    assert_eq!(stage.enqueue(add("k")), ids[0]);
+    assert!(!ids.contains(&stage.enqueue(add("k"))), "no task goes to a job before the one that runs");
 }
 
 pub(crate) fn jobs_that_are_stored_together_merge_in_their_order(front: &dyn Front) {
@@ -401,13 +401,13 @@ pub(crate) fn jobs_from_sql_are_merged_like_all_others(front: &dyn Front) {
     let enqueue = |more: &str| {
         stage.fixture.rows(&format!("SELECT enqueue('plain', $1::text::json{more})"), &[&payload])[0].get(0)
     };
-    let same: i64 = enqueue(", delay => 3600, dedup_key => 'k'");
+    let same: i64 = enqueue(", delay => 3600, dedup_key => 'k', on_duplicate => 'replace'");
     assert_eq!(same, id);
     assert_eq!(stage.enqueue(add("k").delayed(HOUR)), id);
     assert_eq!(sum_of(&stage, "true"), 2);
     let now: i64 = enqueue(", dedup_key => 'k', on_duplicate => 'keep'");
     assert_eq!(now, id);
-    let _: i64 = enqueue(", dedup_key => 'k'");
+    let _: i64 = enqueue(", dedup_key => 'k', on_duplicate => 'replace'");
     stage.fixture.wait_status(id, "completed");
     let plain: i64 = enqueue("");
     stage.fixture.wait_status(plain, "completed");

@@ -179,7 +179,7 @@
 //! | rule | tests |
 //! |---|---|
 //! | A task can have a key. It can also be given with the job. | `running_and_finished_jobs_are_never_merged_into`, `a_key_can_be_given_with_the_job` |
-//! | The oldest pending job of the kind with this key stands for the new task. | `the_oldest_pending_job_is_the_one_that_is_merged_into` |
+//! | The newest job of the kind with this key stands for the new task. | `the_newest_pending_job_is_the_one_that_is_merged_into` |
 //! | Claimed, completed, dead and cancelled jobs never do. | `running_and_finished_jobs_are_never_merged_into` |
 //! | Delayed, paused and retried jobs do. | `an_immediate_job_that_is_merged_into_a_later_one_starts_at_once`, `merging_keeps_the_failures_of_a_job_and_replacing_forgives_them` |
 //! | The task can be kept out, replace the job, merge with it, or stand beside it. The default is to replace it. | `each_way_of_merging_leaves_what_it_says`, `a_task_without_its_own_merge_replaces_the_pending_one` |
@@ -359,7 +359,7 @@ macro_rules! bodies {
                 a_task_without_its_own_merge_replaces_the_pending_one,
                 jobs_that_are_stored_together_merge_in_their_order,
                 running_and_finished_jobs_are_never_merged_into,
-                the_oldest_pending_job_is_the_one_that_is_merged_into,
+                the_newest_pending_job_is_the_one_that_is_merged_into,
                 a_payload_that_merging_makes_large_comes_back_whole,
                 only_a_merge_that_can_wake_a_worker_notifies,
                 a_key_that_makes_no_sense_is_refused,

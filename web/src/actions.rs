@@ -104,9 +104,8 @@ fn requeued(id: JobId, outcome: RequeueOutcome) -> Result<&'static str, Failure>
 }
 
 fn conflict(other: JobId) -> Failure {
-    let message = format!(
-        "Job {other} is pending with the same kind and dedup key, has its unique key, or is its successor. Nothing was changed."
-    );
+    let message =
+        format!("Job {other} has taken its dedup key or its unique key, or is its successor. Nothing was changed.");
     Failure::new(StatusCode::CONFLICT, message)
 }
 
@@ -314,7 +313,7 @@ pub(crate) async fn enqueue(visit: Visit, Form(form): Form<enqueue::Fields>) -> 
     let done = match stored.effect {
         Effect::Inserted if missed.is_some() => "enqueued_without_lane",
         Effect::Inserted => "enqueued",
-        _ => "kept",
+        _ => "replaced",
     };
     visit.note(&format!("enqueued job {} of {:?} ({done})", stored.id, form.kind));
     Ok(Redirect::to(&format!("job?id={}&done={done}", stored.id)))

@@ -116,7 +116,7 @@ impl Change {
     fn counts(&self) -> Vec<(u64, &'static str)> {
         let (changed, others) = match self.what {
             What::Retry if self.which.status() == "pending" => ("ready now", ""),
-            What::Retry | What::Requeue => ("pending again", "in conflict with a pending job"),
+            What::Retry | What::Requeue => ("pending again", "in conflict with another job"),
             What::Run => ("ready now", ""),
             What::Replay => ("ready for a replay", ""),
             What::Cancel => ("cancelled", "asked to end"),

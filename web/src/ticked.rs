@@ -1,7 +1,5 @@
 //! Changes the jobs that are ticked in a list.
 
-use std::collections::BTreeMap;
-
 use axum::Form;
 use maud::html;
 use venturi::r#async::Queue;
@@ -38,16 +36,11 @@ pub(crate) async fn change(visit: Visit, Form(fields): Form<Vec<(String, String)
     if what != What::Cancel {
         ids.sort_unstable();
     }
-    let replaced = if matches!(what, What::Retry | What::Requeue) { replaced(&visit, &ids).await? } else { Vec::new() };
     let mut results = Vec::new();
     let listed = |results: &[(JobId, &str)]| {
         html! { ul { @for (id, became) in results { li { a href={ "job?id=" (id) } { "Job " (id) } " " (became) "." } } } }
     };
     for id in ids {
-        if replaced.contains(&id) {
-            results.push((id, KEY_IS_TAKEN));
-            continue;
-        }
         let seen = fields.iter().find(|(name, _)| *name == format!("seen-{id}")).map(|(_, value)| value.as_str());
         let became = change_if_as_seen(&visit, what, id, seen).await.map_err(|error| {
             let so_far = html! { (listed(&results)) @if error.is_retryable() { (same_form(&fields)) } };
@@ -58,17 +51,6 @@ pub(crate) async fn change(visit: Visit, Form(fields): Form<Vec<(String, String)
     }
     let body = html! { (listed(&results)) p { a href="jobs" { "Back to the jobs" } } };
     Ok(Page { name: "jobs", title: "Done".to_owned(), refreshes: false, body })
-}
-
-/// Those of these jobs that have the dedup key of a later one among them.
-async fn replaced(visit: &Visit, ids: &[JobId]) -> Result<Vec<JobId>, Error> {
-    let mut newest: BTreeMap<(String, String), JobId> = BTreeMap::new();
-    let mut replaced = Vec::new();
-    for id in ids {
-        let job = visit.queue().job(*id).await?.filter(|job| job.status.is_finished() && !is_cancelled_dead(job));
-        replaced.extend(job.and_then(|job| newest.insert((job.kind, job.dedup_key?), job.id)));
-    }
-    Ok(replaced)
 }
 
 /// Retries a dead job by the rules for many jobs, because nobody has looked at each of the ticked ones.

@@ -96,11 +96,19 @@ fn a_key_that_is_pending_is_replaced_kept_or_doubled_as_asked() {
     };
     let (first, effect) = enqueue("1", &[]);
     assert_eq!(effect, "inserted");
-    assert_eq!(enqueue("2", &[]), (first.clone(), "replaced".into()));
+    assert_eq!(enqueue("2", &["--on-duplicate", "replace"]), (first.clone(), "replaced".into()));
     assert_eq!(enqueue("3", &["--on-duplicate", "keep"]), (first.clone(), "kept".into()));
     assert_eq!(fixture.value::<String>("SELECT string_agg(payload::text, ',') FROM {schema}.live"), "2");
     let (second, effect) = enqueue("4", &["--on-duplicate", "independent"]);
     assert!(second != first && effect == "inserted");
+
+    let (third, effect) = enqueue("5", &[]);
+    assert_eq!(effect, "inserted", "nobody has said that the kind replaces");
+    fixture.run(
+        "INSERT INTO {schema}.policy (kind, delays, least_delay, jitter, on_cancel, replaces)
+         VALUES ('page', '{1}', 1, 0, false, true)",
+    );
+    assert_eq!(enqueue("6", &[]), (third, "replaced".into()));
 }
 
 #[test]
@@ -131,7 +139,7 @@ fn jobs_can_be_unique_or_debounced() {
     let hours =
         "SELECT round(extract(epoch FROM visible_at - now()) / 3600)::bigint FROM {schema}.live WHERE dedup_key = '7'";
     for (quiet, at_most, due_in) in [("1h", "9h", 1), ("3h", "9h", 3)] {
-        enqueue(&["--key", "7", "--debounce", quiet, "--at-most", at_most]);
+        enqueue(&["--key", "7", "--on-duplicate", "replace", "--debounce", quiet, "--at-most", at_most]);
         assert_eq!(fixture.value::<i64>(hours), due_in);
     }
     let wrong: [&[&str]; 5] = [

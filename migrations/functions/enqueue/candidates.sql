@@ -34,6 +34,8 @@ END
 $venturi_lock_task_keys$;
 
 -- The pending job that a task with a dedup key meets. Its id is NULL if there is none.
+-- Only the newest job of the key can be that. An older one would get a later task than the newest
+-- has, and then run before it, or be replaced by it.
 CREATE OR REPLACE FUNCTION {schema}.find_candidate(task {schema}.new_task, skip bigint[])
 RETURNS {schema}.merge_candidate
 LANGUAGE plpgsql VOLATILE
@@ -41,12 +43,6 @@ AS $venturi_find_candidate$
 DECLARE
   pending merge_candidate;
 BEGIN
-  IF task.debounce_at_most IS NOT NULL OR task.until_ended THEN
-    skip := passed_over(
-      task.kind, task.dedup_key, skip,
-      debounces => task.debounce_at_most IS NOT NULL, until_ended => task.until_ended);
-  END IF;
-
   SELECT job.id,
     -- The version. One transaction never gives two versions of a row the same ctid.
     format('%s.%s.%s.%s', job.id, job.run_count, job.xmin, job.ctid),
@@ -54,19 +50,20 @@ BEGIN
     coalesce(job.payload, (SELECT large.body FROM payload large WHERE large.job_id = job.id)),
     job.payload IS NULL,  -- is_large
     job.carry, job.created_at, job.visible_at, job.start_by, job.run_count, job.failure_count,
-    job.deferred_run = job.run_count  -- is_deferred
+    job.deferred_run = job.run_count,  -- is_deferred
+    job.replaces_earlier AND job.state = {state.scheduled}  -- needs_promotion
   INTO pending
-  FROM live job
-  WHERE job.kind = task.kind
-    AND job.dedup_key = task.dedup_key
-    AND job.state < {state.claimed}
+  FROM (
+    SELECT newest.*, newest.xmin, newest.ctid
+    FROM live newest, {hint.in_index_order}
+    WHERE newest.kind = task.kind AND newest.dedup_key = task.dedup_key
+    ORDER BY newest.created_at DESC, newest.id DESC
+    LIMIT 1) job
+  WHERE job.state < {state.claimed}
     AND job.id <> ALL (coalesce(skip, '{}'))
-    AND takes_tasks(job.id, job.run_count)
-  -- A job that was fetched ahead took no tasks while it waited, so a newer job may have them. If
-  -- it came back and took the next one, the task between them would run last.
-  ORDER BY CASE WHEN job.ahead_run = job.run_count THEN job.id END DESC NULLS FIRST,
-    job.created_at, job.id
-  LIMIT 1;
+    -- A job has only one unique key.
+    AND (job.unique_key IS NULL OR task.until_ended IS NOT TRUE)
+    AND takes_tasks(job.id, job.run_count);
   RETURN pending;
 END
 $venturi_find_candidate$;
@@ -164,14 +161,19 @@ BEGIN
     -- One statement, so that key and job are seen on the same side of a handover.
     SELECT call.job_id,
       CASE
-        WHEN call.expires_at > clock_timestamp() AND call.is_over IS NULL
-          OR holds_key(call.job_id, task.once_key, task.until_ended) THEN 'repeated'
+        WHEN call.expires_at > clock_timestamp() AND call.is_over IS NULL THEN 'repeated'
+        -- A unique job that enqueues a task with its own key hands that key on.
+        WHEN call.job_id = ANY (skip) THEN NULL
+        WHEN holds_key(call.job_id, task.once_key, task.until_ended) THEN 'repeated'
       END
     INTO earlier_job, answer
     FROM once call
     WHERE call.kind = ANY (names COLLATE "C") AND call.key = task.once_key
     ORDER BY 2 NULLS LAST
     LIMIT 1;
+    IF answer = 'repeated' THEN
+      ignored := check_dropped_task(earlier_job, task.once_key, skip);
+    END IF;
   END IF;
   IF answer IS NULL AND task.dedup_key IS NOT NULL THEN
     held    := hold_candidate(task, expected, skip, wait);

@@ -40,9 +40,10 @@ DECLARE
       'the once key is empty; NULL means none'
     WHEN task.once_for = 'NaN' OR (task.once_key IS NULL) <> (task.once_for IS NULL) THEN
       'once_key needs once_for, a number of seconds, and the other way round'
-    WHEN decision NOT IN ('keep', 'replace', 'with', 'independent', 'coalesce') THEN
+    WHEN decision NOT IN (
+      'keep', 'replace', 'with', 'independent', 'auto', 'occurrence', 'coalesce') THEN
       format(
-        'the decision about a duplicate is %L, not keep, replace, independent or coalesce',
+        'the decision about a duplicate is %L, not auto, keep, replace, independent or coalesce',
         decision)
     WHEN decision = 'coalesce' AND task.dedup_key IS NOT NULL THEN
       'a job that coalesces has its payload as its key; leave out dedup_key'

@@ -1,30 +1,4 @@
--- The parts of store_keyed that only debounced, unique and failed jobs need.
-
--- The pending jobs with this dedup key that the call must not meet, with those of `skip`.
--- A job has only one unique key. A burst of debounced calls belongs to the newest job, because an
--- older one may wait for its retry.
-CREATE OR REPLACE FUNCTION {schema}.passed_over(
-  kind text, dedup_key text, skip bigint[], debounces boolean, until_ended boolean)
-RETURNS bigint[]
-LANGUAGE plpgsql STABLE
-AS $venturi_passed_over$
-#variable_conflict use_variable
-BEGIN
-  RETURN skip || ARRAY(
-    SELECT ranked.id
-    FROM (
-      SELECT job.id, unique_key.is_taken,
-        row_number() OVER (PARTITION BY unique_key.is_taken ORDER BY job.id DESC) AS nth
-      FROM live job,
-        LATERAL (SELECT until_ended IS TRUE AND job.unique_key IS NOT NULL) unique_key (is_taken)
-      WHERE job.kind = (kind COLLATE "C")
-        AND job.dedup_key = (dedup_key COLLATE "C")
-        AND job.state < {state.claimed}
-        AND job.id <> ALL (coalesce(skip, '{}'))
-        AND takes_tasks(job.id, job.run_count)) ranked
-    WHERE ranked.is_taken OR debounces AND ranked.nth > 1);
-END
-$venturi_passed_over$;
+-- The parts of store_keyed that only debounced and failed jobs need.
 
 -- The due time of a debounced job.
 --   job      the pending job that takes the call, which the caller has locked.
@@ -79,7 +53,8 @@ CREATE OR REPLACE FUNCTION {schema}.is_same_json(one json, other json) RETURNS b
 LANGUAGE plpgsql STABLE
 AS $venturi_is_same_json$
 BEGIN
-  RETURN one::text = other::text OR one::jsonb = other::jsonb;
+  -- As values of jsonb, 5.0 and 5 are equal. But only the second is an integer for a handler.
+  RETURN one::text = other::text OR one::jsonb::text = other::jsonb::text;
 EXCEPTION WHEN data_exception OR feature_not_supported THEN
   -- The type jsonb takes no NUL, no huge number, and no character that the encoding of the database
   -- lacks.

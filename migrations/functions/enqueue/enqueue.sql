@@ -29,7 +29,10 @@ $venturi_check_new_job$;
 --
 --   on_duplicate      what to do if a job of this kind with this dedup_key is pending. A task's own
 --                     `merge` is Rust, so it does not run here.
---                       'replace'      its payload and priority. The earlier due time stays
+--                       'auto'         'replace' if its workers declare that the kind replaces.
+--                                      Otherwise another job, so that no task is lost
+--                       'replace'      its payload and priority. The earlier due time stays,
+--                                      unless there is a due_at
 --                       'keep'         leave it as it is
 --                       'independent'  insert another job beside it
 --                       'coalesce'     takes no dedup_key. Drop the job if an equal one is pending
@@ -57,7 +60,7 @@ CREATE OR REPLACE FUNCTION {schema}.enqueue(
   priority         int              DEFAULT 1,
   delay            double precision DEFAULT 0,
   dedup_key        text             DEFAULT NULL,
-  on_duplicate     text             DEFAULT 'replace',
+  on_duplicate     text             DEFAULT 'auto',
   due_at           timestamptz      DEFAULT NULL,
   notify           boolean          DEFAULT true,
   start_within     double precision DEFAULT NULL,
@@ -73,8 +76,8 @@ SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_enqueue$
 BEGIN
   PERFORM check_new_job(payload, lane);
-  IF on_duplicate IS NULL OR on_duplicate = 'with' THEN
-    RAISE EXCEPTION 'venturi: on_duplicate is %, not keep, replace, independent or coalesce',
+  IF on_duplicate IS NULL OR on_duplicate IN ('with', 'occurrence') THEN
+    RAISE EXCEPTION 'venturi: on_duplicate is %, not auto, keep, replace, independent or coalesce',
       coalesce(quote_literal(on_duplicate), 'NULL')
       USING ERRCODE = '22023';
   END IF;
@@ -134,7 +137,8 @@ COMMENT ON FUNCTION {schema}.enqueue(
   double precision, text, double precision, double precision, boolean) IS
   'Enqueues a job and returns its number. payload: json; cast jsonb with ::json. priority: 0 '
   'high, 1 normal, 2 low. delay: seconds. due_at: instead of a delay; past: now. on_duplicate: '
-  'replace, keep or independent, when a job of the kind with the same dedup_key is pending; or '
+  'replace, keep or independent, when a job of the kind with the same dedup_key is pending; auto '
+  'replaces if the kind does so, and otherwise stores another job; or '
   'coalesce, without a key, to drop the job if an equal one is pending. notify: false for a '
   'transaction that is to be prepared. start_within: seconds from the due time; if it has not '
   'started by then, it is cancelled. once_key: for once_for seconds, a call with the same kind '

@@ -17,6 +17,28 @@ BEGIN
 END
 $venturi_holds_key$;
 
+-- A task is about to be dropped for the job that has its once key. That must not be the job which
+-- enqueues it, because nobody would do the task's work. The library names that job in `callers`.
+-- From SQL it shows only if this transaction completes the job, so complete_jobs reads the setting.
+CREATE OR REPLACE FUNCTION {schema}.check_dropped_task(job bigint, once_key text, callers bigint[])
+RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_check_dropped_task$
+DECLARE
+  noted CONSTANT bigint[] := nullif(current_setting('venturi.repeated_runs', true), '');
+BEGIN
+  IF job = ANY (callers) THEN
+    RAISE EXCEPTION 'venturi: job % enqueues a task with its own once key %, which would drop it',
+      job, quote_literal(once_key)
+      USING ERRCODE = '22023', HINT = 'Give the task another key, or continue the job as it.';
+  ELSIF (job = ANY (noted)) IS NOT TRUE AND EXISTS (
+    SELECT FROM live own WHERE own.id = job AND own.state {hint.no_index} = {state.claimed})
+  THEN
+    PERFORM set_config('venturi.repeated_runs', (noted || job)::text, true);
+  END IF;
+END
+$venturi_check_dropped_task$;
+
 -- The other job that has the unique key of this finished one, under any name of its kind.
 CREATE OR REPLACE FUNCTION {schema}.other_holder(job bigint, kind text, unique_key text)
 RETURNS bigint
@@ -71,7 +93,7 @@ BEGIN
 END
 $venturi_has_begun_work$;
 
--- The first pending job that the dedup key of a finished one finds.
+-- An unfinished job that stands for the dedup key of a finished one.
 CREATE OR REPLACE FUNCTION {schema}.pending_rival(kind text, dedup_key text) RETURNS bigint
 LANGUAGE plpgsql STABLE STRICT
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -79,16 +101,16 @@ SET enable_seqscan = off
 SET enable_bitmapscan = off
 SET jit = off
 AS $venturi_pending_rival$
-#variable_conflict use_variable
 BEGIN
   RETURN (
     SELECT other.id
-    FROM live other
-    WHERE other.kind = kind COLLATE "C"
-      AND other.dedup_key = dedup_key COLLATE "C"
-      AND other.state < {state.claimed}
-      AND NOT has_begun_work(other.id, other.run_count)
-    ORDER BY other.created_at, other.id
+    FROM jobs_with_key(with_declared_names(ARRAY[kind]), dedup_key) other
+    WHERE CASE other.state
+      -- The retry would run concurrently with it, and might end last.
+      WHEN {state.claimed}
+        THEN is_replaceable(other.id, other.kind, dedup_key, other.lane, other.run_count)
+      ELSE NOT has_begun_work(other.id, other.run_count)
+    END
     LIMIT 1);
 END
 $venturi_pending_rival$;
@@ -153,8 +175,8 @@ BEGIN
 END
 $venturi_task_time$;
 
--- Records that these jobs were cancelled, where theirs is the newest task of a dedup key. A bulk
--- retry then passes over each job with an older task of that key, as it does after its own choice.
+-- Records these jobs, where theirs is the newest task of a dedup key. They have died, were
+-- cancelled, or take the key over from such a job. A retry then passes over each older task.
 CREATE OR REPLACE FUNCTION {schema}.mark_newest_tasks(jobs bigint[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp

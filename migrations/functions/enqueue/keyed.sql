@@ -48,8 +48,8 @@ AS $venturi_news_of_kind$
     CASE WHEN due_in > 0 THEN format(';at=%s', ceil(extract(epoch FROM due) * 1000)::bigint) END)
 $venturi_news_of_kind$;
 
--- One round of an enqueue. The *candidate* is the oldest pending job of this kind with this key.
--- With debounce it is the newest.
+-- One round of an enqueue. The *candidate* is the newest job of this kind with this key, if it is
+-- pending.
 --
 --   kind, payload     of the row to write
 --   priority          0 high, 1 normal, 2 low
@@ -66,9 +66,12 @@ $venturi_news_of_kind$;
 --                       'with'         give it this payload, which was made of both, and this
 --                                      carry; keep the more urgent priority
 --                       'independent'  leave it as it is, and insert this job beside it
+--                       'auto'         'replace' if the kind replaces, or else insert this job
+--                       'occurrence'   of a schedule: 'keep' for the same payload, or else 'auto'
 --                       'coalesce'     without a dedup key: see coalesce.sql
---                     'replace' and 'with' keep the earlier due time. But they never end a time
---                     that an error has named, nor the backoff of failures that they keep.
+--                     'replace' and 'with' keep the earlier due time, but 'replace' takes a
+--                     due_at. They never end a time that an error has named, nor the backoff of
+--                     failures that they keep.
 --   expected          the candidate that the decision is about: the `version` from an earlier
 --                     answer.
 --                       NULL    there is none
@@ -76,8 +79,8 @@ $venturi_news_of_kind$;
 --                       'look'  matches nothing, even without a dedup key. So the call takes the
 --                               keys and describes the candidate, but never writes
 --   carry             for 'with'. NULL keeps the stored one.
---   skip              ids of candidates to ignore, because the caller cannot read them. NULL means
---                     none.
+--   skip              IDs of jobs that cannot stand for the task, because the caller cannot read
+--                     them, or is their handler. NULL means none.
 --   wait              false: answer 'busy' instead of waiting for another transaction. true: wait
 --                     for up to 5 seconds, or for the session's lock_timeout if it has one.
 --   notify            wake workers when the transaction commits, if there is a reason
@@ -188,10 +191,10 @@ BEGIN
   at := coalesce(created_at, clock_timestamp());
   IF decision = 'coalesce' THEN
     stored := coalesce_task(task, at);
-  ELSIF pending.id IS NULL OR decision = 'independent' THEN
-    stored := insert_task(task, at);
+  ELSIF dedup_key IS NULL OR decision = 'independent' THEN
+    stored := insert_task(task, at, replaces_earlier => false);
   ELSE
-    stored := merge_task(task, pending, decision, at);
+    stored := store_with_key(task, pending, decision, at);
   END IF;
   IF once_key IS NOT NULL THEN
     ignored := store_once_key(

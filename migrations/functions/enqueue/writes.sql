@@ -26,18 +26,23 @@ END
 $venturi_due_time$;
 
 -- Stores a task as a job of its own.
-CREATE OR REPLACE FUNCTION {schema}.insert_task(task {schema}.new_task, at timestamptz)
+--   replaces_earlier   as in replacing.sql. Such a job is never ready at once, so that workers
+--                      hear of a due time, and promotion decides
+CREATE OR REPLACE FUNCTION {schema}.insert_task(
+  task {schema}.new_task, at timestamptz, replaces_earlier boolean)
 RETURNS {schema}.stored_task
 LANGUAGE plpgsql VOLATILE
 AS $venturi_insert_task$
 DECLARE
-  due      CONSTANT timestamptz := due_time(task, at, job => NULL, keeps => false);
+  due      CONSTANT timestamptz := greatest(
+    due_time(task, at, job => NULL, keeps => false),
+    CASE WHEN replaces_earlier THEN at + interval '1 ms' END);
   is_large CONSTANT boolean := octet_length(task.payload::text) > 1024;
   job      bigint;
 BEGIN
   INSERT INTO live (
     created_at, visible_at, state, lane, kind, priority, dedup_key, payload, trace, start_by,
-    unique_key)
+    unique_key, replaces_earlier)
   VALUES (
     at, due,
     CASE
@@ -49,7 +54,8 @@ BEGIN
     CASE WHEN NOT is_large THEN task.payload END,
     task.trace,
     seconds_after(due, task.start_within),
-    CASE WHEN task.until_ended THEN task.once_key END)
+    CASE WHEN task.until_ended THEN task.once_key END,
+    nullif(replaces_earlier, false))
   RETURNING id INTO job;
   IF is_large THEN
     INSERT INTO payload (job_id, body) VALUES (job, task.payload);
@@ -96,10 +102,11 @@ RETURNS {schema}.stored_task
 LANGUAGE plpgsql VOLATILE
 AS $venturi_rewrite_job$
 DECLARE
-  is_large CONSTANT boolean := octet_length(task.payload::text) > 1024;
-  due      timestamptz := due_time(task, at, pending.id, keeps => false);
-  deadline timestamptz;
-  failures int := 0;
+  is_large     CONSTANT boolean := octet_length(task.payload::text) > 1024;
+  due          timestamptz := due_time(task, at, pending.id, keeps => false);
+  deadline     timestamptz;
+  failures     int := 0;
+  is_scheduled boolean;
 BEGIN
   -- A job that still has its work keeps its failures and its urgency.
   IF pending.failure_count > 0 OR pending.priority < task.priority THEN
@@ -115,14 +122,20 @@ BEGIN
   IF is_of_both AND deadline < coalesce(pending.start_by, 'infinity') THEN
     deadline := pending.start_by;
   END IF;
-  IF task.debounce_at_most IS NULL THEN
+  -- As in insert_task.
+  IF pending.needs_promotion THEN
+    due := greatest(due, at + interval '1 ms');
+  END IF;
+  -- A time that a task names belongs to its payload, so the replaced payload takes its time along.
+  IF task.debounce_at_most IS NULL AND (is_of_both OR task.due_at IS NULL) THEN
     due := least(due, pending.visible_at);
   END IF;
+  is_scheduled := due > at OR pending.needs_promotion IS TRUE;
 
   UPDATE live job
   SET visible_at = due,
     state = CASE
-      WHEN due > at THEN {state.scheduled}
+      WHEN is_scheduled THEN {state.scheduled}
       WHEN task.lane IS NOT NULL THEN {state.ready_in_lane}
       ELSE {state.ready}
     END,
@@ -151,7 +164,7 @@ BEGIN
       OR coalesce(task.lane, '') <> coalesce(pending.lane, '')
       -- Workers claim only after their own promotion, so they must hear of another change of the
       -- state.
-      OR (pending.state = {state.scheduled}) <> (due > at));
+      OR (pending.state = {state.scheduled}) <> is_scheduled);
 END
 $venturi_rewrite_job$;
 
@@ -173,6 +186,34 @@ BEGIN
   RETURN stored;
 END
 $venturi_merge_task$;
+
+-- Merges a task into the locked job of its dedup key, or else stores it as a job of its own.
+CREATE OR REPLACE FUNCTION {schema}.store_with_key(
+  task {schema}.new_task, pending {schema}.merge_candidate, decision text, at timestamptz)
+RETURNS {schema}.stored_task
+LANGUAGE plpgsql VOLATILE
+AS $venturi_store_with_key$
+DECLARE
+  replaces boolean;
+BEGIN
+  IF decision = 'occurrence' AND pending.id IS NOT NULL THEN
+    decision := CASE WHEN is_same_json(task.payload, pending.payload) THEN 'keep' ELSE 'auto' END;
+  END IF;
+  IF pending.id IS NOT NULL AND decision <> 'auto' THEN
+    RETURN merge_task(task, pending, decision, at);
+  END IF;
+
+  replaces := kind_replaces(task.kind);
+  IF pending.id IS NOT NULL AND replaces THEN
+    RETURN merge_task(task, pending, 'replace', at);
+  -- Before the first worker of a kind, both tasks stay. That worker's promotion then decides.
+  ELSIF replaces OR replaces IS NULL AND pending.id IS NOT NULL THEN
+    RETURN insert_task(
+      task, at, replaces_earlier => follows_earlier_task(task.kind, task.dedup_key, task.lane));
+  END IF;
+  RETURN insert_task(task, at, replaces_earlier => false);
+END
+$venturi_store_with_key$;
 
 -- Gives a job the once key of its task.
 --   used_names   an earlier job had the key under one of these. NULL: there was none

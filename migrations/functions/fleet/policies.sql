@@ -17,7 +17,8 @@ CREATE OR REPLACE FUNCTION {schema}.store_policy(all_names text[]) RETURNS void
 LANGUAGE plpgsql
 AS $venturi_store_policy$
 DECLARE
-  r record;
+  r           record;
+  all_replace boolean;
 BEGIN
   IF NOT all_names && kinds_of_caller() THEN
     UPDATE policy p SET is_in_doubt = true WHERE p.kind = ANY (all_names) AND NOT p.is_in_doubt;
@@ -31,16 +32,27 @@ BEGIN
     DELETE FROM policy p WHERE p.kind = ANY (all_names);
     RETURN;
   END IF;
-  INSERT INTO policy (kind, attempts, delays, least_delay, jitter, follow_up, on_cancel, in_a_row)
-  SELECT n.name, r.attempts, r.delays, r.least_delay, r.jitter, r.follow_up, r.on_cancel, r.in_a_row FROM unnest(all_names) n (name)
+  -- While workers disagree, the kind combines, because that loses no task.
+  all_replace := (
+    SELECT bool_and(d.replaces)
+    FROM declaration d
+    WHERE d.kind = ANY (all_names)
+      AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker {hint.keep_subquery}));
+
+  INSERT INTO policy (
+    kind, attempts, delays, least_delay, jitter, follow_up, on_cancel, in_a_row, replaces)
+  SELECT n.name, r.attempts, r.delays, r.least_delay, r.jitter, r.follow_up, r.on_cancel,
+    r.in_a_row, all_replace
+  FROM unnest(all_names) n (name)
   WHERE NOT EXISTS (
     SELECT FROM policy p WHERE p.kind = n.name AND NOT p.is_in_doubt
+      AND p.replaces IS NOT DISTINCT FROM all_replace
       AND (p.attempts, p.delays, p.least_delay, p.jitter, p.follow_up, p.on_cancel, p.in_a_row)
         IS NOT DISTINCT FROM (r.attempts, r.delays, r.least_delay, r.jitter, r.follow_up, r.on_cancel, r.in_a_row)
     OFFSET 0)
   ON CONFLICT (kind) DO UPDATE
   SET attempts = r.attempts, delays = r.delays, least_delay = r.least_delay, jitter = r.jitter, follow_up = r.follow_up, on_cancel = r.on_cancel,
-    in_a_row = r.in_a_row, is_in_doubt = false;
+    in_a_row = r.in_a_row, replaces = all_replace, is_in_doubt = false;
 END
 $venturi_store_policy$;
 
@@ -81,7 +93,15 @@ BEGIN
     RETURN NULL;
   END IF;
   PERFORM report_unread(NEW.id, NEW.kind, NEW.run_count, NEW.note);
+  -- A later task with its dedup key has to find it. Who ends a pending job sets the marker itself.
+  IF NOT starts_with(NEW.dedup_key, 'equal:') AND NEW.claimed_by IS NOT NULL THEN
+    PERFORM mark_newest_tasks(ARRAY[NEW.id]);
+  END IF;
+
   IF next_kind IS NULL THEN
+    RETURN NULL;
+  -- Nobody has given up on the work of a replaced job: the later job does it.
+  ELSIF NEW.claimed_by IS NULL AND starts_with(NEW.note, 'replaced by job ') THEN
     RETURN NULL;
   ELSIF is_cancelled AND is_being_erased(NEW.id, NEW.run_count, NEW.note) THEN
     RETURN NULL;

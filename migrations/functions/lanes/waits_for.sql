@@ -97,7 +97,7 @@ $venturi_room_in_lane$;
 -- Why a pending job does not run yet, and until when if that is known. NULL: it is not pending.
 -- docs/operate/troubleshooting.md explains the reasons. They are checked in this order:
 --
---   the job    due time
+--   the job    due time, earlier job (with its dedup key)
 --   its kind   paused kind, newer worker, cooldown of kind, full kind, rate of kind
 --   its lane   cooldown of lane, earlier job (not due), dead job, full lane, rate of lane,
 --              earlier job (ready)
@@ -132,6 +132,13 @@ BEGIN
     reason := 'due time';
     until  := job.visible_at;
     RETURN;
+  ELSIF job.state = {state.scheduled} AND job.replaces_earlier THEN
+    IF kind_replaces(job.kind)
+      AND earlier_run(job.id, with_declared_names(ARRAY[job.kind]), job.dedup_key) IS NOT NULL
+    THEN
+      reason := 'earlier job';
+      RETURN;
+    END IF;
   END IF;
 
   SELECT * INTO state FROM kind_state stored WHERE stored.kind = job.kind;

@@ -17,7 +17,7 @@ use crate::features::admin::calls::busy::BusyWaits;
 use crate::features::admin::outcomes::CancelOutcome;
 use crate::features::admin::queries::cancel::Cancel;
 use crate::features::admin::queries::touch::{Touch, Touched};
-use crate::handler::current::running_job;
+use crate::handler::current::running_jobs;
 use crate::job::id::JobId;
 use crate::job::info::JobStatus;
 use crate::queue::runner::{BATCH, Runner, or_shrink, partly_done};
@@ -70,7 +70,7 @@ struct Eraser<'a> {
 impl Eraser<'_> {
     /// A job of the lane would cancel itself, wait for itself, and end without a retry or a follow-up.
     async fn check_caller(&self) -> Result<(), Error> {
-        let Some(JobId(caller)) = running_job().filter(|_| !self.is_dry) else { return Ok(()) };
+        let (&[JobId(caller)], false) = (&*running_jobs(), self.is_dry) else { return Ok(()) };
         let ids = caller..caller.saturating_add(1);
         let search = FindOfLane { target: self.target.clone(), ids, with_history: true, look: 1, most: 1 };
         if self.queue.run(search).await?.jobs.iter().any(|job| job.is_unfinished) {

@@ -85,7 +85,8 @@ impl crate::r#async::Queue {
     /// starts from the beginning. Its former end becomes an entry of its journal, followed by an
     /// entry `requeued`.
     ///
-    /// A job with a dedup key stays as it is while another pending job of its kind has the key, and has no step or signal yet. The result is
+    /// In a kind that [replaces](crate::Task::REPLACES), a job stays as it is if a later task has
+    /// taken its dedup key, or while another job with that key is unfinished. The result is
     /// [`RequeueOutcome::Conflict`](crate::RequeueOutcome::Conflict) then. The same goes for a [unique job](crate::Submit::once_until_ended) while another one has its key.
     ///
     /// # Errors
@@ -98,9 +99,10 @@ impl crate::r#async::Queue {
     /// Makes all jobs that match pending again, as [`requeue`](Self::requeue) does. Without a status in the filter,
     /// these are the dead ones.
     ///
-    /// Of several jobs with one dedup key, the one with the newest task comes back, and the others count as conflicts. They also do so
-    /// in later calls for two years, so that an old payload does not overwrite a new one. [`requeue`](Self::requeue) still brings them back.
-    /// That also goes for a dead job that was cancelled, and for a failed unique job whose key another job has taken since.
+    /// In a kind that [replaces](crate::Task::REPLACES), only the newest task of a dedup key comes
+    /// back, and the others count as conflicts. A dead job that was cancelled stays, too, and so
+    /// does a failed unique job whose key another job has taken since. [`requeue`](Self::requeue)
+    /// brings these two back.
     ///
     /// The oldest jobs come first, so an ordered lane keeps its order. Children that match come with their parent, even beyond a `limit`.
     ///
@@ -244,7 +246,8 @@ impl crate::blocking::Queue {
     /// starts from the beginning. Its former end becomes an entry of its journal, followed by an
     /// entry `requeued`.
     ///
-    /// A job with a dedup key stays as it is while another pending job of its kind has the key, and has no step or signal yet. The result is
+    /// In a kind that [replaces](crate::Task::REPLACES), a job stays as it is if a later task has
+    /// taken its dedup key, or while another job with that key is unfinished. The result is
     /// [`RequeueOutcome::Conflict`](crate::RequeueOutcome::Conflict) then. The same goes for a [unique job](crate::Submit::once_until_ended) while another one has its key.
     ///
     /// # Errors
@@ -257,9 +260,10 @@ impl crate::blocking::Queue {
     /// Makes all jobs that match pending again, as [`requeue`](Self::requeue) does. Without a status in the filter,
     /// these are the dead ones.
     ///
-    /// Of several jobs with one dedup key, the one with the newest task comes back, and the others count as conflicts. They also do so
-    /// in later calls for two years, so that an old payload does not overwrite a new one. [`requeue`](Self::requeue) still brings them back.
-    /// That also goes for a dead job that was cancelled, and for a failed unique job whose key another job has taken since.
+    /// In a kind that [replaces](crate::Task::REPLACES), only the newest task of a dedup key comes
+    /// back, and the others count as conflicts. A dead job that was cancelled stays, too, and so
+    /// does a failed unique job whose key another job has taken since. [`requeue`](Self::requeue)
+    /// brings these two back.
     ///
     /// The oldest jobs come first, so an ordered lane keeps its order. Children that match come with their parent, even beyond a `limit`.
     ///

@@ -23,7 +23,7 @@ pub enum RetryOutcome {
     NotNeeded,
     /// The job has completed. Nothing was changed.
     AlreadyCompleted,
-    /// This other job with the same kind and dedup key is pending, or it has the key of a unique job. Nothing was changed.
+    /// This other job has taken its dedup key or its unique key. Nothing was changed.
     Conflict(JobId),
     /// There is no such job.
     NotFound,
@@ -47,7 +47,7 @@ pub struct RetriedAll {
     pub cancelled: u64,
     /// Parents that stay dead although children of theirs have come back, because they don't match. Retry them, too.
     pub dead_parents: u64,
-    /// Jobs that stay as they are, because another one is pending with the same kind and dedup key, or has taken their unique key.
+    /// Jobs that stay as they are, because another one has taken their dedup key or unique key.
     pub conflicts: u64,
     /// Jobs whose rows other sessions held, or whose cancelled children still run. Call again for them.
     pub skipped: u64,
@@ -82,7 +82,7 @@ pub enum RequeueOutcome {
     Requeued,
     /// The job is pending or running. Nothing was changed.
     NotFinished,
-    /// This other job with the same kind and dedup key is pending, or it has the key of a unique job. Nothing was changed.
+    /// This other job has taken its dedup key or its unique key. Nothing was changed.
     Conflict(JobId),
     /// There is no such job.
     NotFound,
@@ -94,7 +94,7 @@ pub enum RequeueOutcome {
 pub struct RequeuedAll {
     /// Jobs that are pending again.
     pub requeued: u64,
-    /// Jobs that stay as they are, because another one is pending with the same kind and dedup key, has taken their unique key, or is their successor.
+    /// Jobs that stay as they are, because another one has taken their key, or is their successor.
     pub conflicts: u64,
     /// Jobs that stay dead, because they were cancelled.
     pub cancelled: u64,

@@ -258,7 +258,7 @@ impl ScheduleBuilder {
     /// The task of each job: `task`, `&task`, or a [`Submit`] with a priority, a dedup key, a lane, a trace context or a
     /// latest start.
     ///
-    /// A pending job with the same dedup key stands for the new one, and stays as it is.
+    /// A pending job with the same dedup key and payload stands for the new one.
     pub fn of<'a, T: Task>(self, task: impl Into<Submit<'a, T>>) -> Schedule {
         let job = task.into().into_job(MAX_PAYLOAD).map(|(job, _)| job);
         self.with(job)

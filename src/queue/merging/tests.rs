@@ -191,20 +191,6 @@ fn an_unreadable_pending_job_is_skipped() {
 }
 
 #[test]
-fn after_many_unreadable_jobs_the_task_gets_a_job_of_its_own() {
-    let mut batch = batch(&["a:r"]);
-    for met in 0.. {
-        let [call] = batch.keyed().try_into().unwrap();
-        if let Some(stance) = &call.keyed.stance {
-            assert_eq!((stance.expected.as_str(), met), ("*", MAX_SKIPPED + 1));
-            assert!(matches!(stance.decision, Decision::Independent));
-            return;
-        }
-        batch.told(vec![candidate("7", None)]);
-    }
-}
-
-#[test]
 fn a_job_that_changes_all_the_time_is_given_up() {
     let mut batch = batch(&["a:r"]);
     for _ in 0..MAX_ROUNDS {

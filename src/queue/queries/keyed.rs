@@ -47,7 +47,7 @@ pub(crate) struct KeyedJob {
     /// The job to write, if any is written.
     pub(crate) job: Arc<NewJob>,
     pub(crate) stance: Option<Stance>,
-    /// Candidates to leave alone.
+    /// Jobs that can't stand for it: unreadable candidates, and those whose handler enqueues it.
     pub(crate) skip: Vec<i64>,
 }
 
@@ -77,6 +77,8 @@ pub(crate) enum Decision {
     /// Without a carry the stored one stays.
     With(Option<Json>),
     Independent,
+    /// The server decides, by what the workers of the kind declare.
+    Auto,
 }
 
 impl Decision {
@@ -86,6 +88,7 @@ impl Decision {
             Self::Replace => "replace",
             Self::With(_) => "with",
             Self::Independent => "independent",
+            Self::Auto => "auto",
         }
     }
 

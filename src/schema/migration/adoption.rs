@@ -16,7 +16,7 @@ pub(crate) const RELEASES: &[(i32, u64)] = &[
     (37, 14867261550925182642),
     (42, 13494852768184375617),
     (46, 13528685517988681763),
-    (50, 0),
+    (50, 15321719869888793280),
 ];
 
 /// The version of a schema that has none recorded. 0 means that it has no tables.

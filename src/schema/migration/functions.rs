@@ -17,6 +17,7 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/enqueue/duplicates.sql"),
     include_str!("../../../migrations/functions/enqueue/once_keys.sql"),
     include_str!("../../../migrations/functions/enqueue/key_rules.sql"),
+    include_str!("../../../migrations/functions/enqueue/replacing.sql"),
     include_str!("../../../migrations/functions/giving_way.sql"),
     include_str!("../../../migrations/functions/completion.sql"),
     include_str!("../../../migrations/functions/schedules.sql"),

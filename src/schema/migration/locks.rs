@@ -10,7 +10,7 @@ use crate::sql::text::render;
 pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("jobs", 46),
     ("journal_entries", 10),
-    ("live", 49),
+    ("live", 51),
     ("kind_state", 46),
     ("relay", 39),
     ("finished", 50),
@@ -22,8 +22,9 @@ pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("turn", 30),
     ("shared_rule", 35),
     ("worker", 35),
-    ("declaration", 40),
-    ("policy", 40),
+    ("declaration", 51),
+    ("policy", 51),
+    ("requeue_marker", 51),
     ("schedule", 46),
     ("throughput", 41),
 ];

@@ -5,6 +5,8 @@
 //! 2. While this worker has enough to do, scan at most twice a second. Each scan may notify other workers.
 //! 3. Usually look back only to the previous scan (`src/worker/look_back.rs`).
 //! 4. Claim the promoted jobs, or tell the others. Their own scans find nothing, so they make no claim.
+//! 5. A job may wait for an earlier run with its dedup key. Scan again when that run ends here, and
+//!    each second in case it ends elsewhere.
 
 pub(crate) mod queries;
 
@@ -15,7 +17,7 @@ use crate::time::seconds;
 use crate::worker::claim::contention::RETRY_LOCKED;
 use crate::worker::look_back::{LookBack, SLOW};
 use crate::worker::prelude::*;
-use crate::worker::promotion::queries::Promote;
+use crate::worker::promotion::queries::{Promote, Waiting};
 use crate::worker::time_slices::LONG_TIME_SLICE;
 
 /// The shortest time between two scans of a busy worker.
@@ -35,6 +37,8 @@ pub(crate) struct Promotion {
     has_backlog: bool,
     interval: Timer,
     look_back: LookBack,
+    /// As the last scan has found.
+    waiting: Option<Waiting>,
 }
 
 impl Duty for Promotion {
@@ -48,7 +52,9 @@ impl Duty for Promotion {
         self.is_caught_up = true;
         self.due_since_query.stop();
         self.interval.set(cx.after(BUSY_INTERVAL));
-        let (look_back, sent_at) = (self.look_back.start(cx.now), cx.now);
+        let sent_at = cx.now;
+        let overdue = self.waiting.as_ref().map_or(0.0, |waiting| waiting.overdue);
+        let look_back = self.look_back.start(cx.now) + overdue;
         let promote = Promote { kinds: cx.rules.names(), look_back, most: PASS };
         Some(
             Call::new(promote, move |it: &mut Self, cx, sent, reply| it.promoted(cx, sent_at, sent, reply))
@@ -75,6 +81,7 @@ impl Duty for Promotion {
                     self.look_back.search_everything();
                 }
             }
+            Notice::Stored(ref result) if self.waits_for(result.settlement.id.job) => self.is_caught_up = false,
             Notice::PollSent => self.due_since_query.stop(),
             Notice::Polled(work) => {
                 self.learn(cx, work.next_due);
@@ -97,6 +104,10 @@ impl Duty for Promotion {
 }
 
 impl Promotion {
+    fn waits_for(&self, job: i64) -> bool {
+        self.waiting.as_ref().is_some_and(|waiting| waiting.earlier.contains(&job))
+    }
+
     /// We may have missed some, however long ago they were due.
     fn rescan(&mut self) {
         self.is_caught_up = false;
@@ -113,6 +124,9 @@ impl Promotion {
 
     fn learn(&mut self, cx: &WorkerContext, next_due: Option<f64>) {
         self.next_due = self.due_since_query;
+        if self.waiting.is_some() {
+            self.next_due.set_sooner(cx.after(RETRY_LOCKED));
+        }
         self.next_due.set_sooner(next_due.map(|due| in_own_slice(cx, cx.after(seconds(due)))));
     }
 
@@ -127,6 +141,7 @@ impl Promotion {
         if sent.look_back >= UNBOUNDED && reply.jobs.len() <= FEW {
             self.look_back.unbounded_takes = cx.on_server(Self::CONNECTION, sent_at);
         }
+        self.waiting.clone_from(&reply.waiting);
         self.learn(cx, reply.next_due);
         if reply.more_due {
             self.look_back.search_everything();

@@ -64,8 +64,6 @@ pub(crate) struct Row {
     pub(crate) failures: i32,
     /// How many claims in a row have run out.
     pub(crate) losses: i16,
-    /// When it got its last task, and the version then.
-    pub(crate) tasked: (Duration, u64),
     pub(crate) deferred_run: Option<i32>,
     pub(crate) ahead_run: Option<i32>,
     pub(crate) batch_limit: Option<usize>,
@@ -133,9 +131,6 @@ pub(crate) enum Flaw {
     SilentEnd,
 }
 
-/// The job that a bulk requeue has brought back, and how new its task is.
-type RequeueMarker = (i64, (Duration, u64));
-
 #[derive(Debug, Default)]
 pub(crate) struct Server {
     pub(crate) now: Duration,
@@ -152,8 +147,6 @@ pub(crate) struct Server {
     pub(crate) once: BTreeMap<(String, String), (i64, Duration)>,
     /// Those of them whose period is over, and whose job had not ended then.
     pub(crate) once_over: BTreeSet<(String, String)>,
-    /// By kind and dedup key.
-    pub(crate) requeue_markers: BTreeMap<(String, String), RequeueMarker>,
     pub(crate) policies: BTreeMap<&'static str, crate::job::policy::Policy>,
     pub(crate) paused_kinds: BTreeSet<String>,
     pub(crate) lanes: lanes::LanesModel,
@@ -261,7 +254,6 @@ impl Server {
             run_count: 0,
             failures: 0,
             losses: 0,
-            tasked: (created, self.next_version()),
             deferred_run: None,
             ahead_run: None,
             batch_limit: None,
@@ -434,7 +426,7 @@ impl Server {
             }
         }
         let more_due = promote.kinds.iter().any(|kind| self.due(kind, promote.look_back).next().is_some());
-        Reply::new::<Promote>(Promoted { jobs, more_due, next_due: self.next_due(&promote.kinds) })
+        Reply::new::<Promote>(Promoted { jobs, waiting: None, more_due, next_due: self.next_due(&promote.kinds) })
     }
 
     /// The due jobs of a kind that a search finds which looks back this many seconds.

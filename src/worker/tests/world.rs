@@ -108,6 +108,7 @@ pub(super) fn kind(name: &'static str) -> KindRule {
         attempts: None,
         in_a_row: false,
         follow_up: None,
+        replaces: false,
         cap: None,
         reserved: 0,
         batch: None,

@@ -78,26 +78,7 @@ fn a_bulk_requeue_brings_back_the_newest_job_of_a_key_even_if_it_works_in_parts(
         assert_eq!(site.api.take_calls(), [[3]]);
         site.schema.advance(200 * HOUR).unwrap();
         assert_eq!(site.queue.requeue_all(JobFilter::new()).unwrap().conflicts, 2, "also a week later");
-        assert_eq!(site.queue.requeue(versions[0]).unwrap(), RequeueOutcome::Requeued, "by its ID it comes back");
-    }
-}
-
-#[test]
-fn the_newest_job_of_a_key_is_the_one_that_has_got_the_last_task() {
-    for site in sites() {
-        site.queue.enqueue(Row::keyed(1)).unwrap();
-        let queue = site.queue.clone();
-        site.api.answer(move |numbers, _| {
-            if numbers == [1] {
-                queue.enqueue(Row::keyed(2))?;
-            }
-            Err("503".into())
-        });
-        site.drain(Setup::single());
-        let older_job = site.queue.enqueue(Row::keyed(3)).unwrap().id;
-        site.drain_all(Setup::single());
-        assert_eq!(site.queue.requeue_all(JobFilter::new()).unwrap().conflicts, 1);
-        assert_eq!(site.with_status(JobStatus::Pending), [older_job]);
+        assert_eq!(site.queue.requeue(versions[0]).unwrap(), RequeueOutcome::Conflict(versions[2]));
     }
 }
 

@@ -41,6 +41,7 @@ impl Row {
 
 impl Task for Row {
     const KIND: &'static str = "row";
+    const REPLACES: bool = true;
     type Carry = ();
 
     fn dedup_key(&self) -> Option<DedupKey> {

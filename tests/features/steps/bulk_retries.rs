@@ -64,6 +64,10 @@ fn the_oldest_jobs_become_ready_first() {
 fn a_retry_in_parts_keeps_the_order_and_takes_the_newest_job_of_a_dedup_key() {
     test_support::not_on_citus!("it takes IDs from the sequence");
     let fixture = Fixture::new(Front::Threads);
+    fixture.value(
+        "INSERT INTO policy (kind, delays, least_delay, jitter, on_cancel, replaces)
+         VALUES ('flow', '{1}', 1, 0, false, true)",
+    );
     fixture.add_dead_jobs("CASE WHEN id IN (2, 700, 1100) THEN 'key' END");
     let mut filter = JobFilter::new().limit(300);
     while let Some(next) = call!(fixture.retry_all(filter.clone())).next {

@@ -4,8 +4,8 @@ use axum::Extension;
 use axum::http::StatusCode;
 use maud::{Markup, html};
 use serde::Deserialize;
+use venturi::RawJob;
 use venturi::lanes::Limits;
-use venturi::{OnDuplicate, RawJob};
 
 use super::{duration, priorities, priority};
 use crate::access::Access;
@@ -83,7 +83,6 @@ impl Fields {
         if !self.lane.is_empty() {
             job = job.lane(&self.lane)?;
         }
-        // The user has not seen the pending job that has this key, so it must not be replaced.
-        Ok(if self.key.is_empty() { job } else { job.dedup_key(self.key.as_str())?.on_duplicate(OnDuplicate::Keep) })
+        Ok(if self.key.is_empty() { job } else { job.dedup_key(self.key.as_str())? })
     }
 }

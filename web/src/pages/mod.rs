@@ -94,7 +94,7 @@ const REFUSALS: &[&str] = &[
     "child_is_ending",
     "completed",
     "ended",
-    "kept",
+    "replaced",
     "not_ended",
 ];
 
@@ -141,9 +141,7 @@ pub(crate) fn notice(done: Option<&str>) -> Markup {
             "The schedule is stored. But it has no lane, so its kind's rules for lanes don't hold for its jobs."
         }
         "enqueued" => "The job is stored.",
-        "kept" => {
-            "Nothing was stored, because this pending job has the same dedup key. To replace it, cancel it first."
-        }
+        "replaced" => "This pending job had the same dedup key, so it has got the new payload.",
         "deleted" => "The job is deleted.",
         "not_ended" => "The job has not ended, so it was not deleted. Cancel it first.",
         "paused" => "It is paused now.",

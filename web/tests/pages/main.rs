@@ -439,13 +439,38 @@ async fn the_form_for_limits_keeps_what_it_did_not_show() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_form_for_a_new_job_keeps_a_pending_job_with_the_same_key() {
+async fn the_form_for_a_new_job_replaces_a_pending_one_only_in_a_kind_that_replaces() {
     let fixture = Fixture::new();
     let new = |payload| [("kind", "pay"), ("payload", payload), ("key", "k")];
-    fixture.post("ada", "enqueue", &new("\"first payload\"")).await;
-    let second = fixture.post("ada", "enqueue", &new("null")).await;
-    let page = fixture.get("ada", &second.to).await.text;
-    assert!(page.contains("first payload") && page.contains("Nothing was stored"), "{page}");
+    fixture.post("ada", "enqueue", &new("1")).await;
+    assert_eq!(fixture.post("ada", "enqueue", &new("2")).await.to, "job?id=2&done=enqueued");
+    fixture.execute(REPLACES);
+    let third = fixture.post("ada", "enqueue", &new("\"third payload\"")).await;
+    assert_eq!(third.to, "job?id=2&done=replaced");
+    let page = fixture.get("ada", &third.to).await.text;
+    assert!(page.contains("third payload") && page.contains("has got the new payload"), "{page}");
+}
+
+const REPLACES: &str = "INSERT INTO {schema}.policy (kind, delays, least_delay, jitter, on_cancel, replaces)
+    VALUES ('pay', '{1}', 1, 0, false, true)";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn of_ticked_dead_jobs_with_one_key_all_come_back_or_only_the_newest() {
+    for (replaces, pending) in [(false, 2), (true, 1)] {
+        let fixture = Fixture::new();
+        if replaces {
+            fixture.execute(REPLACES);
+        }
+        fixture.execute(
+            "INSERT INTO {schema}.finished (id, kind, dedup_key, payload, created_at, visible_at,
+               run_count, failure_count, priority, status, outcome, claimed_by)
+             SELECT id, 'pay', 'k', '1', now(), now(), 1, 1, 1, 4, 4, 'w' FROM generate_series(1, 2) id",
+        );
+        fixture.post("ada", "ticked", &[("id", "1"), ("id", "2"), ("what", "retry")]).await;
+        let jobs = fixture.queue.jobs(venturi::JobFilter::new().status(venturi::JobStatus::Pending)).await;
+        let ids = Vec::from_iter(jobs.expect("jobs").jobs.iter().map(|job| job.id.get()));
+        assert_eq!(ids, [2, 1][..pending]);
+    }
 }
 
 async fn family() -> Fixture {

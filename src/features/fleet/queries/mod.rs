@@ -60,6 +60,7 @@ impl Operation for Declare {
             column(&kinds, |it| Some(policy(it)?.follow_up?.kind)),
             column(&kinds, |it| Some(policy(it)?.follow_up.is_some_and(|it| it.on_cancel))),
             column(&kinds, |it| policy(it).is_some_and(|it| it.in_a_row)),
+            column(&kinds, |it| policy(it).is_some_and(|it| it.replaces)),
         ]);
         params
     }

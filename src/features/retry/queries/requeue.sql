@@ -10,8 +10,9 @@
 --   $10 uncancelled bigint[] (a dead job that was cancelled comes back only if it is among these. In a retry, which keeps delays,
 --     that goes for any cancelled job: a colleague may have retried it meanwhile, and its customer cancelled it)
 -- A bulk call passes over a failed unique job that has lost its key, and over its descendants, because another job has taken over its work.
--- Of several jobs with one dedup key, the one with the newest task comes back. Another part of the call, or a later call, may find
--- only an older job. So `requeue_marker` remembers it, and also a job that was cancelled.
+-- In a kind that replaces, and among equal jobs, only the newest task of a dedup key comes back.
+-- `requeue_marker` knows of newer ones that this statement does not meet. A retry by ID asks it
+-- only for a job that a later one replaces (enqueue/replacing.sql).
 -- No job that waits in the lane of a dead one keeps that from coming back. enqueue/key_rules.sql
 -- has these rules.
 -- A job keeps its id, age, runs and priority. Its failures are forgiven. It keeps its carry only if it did not complete.
@@ -26,7 +27,12 @@
 -- Writes live, once, requeue_marker, and journal: the entry of the last run, and event 11.
 WITH asked AS MATERIALIZED (SELECT DISTINCT i.id, i.runs FROM unnest($1::bigint[], $4::int[]) i (id, runs) ORDER BY i.id),
 held AS MATERIALIZED (
-  SELECT f.id, f.kind, f.lane, f.dedup_key, f.unique_key, f.parent, f.status,
+  SELECT f.id, f.kind, f.lane, f.unique_key, f.parent, f.status, f.run_count,
+    -- In a kind that combines, each job has work of its own, so its key keeps none from a retry.
+    CASE
+      WHEN f.dedup_key IS NULL THEN NULL
+      WHEN starts_with(f.dedup_key, 'equal:') OR {schema}.kind_replaces(f.kind) THEN f.dedup_key
+    END AS dedup_key,
     CASE WHEN f.dedup_key IS NULL THEN f.created_at
          ELSE {schema}.task_time(f.id, f.created_at) END AS task_at,
     CASE WHEN f.status = {status.dead} AND f.cancel_requested_at IS NULL THEN f.finished_at
@@ -47,12 +53,15 @@ keys AS MATERIALIZED (
     CASE WHEN $7::bool AND num_nonnulls(h.unique_key, h.parent) > 0
          THEN {schema}.superseded_by(h.id) END AS superseded_by,
     {schema}.pending_rival(h.kind, h.dedup_key) AS pending,
-    CASE WHEN $7::bool AND h.dedup_key IS NOT NULL THEN (
+    CASE WHEN h.dedup_key IS NOT NULL
+      AND ($7::bool OR {schema}.is_replaceable(h.id, h.kind, h.dedup_key, h.lane, h.run_count))
+    THEN (
       SELECT newer.job_id
       FROM (
         SELECT marker.job_id, marker.task_at
         FROM {schema}.requeue_marker marker
-        WHERE marker.kind = h.kind AND marker.dedup_key = h.dedup_key
+        WHERE marker.kind = ANY ({schema}.with_declared_names(ARRAY[h.kind]))
+          AND marker.dedup_key = h.dedup_key
         UNION ALL
         SELECT older.job_id, older.task_at
         FROM {schema}.requeue_marker_in_once(h.kind, h.dedup_key) older

@@ -24,7 +24,8 @@ WITH asked AS MATERIALIZED (
     WHERE p.job_id = i.id AND p.run_no BETWEEN l.run_count AND l.run_count AND p.claimed_by IS NOT NULL ORDER BY p.run_no LIMIT 1) p ON true
   ORDER BY i.id),
 held AS MATERIALIZED (
-  SELECT l.id, l.run_count, a.waits
+  SELECT l.id, l.run_count, a.waits,
+    CASE WHEN l.replaces_earlier THEN {schema}.take_over_key(l.id) END AS obstacle
   FROM asked a
   CROSS JOIN LATERAL (
     SELECT l.* FROM {schema}.live l
@@ -41,7 +42,11 @@ ended AS (
   FROM waits w WHERE w.cause = 'attempt'
   ON CONFLICT DO NOTHING),
 woken AS (
-  UPDATE {schema}.live j SET state = {ready}, visible_at = least(j.visible_at, now())
+  UPDATE {schema}.live j
+  -- A job that waits for an earlier one with its dedup key only becomes due.
+  SET state = CASE WHEN j.id IN (SELECT h.id FROM held h WHERE h.obstacle IS NULL) THEN {ready}
+                   ELSE j.state END,
+    visible_at = least(j.visible_at, now())
   WHERE j.id = ANY (ARRAY(SELECT h.id FROM held h)))
 SELECT a.id AS job, l.kind,
   CASE WHEN h.id IS NOT NULL THEN {run_now.ready}

@@ -4,7 +4,8 @@
 --   $4 following timestamptz[]  the next time (infinity: none)  $5 problems text[] (NULL: none)
 --   $6 of text[]  $7 times timestamptz[]   the schedule and the time of each job
 -- Workers are notified with the commit.
--- Rows: one per job: schedule text, id bigint, kind text. A pending job with the same dedup key stands for the new one.
+-- Rows: one per job: schedule text, id bigint, kind text.
+-- A pending job with the same dedup key and payload stands for the new one.
 -- A schedule is left for later if another transaction holds its row or its dedup key.
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits.  Index: schedule_pkey; as enqueue_keyed.
 WITH held AS MATERIALIZED (
@@ -31,8 +32,8 @@ stored AS MATERIALIZED (
   SELECT w.name, w.kind, w.at, e.id, e.answer
   FROM wanted w
   CROSS JOIN LATERAL {schema}.enqueue_keyed(
-    w.kind, w.payload, w.priority, 0, NULL, w.dedup_key, 'keep', '*', NULL, NULL, false, true, w.trace, w.start_within,
-    NULL, NULL, w.at, w.lane) e),
+    w.kind, w.payload, w.priority, 0, NULL, w.dedup_key, 'occurrence', '*', NULL, NULL, false, true,
+    w.trace, w.start_within, NULL, NULL, w.at, w.lane) e),
 moved AS (
   UPDATE {schema}.schedule s
   SET next_at = h.following, resume_at = CASE WHEN h.trouble IS NOT NULL THEN h.following END,

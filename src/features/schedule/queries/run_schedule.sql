@@ -1,7 +1,7 @@
 -- run_schedule: store a job of a schedule now. Its times and its pause don't matter.
 --   $1 name text   $2 at timestamptz   the time that the job is for (NULL: now)
 -- Rows: none if there is no such schedule. Otherwise one: id bigint.
--- A pending job with the same dedup key stands for the new one.
+-- A pending job with the same dedup key and payload stands for the new one.
 -- Locks: the row; as enqueue_keyed.  Index: schedule_pkey; as enqueue_keyed.
 WITH held AS MATERIALIZED (
   SELECT s.* FROM {schema}.schedule s WHERE s.name = $1::text FOR NO KEY UPDATE),
@@ -9,8 +9,8 @@ stored AS MATERIALIZED (
   SELECT h.name, e.id
   FROM held h
   CROSS JOIN LATERAL {schema}.enqueue_keyed(
-    h.kind, h.payload, h.priority, 0, NULL, h.dedup_key, 'keep', '*', NULL, NULL, true, true, h.trace, h.start_within,
-    NULL, NULL, $2::timestamptz, h.lane) e)
+    h.kind, h.payload, h.priority, 0, NULL, h.dedup_key, 'occurrence', '*', NULL, NULL, true, true,
+    h.trace, h.start_within, NULL, NULL, $2::timestamptz, h.lane) e)
 UPDATE {schema}.schedule s SET last_at = coalesce($2::timestamptz, now()), last_job = n.id,
   earlier_jobs = ARRAY(
     SELECT j.id FROM unnest(s.earlier_jobs || s.last_job) j (id)

@@ -191,7 +191,7 @@ fn what_makes_no_sense_is_refused_by_name() {
         ("'a', once_key => 'k', once_for => 'NaN'".to_owned(), "once_key needs once_for"),
         ("'a', on_duplicate => 'with'".to_owned(), "on_duplicate is 'with'"),
         ("'a', on_duplicate => NULL".to_owned(), "on_duplicate is NULL"),
-        ("'a', dedup_key => 'k', on_duplicate => 'merge'".to_owned(), "is 'merge', not keep"),
+        ("'a', dedup_key => 'k', on_duplicate => 'merge'".to_owned(), "is 'merge', not auto"),
     ] {
         let sql = db.render(&format!("SELECT {{schema}}.enqueue({arguments})"));
         let error = db.client.query(&sql, &[]).unwrap_err();
@@ -207,6 +207,7 @@ fn what_makes_no_sense_is_refused_by_name() {
 #[test]
 fn the_functions_ignore_the_search_path_and_what_lies_in_it() {
     let mut db = Db::new();
+    db.declare_replacing("a");
     db.run("CREATE TEMP TABLE live (id int); CREATE TEMP TABLE payload (id int); CREATE TEMP TABLE journal (id int)");
     for path in ["pg_temp, pg_catalog", "nowhere", "''"] {
         db.run(&format!("SET search_path = {path}"));
@@ -220,6 +221,7 @@ fn the_functions_ignore_the_search_path_and_what_lies_in_it() {
 #[test]
 fn a_duplicate_replaces_keeps_or_stands_beside_as_it_is_told() {
     let mut db = Db::new();
+    db.declare_replacing("a");
     let mut enqueue = |payload: i32, more: &str| {
         db.value::<i64>(&format!("SELECT {{schema}}.enqueue('a', '{payload}', dedup_key => 'k'{more})"))
     };
@@ -228,11 +230,11 @@ fn a_duplicate_replaces_keeps_or_stands_beside_as_it_is_told() {
     assert_eq!(enqueue(3, ", on_duplicate => 'keep'"), first);
     let beside = enqueue(4, ", on_duplicate => 'independent'");
     assert_ne!(beside, first);
-    assert_eq!(enqueue(5, ", priority => 2"), first, "the oldest is the candidate");
-    assert_eq!(db.stored(), [("5".into(), 2, 0), ("4".into(), 1, 0)]);
+    assert_eq!(enqueue(5, ", priority => 2"), beside, "the newest is the candidate");
+    assert_eq!(db.stored(), [("2".into(), 1, 0), ("5".into(), 2, 0)]);
     let merged: Vec<_> = db.history(first).into_iter().map(|(run, event, note)| (run, event, note.unwrap())).collect();
     let entry = |note: &str| (0, "merged".to_owned(), note.to_owned());
-    assert_eq!(merged, [entry("replaced"), entry("kept"), entry("replaced")]);
+    assert_eq!(merged, [entry("replaced"), entry("kept")]);
 }
 
 #[test]
@@ -247,8 +249,10 @@ fn only_pending_jobs_of_the_same_kind_and_key_are_candidates() {
     let second: i64 = db.value("SELECT {schema}.enqueue('a', dedup_key => 'k')");
     assert_ne!(second, first, "a running job is no candidate");
     db.settle_one(ME, Settlement { delay: 50.0, ..bare(run, JournalEvent::Paused) });
-    let third: i64 = db.value("SELECT {schema}.enqueue('a', dedup_key => 'k')");
-    assert_eq!(third, first, "a paused one is, and it is the oldest");
+    let replace = "SELECT {schema}.enqueue('a', dedup_key => 'k', on_duplicate => 'replace')";
+    assert_eq!(db.value::<i64>(replace), second, "a paused one is not, while a newer one is there");
+    db.run(&format!("DELETE FROM {{schema}}.live WHERE id = {second}"));
+    assert_eq!(db.value::<i64>(replace), first);
     assert!(db.job(first).is_due_in(0.0), "the earlier due time wins");
 }
 
@@ -391,6 +395,7 @@ fn a_session_without_a_limit_gives_up_a_job_that_stays_locked() {
 #[test]
 fn twenty_sessions_that_enqueue_one_key_for_the_first_time_leave_one_job() {
     let mut db = Db::new();
+    db.declare_replacing("a");
     let sql = db.render("SELECT {schema}.enqueue('a', $1::text::json, dedup_key => 'k')");
     std::thread::scope(|scope| {
         for nth in 0..20 {
@@ -428,6 +433,7 @@ fn workers_hear_of_it_when_the_transaction_commits_and_never_of_what_is_rolled_b
     let mut listener = session();
     let texts = db.texts.clone();
     ask(&mut listener, &texts, &Listen);
+    db.declare_replacing("later");
     db.run("BEGIN; SELECT {schema}.enqueue('rolled back'); ROLLBACK");
     db.run("SELECT {schema}.enqueue('silent', notify => false)");
     db.run("SELECT {schema}.enqueue('later', delay => 1.5, dedup_key => 'k')");

@@ -51,7 +51,7 @@ fn try_seeds(first: u64, seeds: u64, progress: bool) -> Result<Figures, String> 
 }
 
 /// What must have been answered in that many scripts, or they compare less than they say.
-const EXPECTED: [&str; 43] = [
+const EXPECTED: [&str; 42] = [
     "claimed",
     "claimed too late",
     "accepted",
@@ -80,7 +80,6 @@ const EXPECTED: [&str; 43] = [
     "requeued",
     "requeued, not finished",
     "requeued, not there",
-    "requeued, conflict",
     "requeued, not touched",
     "deleted",
     "found asked to end",

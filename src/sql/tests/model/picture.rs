@@ -54,7 +54,7 @@ pub(super) fn answer(reply: &Reply) -> Vec<Line> {
         rows.iter().map(without_time).collect()
     } else if let Some(rows) = reply.get::<Recover>() {
         rows.iter().map(|row| plain(format!("{row:?}"))).collect()
-    } else if let Some(Promoted { jobs, more_due, next_due }) = reply.get::<Promote>() {
+    } else if let Some(Promoted { jobs, more_due, next_due, .. }) = reply.get::<Promote>() {
         let promoted = jobs.len();
         vec![line(format!("promoted {promoted}, more due: {more_due}, next: {}", next_due.is_some()), *next_due)]
     } else if let Some(seen) = reply.get::<NextWork>() {
@@ -150,7 +150,6 @@ pub(super) const TABLES: &str = "\
     UNION ALL SELECT format('apart: %s', job_id), '{}' FROM {schema}.payload \
     UNION ALL SELECT format('paused: %s', kind), '{}' FROM {schema}.kind_state WHERE paused_at IS NOT NULL \
     UNION ALL SELECT format('once: %s %s %s', kind, key, job_id), ARRAY[extract(epoch FROM expires_at)] FROM {schema}.once \
-    UNION ALL SELECT format('requeued: %s %s %s', kind, dedup_key, job_id), '{}' FROM {schema}.requeue_marker \
     UNION ALL SELECT '', ARRAY[extract(epoch FROM clock_timestamp())::float8]";
 
 /// Larger payloads lie apart.
@@ -174,9 +173,7 @@ pub(super) fn tables(model: &Server) -> Vec<Line> {
         line(format!("once: {kind} {key} {id}"), [expires.as_secs_f64()])
     };
     let once = model.once.iter().map(once);
-    let markers =
-        model.requeue_markers.iter().map(|((kind, key), (id, _))| plain(format!("requeued: {kind} {key} {id}")));
-    live.chain(finished).chain(entries).chain(apart).chain(paused).chain(once).chain(markers).collect()
+    live.chain(finished).chain(entries).chain(apart).chain(paused).chain(once).collect()
 }
 
 fn live_job(id: i64, row: &ModelRow) -> Line {

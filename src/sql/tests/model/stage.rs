@@ -254,7 +254,9 @@ impl Stage<'_> {
                 About::Anybody => Some("*".to_owned()),
             };
             let stance = expected.map(|expected| Stance { decision: decision(row.decision), expected });
-            Arc::new(KeyedJob { job: Arc::clone(job), stance, skip: self.jobs(&row.skip) })
+            // With a once key, they would be the jobs whose handler makes the call.
+            let skip = if job.once.is_some() { Vec::new() } else { self.jobs(&row.skip) };
+            Arc::new(KeyedJob { job: Arc::clone(job), stance, skip })
         };
         let call = |of_model| {
             let rows = rows.iter().zip(&jobs).map(|it| row(it, of_model)).collect();
@@ -464,7 +466,6 @@ impl Stage<'_> {
         let passed = Duration::from_secs(time);
         for row in self.model.live.values_mut() {
             (row.created, row.visible) = (row.created - passed, row.visible - passed);
-            row.tasked.0 -= passed;
             (row.claimed, row.start_by) = (row.claimed.saturating_sub(passed), row.start_by.map(|at| at - passed));
             if let State::Claimed { expires, .. } = &mut row.state {
                 *expires -= passed;
@@ -472,9 +473,7 @@ impl Stage<'_> {
         }
         for (row, _) in self.model.finished.values_mut() {
             (row.created, row.visible, row.ended) = (row.created - passed, row.visible - passed, row.ended - passed);
-            row.tasked.0 -= passed;
         }
-        self.model.requeue_markers.values_mut().for_each(|(_, (tasked, _))| *tasked -= passed);
         self.model.once.values_mut().for_each(|(_, expires)| *expires -= passed);
         Ok(())
     }

@@ -15,9 +15,18 @@ pub(crate) struct Promote {
 pub(crate) struct Promoted {
     /// Their IDs and kinds.
     pub(crate) jobs: Vec<(i64, String)>,
+    pub(crate) waiting: Option<Waiting>,
     pub(crate) more_due: bool,
     /// Seconds from now.
     pub(crate) next_due: Option<f64>,
+}
+
+/// Due jobs that wait for earlier ones with their dedup keys.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Waiting {
+    pub(crate) earlier: Vec<i64>,
+    /// For how many seconds the first waiting job has been due.
+    pub(crate) overdue: f64,
 }
 
 impl Operation for Promote {
@@ -31,8 +40,10 @@ impl Operation for Promote {
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         let row = only(rows)?;
+        let earlier = get(row, "earlier")?;
         Ok(Promoted {
             jobs: std::iter::zip(get::<Vec<i64>>(row, "ids")?, get::<Vec<String>>(row, "kinds")?).collect(),
+            waiting: get::<Option<f64>>(row, "overdue")?.map(|overdue| Waiting { earlier, overdue }),
             more_due: get(row, "more_due")?,
             next_due: wait(row, "next_due")?,
         })

@@ -2,25 +2,33 @@
 --   $1 kinds text[]  $2 look_back float8 seconds (as stale.sql)  $3 most int  rows per kind and pass
 -- Rows: one:
 --   ids bigint[], kinds text[]   the jobs that are ready now
+--   earlier bigint[]   the earlier jobs for which due ones with their dedup keys wait
+--   overdue float8     for how many seconds the first of those waiting jobs has been due
 --   more_due bool      a due job is left: above the limit (ask again at once), or locked by another transaction (within 1 s)
 --   next_due float8    seconds from now until the next one is due (NULL: none)
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits. Locked rows do not count, so they hide no later ones.
 -- Index: live_scheduled (three probes per kind), live_pkey, live_astray.
 -- Trap: the times are subtracted as numbers, because a visible_at of 'infinity' must not fail the statement for all jobs.
 WITH due AS MATERIALIZED (
-  SELECT d.id
+  SELECT d.*
   FROM unnest($1::text[]) k (kind)
   CROSS JOIN LATERAL (
-    SELECT s.id FROM {schema}.live s
+    SELECT s.id, s.visible_at, s.replaces_earlier FROM {schema}.live s
     WHERE s.state = {state.scheduled} AND s.kind = k.kind
       AND s.visible_at >= coalesce(now() - make_interval(secs => $2::float8), '-infinity') AND s.visible_at <= now()
       AND (s.xmax = 0 OR NOT {schema}.may_be_held(s.id, s.dedup_key) OR {schema}.lock_or_want(s.id))
     ORDER BY s.kind, s.visible_at
     LIMIT $3::int
     FOR NO KEY UPDATE OF s SKIP LOCKED) d),
+-- migrations/functions/enqueue/replacing.sql says why such a job may have to wait.
+decided AS MATERIALIZED (
+  SELECT due.id, due.visible_at,
+    CASE WHEN due.replaces_earlier THEN {schema}.take_over_key(due.id) END AS obstacle
+  FROM due),
 promoted AS (
   UPDATE {schema}.live j SET state = {ready}
-  WHERE j.id = ANY (ARRAY(SELECT d.id FROM due d)) AND j.state + 0 = {state.scheduled}
+  WHERE j.id = ANY (ARRAY(SELECT d.id FROM decided d WHERE d.obstacle IS NULL))
+    AND j.state + 0 = {state.scheduled}
   RETURNING j.id, j.kind),
 -- Workers of version 7 make jobs ready without regard to their lanes.
 astray AS (
@@ -29,13 +37,16 @@ astray AS (
     SELECT s.id FROM {schema}.live s, generate_series(1, (SELECT 1)) in_order
     WHERE s.state = {state.ready} AND s.lane > '' ORDER BY s.id LIMIT $3::int FOR NO KEY UPDATE OF s SKIP LOCKED)))
 SELECT ARRAY(SELECT p.id FROM promoted p) AS ids, ARRAY(SELECT p.kind FROM promoted p) AS kinds,
+       ARRAY(SELECT d.obstacle FROM decided d WHERE d.obstacle <> d.id) AS earlier,
+       (SELECT extract(epoch FROM now()) - extract(epoch FROM min(d.visible_at))
+        FROM decided d WHERE d.obstacle <> d.id)::float8 AS overdue,
        EXISTS (
          SELECT 1 FROM unnest($1::text[]) k (kind)
          CROSS JOIN LATERAL (
            SELECT 1 FROM {schema}.live m
            WHERE m.state = {state.scheduled} AND m.kind = k.kind
              AND m.visible_at >= coalesce(now() - make_interval(secs => $2::float8), '-infinity') AND m.visible_at <= now()
-             AND m.id NOT IN (SELECT p.id FROM promoted p)
+             AND m.id NOT IN (SELECT d.id FROM decided d WHERE d.obstacle IS DISTINCT FROM d.id)
            ORDER BY m.kind, m.visible_at LIMIT 1) m) AS more_due,
        (SELECT min(extract(epoch FROM n.visible_at) - extract(epoch FROM now()))::float8 FROM unnest($1::text[]) k (kind)
         CROSS JOIN LATERAL (

@@ -177,9 +177,9 @@ fn a_job_that_is_given_back_has_had_a_run_of_no_length() {
 }
 
 #[test]
-fn a_task_joins_the_newest_job_of_its_key_unless_an_older_one_has_run() {
-    const ENQUEUE: &str = "SELECT {schema}.enqueue('a', dedup_key => 'k')";
-    for (has_run, joined) in [(false, 2), (true, 1)] {
+fn a_task_joins_the_newest_job_of_its_key_even_if_an_older_one_has_come_back() {
+    const ENQUEUE: &str = "SELECT {schema}.enqueue('a', dedup_key => 'k', on_duplicate => 'replace')";
+    for has_run in [false, true] {
         let mut db = Db::new();
         let runs = [1, 2].map(|_| {
             db.run(ENQUEUE);
@@ -187,6 +187,6 @@ fn a_task_joins_the_newest_job_of_its_key_unless_an_older_one_has_run() {
         });
         db.settle_one(ME, Settlement { unstarted: !has_run, ..bare(runs[0], JournalEvent::Released) });
         db.settle_one(ME, Settlement { unstarted: true, ..bare(runs[1], JournalEvent::Released) });
-        assert_eq!(db.value::<i64>(ENQUEUE), joined);
+        assert_eq!(db.value::<i64>(ENQUEUE), 2);
     }
 }

@@ -4,7 +4,7 @@ use crate::job::submit::NewJob;
 use crate::sql::tests::*;
 
 fn promote(db: &mut Db, look_back: f64, most: i32) -> (u64, bool, Option<f64>) {
-    let Promoted { jobs, more_due, next_due } = db.ask(Promote { kinds: vec!["a", "b"], look_back, most });
+    let Promoted { jobs, more_due, next_due, .. } = db.ask(Promote { kinds: vec!["a", "b"], look_back, most });
     (jobs.len() as u64, more_due, next_due)
 }
 

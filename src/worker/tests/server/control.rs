@@ -1,6 +1,6 @@
 //! Changes to jobs from outside their runs.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::features::admin::outcomes::CancelOutcome;
@@ -193,24 +193,6 @@ impl Server {
     }
 
     fn cancel(&mut self, id: i64, cancel: &Touch) -> Touched<CancelOutcome> {
-        let answer = self.cancel_row(id, cancel);
-        if matches!(answer, Touched::Outcome(..)) && self.finished.get(&id).is_none_or(|(_, how)| *how != "completed") {
-            self.mark_newest_task(id);
-        }
-        answer
-    }
-
-    fn mark_newest_task(&mut self, id: i64) {
-        let Some(row) = self.live.get(&id).or(self.finished.get(&id).map(|(row, _)| row)) else { return };
-        if let Some(key) = requeued_key(row) {
-            let marker = self.requeue_markers.entry(key).or_insert((id, row.tasked));
-            if row.tasked > marker.1 {
-                *marker = (id, row.tasked);
-            }
-        }
-    }
-
-    fn cancel_row(&mut self, id: i64, cancel: &Touch) -> Touched<CancelOutcome> {
         let Some(row) = self.live.get_mut(&id) else {
             if let Some((row, "dead")) = self.finished.get_mut(&id).filter(|(row, _)| !row.cancel_requested) {
                 row.cancel_requested = true;
@@ -243,50 +225,19 @@ impl Server {
         Touched::Outcome(CancelOutcome::Cancelled, None)
     }
 
+    /// The kinds of the model combine, so no dedup key keeps a job from coming back.
     fn requeue(&mut self, requeue: &Touch) -> Vec<(i64, Touched<RequeueOutcome>)> {
         let ids: BTreeSet<i64> = requeue.ids.iter().copied().collect();
-        let may = |status: &str| requeue.statuses.iter().any(|it| it.to_string() == status);
-        let stays_dead =
-            |id: &i64| matches!(self.finished.get(id), Some((row, "dead")) if row.cancel_requested && !requeue.patient);
-        let free: BTreeSet<i64> = ids.iter().copied().filter(|id| !stays_dead(id)).collect();
-        let heirs: BTreeMap<i64, i64> = free
-            .iter()
-            .filter_map(|id| self.finished.get(id).filter(|(_, status)| may(status)).map(|(row, _)| (*id, row)))
-            .map(|(id, row)| (id, self.heir(id, row, &free, &may, !requeue.patient)))
-            .collect();
-        for (id, _) in heirs.iter().filter(|(id, heir)| id == heir && !requeue.patient) {
-            self.mark_newest_task(*id);
-        }
-        ids.iter().map(|id| (*id, self.requeue_one(*id, heirs.get(id).copied()))).collect()
+        ids.into_iter().map(|id| (id, self.requeue_one(id, requeue))).collect()
     }
 
-    /// The job that will be pending with this one's key after all of these were requeued.
-    fn heir(&self, id: i64, row: &Row, ids: &BTreeSet<i64>, may: &impl Fn(&str) -> bool, is_bulk: bool) -> i64 {
-        let Some(key) = requeued_key(row) else { return id };
-        let marker = self.requeue_markers.get(&key).filter(|_| is_bulk);
-        let newer = marker.filter(|(job, tasked)| *job != id && *tasked > row.tasked).map(|(job, _)| *job);
-        let same = |other: &Row| other.kind == row.kind && other.key == row.key;
-        let pending = self.live.iter().filter(|(_, other)| same(other) && !other.is_claimed());
-        let newest = || {
-            ids.iter()
-                .filter(|id| self.finished.get(id).is_some_and(|(other, how)| same(other) && may(how)))
-                .max_by_key(|id| self.finished[*id].0.tasked)
-        };
-        pending
-            .min_by_key(|(id, other)| (other.created, **id))
-            .map(|(id, _)| *id)
-            .or(newer)
-            .or_else(|| newest().copied())
-            .unwrap()
-    }
-
-    fn requeue_one(&mut self, id: i64, heir: Option<i64>) -> Touched<RequeueOutcome> {
-        match heir {
-            Some(heir) if heir != id => return Touched::Outcome(RequeueOutcome::Conflict(heir.into()), None),
-            None if self.finished.contains_key(&id) => return Touched::OtherStatus,
+    fn requeue_one(&mut self, id: i64, requeue: &Touch) -> Touched<RequeueOutcome> {
+        match self.finished.get(&id) {
+            Some((row, "dead")) if row.cancel_requested && !requeue.patient => return Touched::OtherStatus,
+            Some((_, status)) if requeue.statuses.iter().any(|it| it.to_string() == *status) => {}
+            Some(_) => return Touched::OtherStatus,
             None if self.live.contains_key(&id) => return Touched::Outcome(RequeueOutcome::NotFinished, None),
             None => return Touched::Outcome(RequeueOutcome::NotFound, None),
-            Some(_) => {}
         }
         let (row, how) = self.finished.remove(&id).unwrap();
         self.events.push((id, row.run_count, "requeued"));
@@ -307,9 +258,4 @@ impl Server {
         self.live.insert(id, row);
         Touched::Outcome(RequeueOutcome::Requeued, Some(kind))
     }
-}
-
-/// Where the server remembers that a bulk requeue has brought back a job with this row's dedup key.
-fn requeued_key(row: &Row) -> Option<(String, String)> {
-    Some((row.kind.to_owned(), row.key.as_ref()?.to_string()))
 }

@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 use crate::job::enqueued::Effect;
 use crate::queue::queries::keyed::{Candidate, Decision, Found, KeyedAnswer, KeyedJob};
 
-use super::{Row, Server, State, due, seconds_to, start_by};
+use super::{Server, State, due, seconds_to, start_by};
 
 /// The later deadline. `None` means that there is none, which is later than all others.
 fn later(one: Option<Duration>, other: Option<Duration>) -> Option<Duration> {
@@ -41,7 +41,7 @@ impl Server {
                 match decision {
                     // Each decision needs the row's lock, so that it stays true.
                     _ if self.locked.contains(&id) => KeyedAnswer::Busy,
-                    Decision::Independent => self.insert_keyed(it, due),
+                    Decision::Independent | Decision::Auto => self.insert_keyed(it, due),
                     Decision::Keep => self.keep(id, start_by(&it.job, due)),
                     Decision::Replace | Decision::With(_) => self.merge(id, it, decision, due),
                 }
@@ -50,13 +50,11 @@ impl Server {
         }
     }
 
-    /// The oldest pending job of the kind with the key, and its version.
+    /// The newest job of the kind with the key, if it is pending, and its version.
     fn pending(&self, kind: &str, key: &str, skip: &[i64]) -> Option<(i64, String)> {
-        let fits = |(id, row): &(&i64, &Row)| {
-            row.kind == kind && row.key.as_deref() == Some(key) && !row.is_claimed() && !skip.contains(id)
-        };
-        let order = |(id, row): &(&i64, &Row)| (row.is_ahead().then(|| -**id), row.created, **id);
-        self.live.iter().filter(fits).min_by_key(order).map(|(id, row)| (*id, row.version.to_string()))
+        let jobs = self.live.iter().filter(|(_, row)| row.kind == kind && row.key.as_deref() == Some(key));
+        let (id, row) = jobs.max_by_key(|(id, row)| (row.created, **id))?;
+        (!row.is_claimed() && !skip.contains(id)).then(|| (*id, row.version.to_string()))
     }
 
     fn candidate(&self, id: i64, version: String) -> Candidate {
@@ -99,11 +97,11 @@ impl Server {
         let backs_off = row.failures > 0 && matches!(last_run, Some("retried" | "stale-recovered"));
         let due = if backs_off || row.deferred_run == Some(row.run_count) { due.max(row.visible) } else { due };
         let start_by = start_by(&it.job, due);
-        let due = due.min(row.visible);
+        let takes_its_time = matches!(decision, Decision::Replace) && it.job.due_at.is_some();
+        let due = if takes_its_time { due } else { due.min(row.visible) };
         let changes_state = (row.state == State::Scheduled) != (due > now);
         let wakes = due < row.visible || it.job.priority < row.priority || changes_state;
         row.visible = due;
-        row.tasked = (now, version);
         row.version = version;
         row.state = if due > now { State::Scheduled } else { State::Ready };
         row.payload = it.job.payload.get().to_owned();

@@ -214,6 +214,7 @@ fn a_completed_job_starts_afresh_and_its_large_payload_is_still_there() {
 #[test]
 fn a_job_whose_key_is_taken_stays_finished() {
     let mut db = Db::new();
+    db.declare_replacing("a");
     let ids = db.enqueue(vec![keyed("a", "k"), keyed("a", "k"), keyed("b", "k")]);
     cancel(&mut db, &ids);
     let answers = requeue(&mut db, &ids);
@@ -228,10 +229,7 @@ fn a_job_whose_key_is_taken_stays_finished() {
     ));
     assert_eq!(requeue(&mut db, &[ids[0]]), [Touched::Outcome(RequeueOutcome::Conflict(ids[1].into()), None)]);
     let run = db.claim_one(ME, ids[1]);
-    assert!(
-        matches!(requeue(&mut db, &[ids[0]])[..], [Touched::Outcome(RequeueOutcome::Requeued, Some(_))]),
-        "a running one is no conflict"
-    );
+    assert_eq!(requeue(&mut db, &[ids[0]]), [Touched::Outcome(RequeueOutcome::Conflict(ids[1].into()), None)]);
     db.settle_one(ME, bare(run, JournalEvent::Completed));
 }
 
