@@ -26,6 +26,7 @@ struct IndexPage {
 
 impl Task for IndexPage {
     const KIND: &'static str = "index_page";
+    const REPLACES: bool = true;
     type Carry = ();
 }
 
