@@ -134,6 +134,8 @@ impl<S: Send + Sync + 'static> Worker<S> {
     /// dropped, also spawned ones, and their jobs are released without a failure. The drop blocks until the server has
     /// taken the releases, because the process may end next. It waits 2 seconds at most, and never for a blocking
     /// handler. A warning names each job that is still claimed then. There is no report.
+    ///
+    /// After such a wait was in vain, the next workers that this thread drops wait 100 ms each.
     #[rustfmt::skip] // The compiler quotes the next line, with its comment, if the argument has the wrong type.
     pub async fn run( // To stop at Ctrl-C or another future, call `run_until(tokio::signal::ctrl_c())`.
         self,

@@ -30,6 +30,15 @@ const ROLLBACK_WITHIN: Duration = Duration::from_millis(250);
 /// The longest wait. It blocks a thread of the executor, or delays the end of the process.
 const RELEASED_WITHIN: Duration = Duration::from_secs(2);
 
+/// The longest wait right after one that was in vain. A runtime that ends drops its workers one
+/// after another, so ten of them would otherwise wait 20 seconds for a silent server.
+const NEXT_RELEASED_WITHIN: Duration = Duration::from_millis(100);
+
+thread_local! {
+    /// When this thread has last given up waiting for a worker.
+    static GAVE_UP_AT: Cell<Option<Instant>> = const { Cell::new(None) };
+}
+
 /// Runs a worker with a token that is cancelled when `stop` is ready or has panicked.
 pub(crate) async fn run_until<R: Future>(stop: impl Future, run: impl FnOnce(CancellationToken) -> R) -> R::Output {
     let shutdown = CancelOnDrop(CancellationToken::new());
@@ -58,15 +67,20 @@ impl Releases {
     /// thread has ended.
     pub(crate) fn wait(&self, drop_spawned_runs: impl FnOnce()) {
         let start = now();
+        let has_just_given_up = GAVE_UP_AT.get().is_some_and(|at| start < later(at, RELEASED_WITHIN));
+        let longest = if has_just_given_up { NEXT_RELEASED_WITHIN } else { RELEASED_WITHIN };
         let mut remaining = Remaining::default();
         let mut is_over = self.is_closed_by(later(start, EXECUTOR_WITHIN), &mut remaining);
         if !is_over {
             // The executor may need the very thread that waits here, or may have stopped polling.
             drop_spawned_runs();
-            is_over = self.is_closed_by(later(start, ROLLBACK_WITHIN), &mut remaining);
+            is_over = self.is_closed_by(later(start, ROLLBACK_WITHIN.min(longest)), &mut remaining);
         }
         if !is_over && !remaining.has_only_locks() {
-            is_over = self.is_closed_by(later(start, RELEASED_WITHIN), &mut remaining);
+            is_over = self.is_closed_by(later(start, longest), &mut remaining);
+            if !is_over {
+                GAVE_UP_AT.set(Some(now()));
+            }
         }
         remaining.jobs.iter().for_each(warn);
         if !is_over && remaining.has_only_locks() {

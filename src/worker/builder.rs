@@ -135,7 +135,8 @@ macro_rules! builder_setters {
 
         /// How long running jobs have to wind down when the worker is told to stop. Default: 30 seconds.
         ///
-        /// With zero, they are stopped at once.
+        /// An async handler gets the same time after its job was cancelled, and is then dropped.
+        /// With zero, handlers are stopped at once.
         #[must_use]
         pub fn shutdown_timeout(mut self, timeout: std::time::Duration) -> Self {
             self.config.set_shutdown_timeout(timeout);

@@ -271,7 +271,7 @@ impl Engine {
                 Directive::Cooling(kinds) => cx.runs.set_cooling(cx.now, kinds),
                 Directive::Fill(jobs) => cx.runs.fill_batches(cx.now, jobs),
                 Directive::StartBatch(kind) => cx.runs.start_batch(cx.now, kind),
-                Directive::Cancel(id) => cx.runs.cancel(id),
+                Directive::Cancel(id) => cx.runs.cancel(cx.now, id),
                 Directive::Progressed(id) => cx.runs.progressed(id),
                 Directive::Confirm(id, confirmation) => cx.runs.confirm(id, confirmation),
                 Directive::Settle(result) => self.duties.exchanger.duty.settle(cx, result),

@@ -78,6 +78,7 @@ impl Shutdown {
     /// The worker's future was dropped, so the drain has no time left.
     pub(super) fn abandon(&mut self, now: Instant, runs: &mut Runs) {
         self.begin(now, runs, None);
+        runs.abandon();
         if let Phase::Draining { force } = &mut self.phase {
             force.set(now);
         }

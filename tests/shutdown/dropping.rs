@@ -69,6 +69,28 @@ fn a_server_that_does_not_answer_delays_the_end_briefly_and_a_warning_names_the_
 }
 
 #[test]
+fn workers_that_are_dropped_one_after_another_wait_only_once_for_a_silent_server() {
+    const WORKERS: usize = 10;
+    let schema = SpareSchema::new();
+    venturi::blocking::Queue::lazy(&schema.database()).enqueue_many((0..WORKERS).map(|_| Hang)).unwrap();
+    let (begun, has_begun) = smol::channel::unbounded();
+    let executor = smol::LocalExecutor::new();
+    for _ in 0..WORKERS {
+        let worker = Worker::recommended(begun.clone()).database(schema.database()).concurrency(1);
+        executor.spawn(run(worker.register_fn(hang))).detach();
+    }
+    for _ in 0..WORKERS {
+        smol::block_on(executor.run(has_begun.recv())).unwrap();
+    }
+    let mut client = Client::connect(&cluster::shared_url().unwrap(), NoTls).unwrap();
+    client.batch_execute(&format!("BEGIN; LOCK TABLE {}.live IN SHARE MODE", schema.name())).unwrap();
+    let began = std::time::Instant::now();
+    drop(executor);
+    // It takes 3 seconds, and 20 if each worker waits.
+    assert!(began.elapsed() < Duration::from_secs(15), "{:?}", began.elapsed());
+}
+
+#[test]
 fn the_job_of_a_running_thread_stays_claimed_and_the_others_are_released() {
     let schema = SpareSchema::new();
     let queue = venturi::blocking::Queue::lazy(&schema.database());
@@ -93,7 +115,7 @@ fn is_released(case: &str) {
     let schema = SpareSchema::new();
     let ids = enqueue(&schema);
     let said = Program::start(case, &schema).end();
-    assert!(!said.contains("still claimed"), "{case}: {said}");
+    assert!(!said.contains("still claimed") && !said.contains("shutdown_timeout"), "{case}: {said}");
     for id in ids {
         let job = venturi::blocking::Queue::lazy(&schema.database()).job(id).unwrap().unwrap();
         assert_eq!((job.status.as_str(), job.failure_count), ("pending", 0), "{case}: {said}");

@@ -29,8 +29,12 @@ impl crate::r#async::Queue {
     ///
     /// The request to a running job is stored in its row, and its worker is notified. The run's context is
     /// cancelled with [`CancelReason::Requested`](crate::CancelReason::Requested) within a second, at the latest
-    /// when its lease is renewed. The handler may ignore it. The job ends as completed if the handler completes it,
-    /// else as cancelled, even when it pauses or fails. A handler with steps begins no further step.
+    /// when its lease is renewed. The job ends as completed if the handler completes it, else as
+    /// cancelled, even when it pauses or fails. A handler with steps begins no further step.
+    ///
+    /// An async handler that has not ended after its worker's `shutdown_timeout` is dropped. For a
+    /// batch, that happens only when all its jobs are cancelled. A blocking handler keeps its job
+    /// until it returns.
     ///
     /// All descendants of the job are cancelled, too. If one is locked, that is stored, and a worker cancels it as soon as it can.
     /// If the job has [continued as a new one](crate::Context::continue_as), the call cancels the current job of its chain.
@@ -310,8 +314,12 @@ impl crate::blocking::Queue {
     ///
     /// The request to a running job is stored in its row, and its worker is notified. The run's context is
     /// cancelled with [`CancelReason::Requested`](crate::CancelReason::Requested) within a second, at the latest
-    /// when its lease is renewed. The handler may ignore it. The job ends as completed if the handler completes it,
-    /// else as cancelled, even when it pauses or fails. A handler with steps begins no further step.
+    /// when its lease is renewed. The job ends as completed if the handler completes it, else as
+    /// cancelled, even when it pauses or fails. A handler with steps begins no further step.
+    ///
+    /// An async handler that has not ended after its worker's `shutdown_timeout` is dropped. For a
+    /// batch, that happens only when all its jobs are cancelled. A blocking handler keeps its job
+    /// until it returns.
     ///
     /// All descendants of the job are cancelled, too. If one is locked, that is stored, and a worker cancels it as soon as it can.
     /// If the job has [continued as a new one](crate::Context::continue_as), the call cancels the current job of its chain.

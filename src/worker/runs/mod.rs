@@ -4,6 +4,7 @@
 //! out still works, so it keeps its slot. Only a job that was fetched ahead leaves its slot earlier (`window.rs`).
 
 pub(super) mod batches;
+mod cancel_grace;
 pub(super) mod cancellations;
 pub(super) mod confirmation;
 mod counts;
@@ -33,7 +34,7 @@ use crate::time::later;
 
 use batches::Batches;
 use confirmation::Confirmation;
-use result::RunResult;
+use result::{ForcedBy, RunResult};
 use run::{Abort, AbortReason, HandlerState, RowState, Run};
 use window::Window;
 
@@ -51,6 +52,8 @@ pub(crate) struct Runs {
     /// How many handlers have not stopped. A batch has one.
     handlers: usize,
     told: Told,
+    /// Why the shutdown has no time left for handlers.
+    forced_by: Option<ForcedBy>,
     thread_returned_at: Option<Instant>,
     rules: Rc<Rules>,
     out: Mailbox,
@@ -78,6 +81,7 @@ impl Runs {
             suspects: 0,
             handlers: 0,
             told,
+            forced_by: None,
             thread_returned_at: None,
             rules,
             out,
@@ -327,6 +331,10 @@ impl Runs {
             self.batches.splitting.job_succeeded(run.kind);
         }
         self.out.notice(Notice::HandlerStopped(Stopped { started_at: run.started_at, kind: run.kind, how }));
+        // Only a run that was not cancelled can have kept the future of its batch alive.
+        if run.batch.is_some() && !run.is_past_cancel_grace() {
+            self.drop_if_cancelled(id);
+        }
         self.leave_slot(now, id, ran);
         self.conclude(id, report);
     }
@@ -339,8 +347,7 @@ impl Runs {
                     self.out.observe(Event::Degraded { job: id.job_id(), run: id.run_count(), what });
                 }
                 run.row = RowState::Unsettled;
-                let is_forced = self.told == Told::Abort;
-                self.out.direct(Directive::Settle(RunResult::reported(&self.rules, id, run, report, is_forced)));
+                self.out.direct(Directive::Settle(RunResult::reported(&self.rules, id, run, report, self.forced_by)));
             }
             // Its timeout is not stored yet. The handler may have completed the job, and then that counts.
             RowState::Unsettled => {}
@@ -389,6 +396,7 @@ impl Runs {
         if self.window.timer().has_expired(now) {
             self.close_window();
         }
+        self.end_cancel_graces(now);
         for &id in &self.timed {
             let Some(run) = self.runs.get_mut(&id) else { continue };
             if run.last_wait.take(now) {
@@ -441,10 +449,11 @@ impl Runs {
         self.out.observe(Event::ClaimLost { job: id.job_id(), run: id.run_count(), kind });
     }
 
-    pub(super) fn cancel(&mut self, id: RunId) {
+    pub(super) fn cancel(&mut self, now: Instant, id: RunId) {
         self.confirm(id, None);
         if !self.take_back(id) {
             self.out.output(Output::Cancel(id, CancelReason::Requested));
+            self.begin_cancel_grace(now, id);
         }
     }
 
@@ -456,9 +465,15 @@ impl Runs {
         self.running().for_each(|(id, _)| self.out.output(Output::Cancel(id, CancelReason::Shutdown)));
     }
 
+    /// The worker's future was dropped, and takes the futures of its handlers with it.
+    pub(super) fn abandon(&mut self) {
+        self.forced_by.get_or_insert(ForcedBy::Drop);
+    }
+
     /// From now on, timeouts don't matter. A started thread keeps its row until it returns, and futures are dropped.
     pub(super) fn abort_all(&mut self) {
         self.told = Told::Abort;
+        self.forced_by.get_or_insert(ForcedBy::Timeout);
         for (id, run) in self.runs.iter_mut().filter(|(_, run)| run.is_running()) {
             run.timeout.stop();
             if !run.blocking {

@@ -45,6 +45,15 @@ pub(crate) enum CountsAs {
     Expired,
 }
 
+/// Why a stopping worker drops its futures.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ForcedBy {
+    /// `shutdown_timeout` is over.
+    Timeout,
+    /// The future of `run` was dropped.
+    Drop,
+}
+
 impl RunResult {
     /// Gives a job back that can't run here.
     pub(crate) fn released(id: RunId, kind: Option<usize>, why: &'static str) -> Box<Self> {
@@ -65,9 +74,20 @@ impl RunResult {
         Box::new(Self { settlement, kind: Some(kind), counts_as: CountsAs::Expired, kept: false, parent })
     }
 
-    pub(super) fn reported(rules: &Rules, id: RunId, run: &Run, report: RunReport, is_forced: bool) -> Box<Self> {
+    pub(super) fn reported(
+        rules: &Rules,
+        id: RunId,
+        run: &Run,
+        report: RunReport,
+        forced_by: Option<ForcedBy>,
+    ) -> Box<Self> {
+        let is_forced = forced_by.is_some();
         let counts_as = match report.end {
             RunEnd::Aborted if run.has_timed_out() => CountsAs::TimedOut,
+            RunEnd::Aborted if run.is_dropped_for_cancel() => CountsAs::Released("cancelled"),
+            RunEnd::Aborted | RunEnd::NotStarted | RunEnd::Discarded if forced_by == Some(ForcedBy::Drop) => {
+                CountsAs::Released("worker_dropped")
+            }
             RunEnd::NotStarted if !is_forced => CountsAs::Released("not_started"),
             RunEnd::Aborted if !is_forced && run.batch.is_some() => CountsAs::Released("batch_aborted"),
             RunEnd::BatchWaits => CountsAs::Released("batch_waits"),
@@ -144,6 +164,11 @@ fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settleme
         }
         RunEnd::Undecodable(message) => undecodable(rules, id, Some(run.kind), run.failure_count, message),
         RunEnd::Aborted if run.has_timed_out() => of_timeout(rules, id, run),
+        // The server ends a released job as cancelled, if it knows of the cancel.
+        RunEnd::Aborted if run.is_dropped_for_cancel() => {
+            let text = format!("its handler was dropped {:?} after the cancel", rules.config.shutdown_timeout);
+            Settlement { note: Some(text), ..bare(id, JournalEvent::Released) }
+        }
         RunEnd::NotStarted => Settlement { unstarted: true, ..bare(id, JournalEvent::Released) },
         RunEnd::Aborted | RunEnd::Discarded | RunEnd::BatchWaits => bare(id, JournalEvent::Released),
     }

@@ -41,6 +41,8 @@ pub(crate) struct Run {
     pub(super) superseded: bool,
     /// Set while a future is being stopped. A thread can't be stopped.
     pub(super) abort: Option<Abort>,
+    /// Set when the job of a future is cancelled. The timer stops when its grace is over.
+    pub(super) cancel_grace: Option<Timer>,
     /// Set when the handler starts, if its kind has a timeout.
     pub(super) timeout: Timer,
     /// Set when a thread times out whose kind has its own attempts. If it has not returned by then, it counts as hung.
@@ -98,6 +100,8 @@ pub(super) enum AbortReason {
     TimedOut,
     /// It may end by itself. At its `stop_deadline`, it is aborted.
     ClaimLost,
+    /// Its grace after a cancel is over. If it does not stop, it keeps its job, as a thread does.
+    Cancelled,
 }
 
 impl Run {
@@ -121,6 +125,7 @@ impl Run {
             confirmation: None,
             superseded: false,
             abort: None,
+            cancel_grace: None,
             timeout: Timer::default(),
             last_wait: Timer::default(),
             is_hung: false,
@@ -139,6 +144,15 @@ impl Run {
         self.abort.is_some_and(|abort| abort.reason == AbortReason::TimedOut)
     }
 
+    /// True if its job was cancelled, and the time in which its future may end by itself is over.
+    pub(super) fn is_past_cancel_grace(&self) -> bool {
+        self.cancel_grace.is_some_and(|grace| !grace.is_set())
+    }
+
+    pub(super) fn is_dropped_for_cancel(&self) -> bool {
+        self.abort.is_some_and(|abort| abort.reason == AbortReason::Cancelled)
+    }
+
     /// True while its lease is renewed. This goes on until its row is settled. But a future that doesn't stop after its
     /// timeout might hang forever, so its lease may expire.
     pub(crate) fn is_renewed(&self) -> bool {
@@ -153,7 +167,8 @@ impl Run {
         self.row == RowState::Unsettled || self.has_timed_out() || self.timeout.has_expired(now)
     }
 
-    pub(super) fn timers(&self) -> [Timer; 3] {
-        [self.timeout, self.last_wait, self.abort.map(|abort| abort.stop_deadline).unwrap_or_default()]
+    pub(super) fn timers(&self) -> [Timer; 4] {
+        let stop_deadline = self.abort.map(|abort| abort.stop_deadline).unwrap_or_default();
+        [self.timeout, self.last_wait, stop_deadline, self.cancel_grace.unwrap_or_default()]
     }
 }

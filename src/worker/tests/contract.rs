@@ -495,6 +495,8 @@ fn a_dropped_run_future_releases_what_stops_and_waits_no_longer() {
         world.tell(node, Input::Abandoned);
         world.run_until(S(2) + SOON);
         assert_eq!((world.stopped(node).unwrap().1.released, world.entries("released")), (1, 1));
+        let says_why = |event: &Event| matches!(event, Event::Released { reason: "worker_dropped", .. });
+        assert_eq!(world.nodes[node].events(says_why), 1);
     }
 }
 

@@ -6,6 +6,7 @@ use crate::events::observer::Event;
 use crate::features::retention::queries::CleanupOnce;
 use crate::handler::cancellation::CancelReason;
 use crate::handler::report::RunEnd;
+use crate::job::batch::Batch;
 use crate::job::filter::Cleanup;
 use crate::job::info::JobStatus;
 use crate::job::journal::JournalEvent;
@@ -120,6 +121,62 @@ fn a_worker_that_recovers_a_cancelled_job_reports_it_as_cancelled() {
     let told = |event: &Event| matches!(event, Event::Recovered { status: JobStatus::Cancelled, .. });
     assert_eq!((world.nodes[heir].events(told), world.nodes[heir].sent("notify")), (1, 0));
     assert_eq!(world.server.finished[&ids[0]].1, "cancelled");
+}
+
+#[test]
+fn a_cancelled_future_is_dropped_after_the_shutdown_timeout() {
+    // Each renewal reports the cancel again.
+    let (mut world, node, ids) = stubborn(KindRule { lease: S(3), ..kind("a") });
+    world.request_cancel(&ids);
+    world.run_until(S(32) - ms(1));
+    assert_eq!(world.handlers(node), 1);
+    world.run_until(S(32) + ms(50));
+    assert_eq!((world.handlers(node), told_of(&world, node)), (0, vec![JournalEvent::Cancelled]));
+    let (row, end) = &world.server.finished[&ids[0]];
+    assert_eq!((*end, row.failures), ("cancelled", 0));
+    world.assert_sound();
+}
+
+#[test]
+fn a_cancelled_thread_keeps_its_job_and_so_does_a_future_that_cannot_be_dropped() {
+    for blocking in [true, false] {
+        let (mut world, node, ids) = stubborn(KindRule { lease: S(3), blocking, ..kind("a") });
+        world.behave(|_, _| Behaviour::stuck());
+        world.add(config(1), vec![kind("b")]);
+        world.request_cancel(&ids);
+        world.run_until(S(600));
+        assert_eq!((world.handlers(node), world.claimed_by(node)), (1, 1));
+    }
+}
+
+/// A world with one worker. It runs jobs 1 and 2 in one batch, in which job 2 takes this time.
+fn stubborn_batch(second_takes: Duration) -> World {
+    let mut world = World::new(1);
+    world.behave(move |_, id| Behaviour::takes(if id.job == 2 { second_takes } else { S(100_000) }));
+    world.enqueue_many("a", 2);
+    world.add(config(1), vec![KindRule { batch: Some(Batch::up_to(2)), ..kind("a") }]);
+    world.run_until(S(2));
+    world.request_cancel(&[1]);
+    world.run_until(S(100));
+    assert_eq!(world.handlers(0), 2, "one job is not cancelled");
+    world
+}
+
+#[test]
+fn the_future_of_a_batch_is_dropped_after_the_grace_of_its_last_job() {
+    let mut world = stubborn_batch(S(100_000));
+    world.request_cancel(&[2]);
+    world.run_until(S(130) - ms(1));
+    assert_eq!(world.handlers(0), 2);
+    world.run_until(S(131));
+    assert_eq!((world.handlers(0), world.entries("cancelled")), (0, 2));
+}
+
+#[test]
+fn the_future_of_a_batch_is_dropped_when_only_cancelled_jobs_are_left_in_it() {
+    let mut world = stubborn_batch(S(200));
+    world.run_until(S(201));
+    assert_eq!((world.handlers(0), world.entries("cancelled"), world.entries("completed")), (0, 1, 1));
 }
 
 /// A world with one worker. Its only job runs until it is cancelled or aborted.
