@@ -38,6 +38,8 @@ use crate::job::task::Task;
 /// * If the worker dies before the commit, nothing has happened. If it dies after the commit, everything has.
 /// * The job's row is locked until the transaction ends, so make this the last statement before the commit. The lease can't be
 ///   renewed meanwhile. That does no harm, because no other worker can take the job before the transaction ends.
+/// * If the transaction then pauses for one lease, the server ends it, so that a frozen worker
+///   can't keep the job.
 /// * [`checkpoint`](Context::checkpoint) is rejected from here on.
 ///
 /// The transaction's user needs the privileges on venturi's tables that a worker has.

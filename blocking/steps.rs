@@ -146,6 +146,9 @@ pub trait Steps {
     /// names. Or return an error, and the next run repeats it. A run fails if it goes on to another step after a rollback. It can't complete the
     /// job before the commit either.
     ///
+    /// The step locks the job. If the transaction then pauses for one lease, the server ends it, so
+    /// that a frozen worker can't keep the job.
+    ///
     /// # Errors
     /// As [`step`](Self::step). After any error, roll back.
     #[rustfmt::skip] // The compiler quotes the next line, with its comment, if an argument has the wrong type.

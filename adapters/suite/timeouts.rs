@@ -17,9 +17,12 @@ use crate::pool::{FIRST_STATEMENT, UsualPool};
 /// On a busy machine, other runs than the hanging one may exceed it, too. They only add retries.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The advice of docs/guides/transactions.md, with shorter times.
+/// The lease is longer than the test, so these stand in for the limit that it sets.
 pub(crate) const SERVER_TIMEOUTS: &str =
     "SET LOCAL statement_timeout = '3s'; SET LOCAL idle_in_transaction_session_timeout = '3s'";
+
+/// Fails unless the server would end the transaction of a frozen handler.
+const HAS_LIMIT: &str = "SELECT 1 / (current_setting('idle_in_transaction_session_timeout') <> '0')::int";
 
 #[test]
 fn a_run_that_hangs_after_a_step_is_rolled_back_and_retried() {
@@ -82,6 +85,7 @@ impl Work {
                 front::complete(context, tx).await?;
             }
         }
+        client::execute(tx, HAS_LIMIT).await?;
         if self.hanging_run.set(context.run_count()).is_ok() {
             if self.hang == Hang::InStatement {
                 // The run must end by its timeout, even if the server cancels the statement first.

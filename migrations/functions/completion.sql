@@ -3,10 +3,11 @@
 -- Completes all of these runs, or none. `ids` are ascending, and their rows are locked in that order.
 -- The answer is about the first run that no longer has its job, as src/handler/queries/complete.sql says.
 --   slot_wait   the seconds from the claim to the start, if the job was fetched ahead
+--   lease       the seconds for which the transaction may be silent from now on (silence.sql)
 -- Trap: under SERIALIZABLE, a scan of all of live would conflict with each other completion.
 CREATE OR REPLACE FUNCTION {schema}.complete_jobs(
   worker text, ids bigint[], runs int[], last_note text, attachments json[],
-  slot_wait double precision, OUT answer smallint)
+  slot_wait double precision, lease double precision, OUT answer smallint)
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 SET plan_cache_mode = force_generic_plan
@@ -15,7 +16,9 @@ SET enable_bitmapscan = off
 SET jit = off
 AS $venturi_complete_jobs$
 DECLARE
-  twin record;
+  twin    record;
+  -- It comes first, because a batch that is refused has locked some of its rows, too.
+  ignored int := limit_silence(lease);
 BEGIN
   -- See check_dropped_task.
   IF ids && nullif(current_setting('venturi.repeated_runs', true), '')::bigint[] THEN

@@ -39,22 +39,31 @@ BEGIN
 END
 $venturi_kinds_with_rate_or_order$;
 
--- The large payload of a job, or NULL once this transaction has read 16 MB of them.
+-- False once this transaction has returned 16 MB of carries and large payloads.
 --
--- A worker sizes its claims by the payloads that it has seen. If a thousand jobs of 1 MB follow
--- small ones, this keeps them out of its memory. It gives the jobs without a payload back.
-CREATE OR REPLACE FUNCTION {schema}.payload_within_budget(job bigint, OUT body json)
+-- A worker sizes its claims by the jobs that it has seen. If a thousand jobs of 1 MB follow small
+-- ones, this keeps them out of its memory. It gives the jobs without a payload back.
+--
+-- A claim asks for the carry and for the payload of a job. Both get the same answer, because a job
+-- that came with only its payload would run without its carry.
+CREATE OR REPLACE FUNCTION {schema}.is_within_budget(job bigint, carry json) RETURNS boolean
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
-AS $venturi_payload_within_budget$
+AS $venturi_is_within_budget$
 DECLARE
   budget CONSTANT bigint := 16000000;
-  spent  CONSTANT bigint := coalesce(nullif(current_setting('venturi.fetched', true), ''), '0');
+  spent  bigint := coalesce(nullif(current_setting('venturi.fetched', true), ''), '0');
 BEGIN
-  IF spent < budget THEN
-    SELECT large.body INTO body FROM payload large WHERE large.job_id = job;
-    PERFORM set_config(
-      'venturi.fetched', (spent + coalesce(octet_length(body::text), 0))::text, true);
+  IF current_setting('venturi.fetched_job', true) = job::text THEN
+    RETURN true;
+  ELSIF spent >= budget THEN
+    RETURN false;
   END IF;
+
+  spent := spent + coalesce(octet_length(carry::text), 0) + coalesce(
+    (SELECT octet_length(large.body::text) FROM payload large WHERE large.job_id = job), 0);
+  PERFORM set_config('venturi.fetched', spent::text, true),
+    set_config('venturi.fetched_job', job::text, true);
+  RETURN true;
 END
-$venturi_payload_within_budget$;
+$venturi_is_within_budget$;

@@ -121,6 +121,28 @@ BEGIN
 END
 $venturi_stop_wanting$;
 
+-- Keeps or ends a queue's turn at the keys of a task, after one round of store_keyed.
+--   once_keys, dedup_key  with their kinds
+--   expected, answer      as meet_keys has them
+-- A queue reads the pending job in one round, and writes in the next. If transactions came in
+-- between, each of them would change the job, and a distant queue would never get to write.
+CREATE OR REPLACE FUNCTION {schema}.review_wanted_keys(
+  once_keys text[], dedup_key text, expected text, answer text) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_review_wanted_keys$
+BEGIN
+  IF answer IS NULL OR answer = 'repeated' THEN
+    -- Several queues may miss each other all the time, which must not keep transactions out.
+    PERFORM stop_wanting(key_lock_id(own.key))
+    FROM unnest(array_remove(once_keys || dedup_key, NULL)) own (key);
+  ELSIF answer = 'changed' AND expected <> 'look' THEN
+    -- Its decision came too late. Short transactions can cause that each time, although the queue
+    -- never meets their lock. It gets as long for the next one as among the calls of its own queue.
+    PERFORM want_lock(key_lock_id(dedup_key), lasts => '1 s');
+  END IF;
+END
+$venturi_review_wanted_keys$;
+
 -- Notes that the caller has missed the row of a job. It returns `answer`, so that a statement can
 -- call it where it answers that the job is busy.
 CREATE OR REPLACE FUNCTION {schema}.want_job(job bigint, answer int DEFAULT 0) RETURNS int
@@ -198,6 +220,17 @@ BEGIN
 END
 $venturi_is_lock_wanted$;
 
+-- True if another session waits for a lock of this one. Hardened databases revoke the view
+-- pg_locks, so this calls the function behind it.
+CREATE OR REPLACE FUNCTION {schema}.holds_up_others() RETURNS boolean
+LANGUAGE sql VOLATILE
+AS $venturi_holds_up_others$
+  SELECT EXISTS (
+    SELECT FROM pg_lock_status() waiter
+    WHERE NOT waiter.granted
+      AND pg_backend_pid() = ANY (pg_blocking_pids(waiter.pid)))
+$venturi_holds_up_others$;
+
 -- Waits while somebody wants this job's row, or else the lock of a key. The caller takes it next.
 CREATE OR REPLACE FUNCTION {schema}.give_way(job bigint, key_lock bigint) RETURNS void
 LANGUAGE plpgsql VOLATILE
@@ -206,6 +239,7 @@ DECLARE
   jobs     CONSTANT bigint[] := nullif(current_setting('venturi.held_jobs', true), '');
   keys     CONSTANT bigint[] := nullif(current_setting('venturi.held_keys', true), '');
   deadline timestamptz;
+  sleeps   int := 0;
   ignored  text;
 BEGIN
   -- A transaction that has the lock already would wait for itself. After so many locks it is an
@@ -224,13 +258,23 @@ BEGIN
     -- would not see that deadlock.
     EXIT WHEN EXISTS (SELECT FROM unnest(jobs) held (id) WHERE is_lock_wanted(held.id, NULL))
       OR EXISTS (SELECT FROM unnest(keys) held (id) WHERE is_lock_wanted(NULL, held.id));
-    -- The wait is a courtesy, so it must not cause a timeout of this session.
-    deadline := coalesce(deadline, clock_timestamp() + least(
-      interval '3 s',
-      nullif(current_setting('lock_timeout')::interval, '0'),
-      nullif(current_setting('statement_timeout')::interval, '0') / 4));
+    -- The wait is a courtesy, so it must not cause a timeout of this session. A statement or a
+    -- transaction may give way many times, so it does so only in the first quarter of its time.
+    -- PostgreSQL has `transaction_timeout` since 17.
+    deadline := coalesce(deadline, least(
+      clock_timestamp() + interval '3 s',
+      clock_timestamp() + nullif(current_setting('lock_timeout')::interval, '0'),
+      statement_timestamp() + nullif(current_setting('statement_timeout')::interval, '0') / 4,
+      now() + nullif(current_setting('transaction_timeout', true)::interval, '0') / 4));
     EXIT WHEN clock_timestamp() >= deadline;
     PERFORM pg_sleep(0.005);
+    sleeps := sleeps + 1;
+    -- Nor may it delay another transaction for long, which may even be the holder of the wanted
+    -- lock. This is asked only after each 50 ms, because it reads all locks of the server. So
+    -- requests that queue up for a row of the application still leave a gap between them.
+    IF sleeps % 10 = 0 THEN
+      EXIT WHEN holds_up_others();
+    END IF;
   END LOOP;
 END
 $venturi_give_way$;

@@ -104,6 +104,7 @@ pub(crate) fn start<S: Send + Sync + 'static>(
 ) -> Result<Channels, Error> {
     let policies = rules.policies();
     warn_of_immediate_retries(&policies);
+    let leases = rules.kinds.iter().map(|rule| (rule.kind, rule.lease)).collect();
     // Not bounded, because each run sends at most one message and two inputs.
     let (inputs, receiver) = async_channel::unbounded();
     let (outbox, messages) = async_channel::unbounded();
@@ -111,7 +112,7 @@ pub(crate) fn start<S: Send + Sync + 'static>(
     // Sending fails only when the worker has ended and needs no more inputs.
     let inbox = Inbox::new(
         move |input| drop(inputs.try_send(input)),
-        WorkerInfo::new(Arc::clone(&rules.worker), rules.config.layers.clone(), policies, &database),
+        WorkerInfo::new(Arc::clone(&rules.worker), rules.config.layers.clone(), policies, leases, &database),
     );
     let (own_inbox, own_outbox, own_health) = (inbox.clone(), outbox.clone(), health.clone());
     let hook = tell_shutdown(&shutdown, inbox.clone());

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use serde::Serialize;
 
@@ -69,19 +69,23 @@ pub(crate) struct WorkerInfo(Arc<WorkerParts>);
 /// By kind.
 pub(crate) type Policies = BTreeMap<&'static str, Policy>;
 
+/// By kind.
+pub(crate) type Leases = BTreeMap<&'static str, Duration>;
+
 #[derive(Debug)]
 struct WorkerParts {
     name: Arc<str>,
     texts: Texts,
     layers: Layers,
     policies: Policies,
+    leases: Leases,
     crashes: Option<Arc<Crashes>>,
 }
 
 impl WorkerInfo {
-    pub(crate) fn new(name: Arc<str>, layers: Layers, policies: Policies, database: &Database) -> Self {
+    pub(crate) fn new(name: Arc<str>, layers: Layers, policies: Policies, leases: Leases, database: &Database) -> Self {
         let (texts, crashes) = (Texts::new(database.schema_name()), database.crashes.clone());
-        Self(Arc::new(WorkerParts { name, texts, layers, policies, crashes }))
+        Self(Arc::new(WorkerParts { name, texts, layers, policies, leases, crashes }))
     }
 
     /// For tests that need no database.
@@ -97,6 +101,7 @@ impl WorkerInfo {
             texts: Texts::new(schema),
             layers: Layers::default(),
             policies: Policies::new(),
+            leases: Leases::new(),
             crashes: None,
         }))
     }
@@ -353,6 +358,10 @@ impl<C> Context<C> {
         self.worker.report_guard.hold()
     }
 
+    fn lease(&self) -> Option<f64> {
+        self.worker.info.0.leases.get(self.facts.kind).map(Duration::as_secs_f64)
+    }
+
     fn policy(&self) -> Policy {
         self.worker.info.0.policies.get(self.facts.kind).copied().unwrap_or_default()
     }
@@ -385,7 +394,7 @@ impl<C> Context<C> {
         }
         let (note, attachment) = (note.map(|note| text::note(&note)), self.attachment.clone());
         let (worker, slot_wait) = (Arc::clone(&self.worker.info.0.name), self.facts.slot_wait.as_secs_f64());
-        Ok(Complete { worker, id: self.facts.id, note, attachment, slot_wait })
+        Ok(Complete { worker, id: self.facts.id, note, attachment, slot_wait, lease: self.lease() })
     }
 
     /// `true` when the handler has asked to complete the job in its own transaction.
@@ -434,7 +443,8 @@ impl<C> Context<C> {
             let (facts, token, send_request) =
                 (self.facts.clone(), self.token(), Arc::clone(&self.worker.send_request));
             let (worker, crasher, state) = (Arc::clone(&self.worker.info.0.name), self.crasher(), Default::default());
-            let steps = RunSteps::new(SharedSteps { facts, worker, send_request, token, crasher, state });
+            let steps =
+                RunSteps::new(SharedSteps { facts, worker, lease: self.lease(), send_request, token, crasher, state });
             self.steps_of_batch.iter().for_each(|all| all.lock().push(steps.clone()));
             steps
         };

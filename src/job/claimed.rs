@@ -52,6 +52,10 @@ impl ClaimedJob {
     pub(crate) fn bytes(&self) -> usize {
         self.payload.get().len()
     }
+
+    pub(crate) fn bytes_with_carry(&self) -> usize {
+        self.bytes() + self.carry.as_ref().map_or(0, |carry| carry.get().len())
+    }
 }
 
 /// The facts of a claimed row that handlers and observers see.

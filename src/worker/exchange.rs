@@ -38,6 +38,8 @@ pub(super) struct Exchanger {
     is_exchanging: bool,
     /// A row that is settled during a reconciliation would look lost.
     reconcile_waits: bool,
+    /// The server would refuse a cooldown whose job the second connection has just deleted.
+    cooldown_waits: bool,
 }
 
 impl Duty for Exchanger {
@@ -73,8 +75,10 @@ impl Duty for Exchanger {
     }
 
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
-        if let Notice::ReconcileWaits(waits) = notice {
-            self.reconcile_waits = *waits;
+        match notice {
+            Notice::ReconcileWaits(waits) => self.reconcile_waits = *waits,
+            Notice::Cooling(kinds) => self.cooldown_waits = cx.rules.config.discard_completed && !kinds.is_empty(),
+            _ => {}
         }
         self.in_doubt.on_notice(cx, notice, &self.settler);
         self.settler.on_notice(cx, notice);
@@ -102,6 +106,7 @@ impl Exchanger {
             in_doubt: JobsInDoubt::default(),
             is_exchanging: false,
             reconcile_waits: false,
+            cooldown_waits: false,
         }
     }
 
@@ -151,7 +156,7 @@ impl Exchanger {
                     && self.claimer.has_plain_backlog(cx)
             }
         };
-        has_work && cx.is_running() && !self.settler.goes_alone() && !self.reconcile_waits
+        has_work && cx.is_running() && !self.settler.goes_alone() && !self.reconcile_waits && !self.cooldown_waits
     }
 
     fn poll(&mut self, cx: &WorkerContext) -> Option<Call<Self>> {

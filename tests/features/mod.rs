@@ -2,11 +2,14 @@
 
 mod batches;
 mod busy_keys;
+mod cancelled_futures;
 mod coalescing;
 mod cooldowns;
 mod derive;
 mod doctor;
+mod frozen_workers;
 mod functions;
+mod giving_way;
 mod import;
 mod inspection;
 mod key_rules;

@@ -19,7 +19,6 @@
 //!     }).await
 //! }
 //!
-//! // Use bb8, because it ends the transaction of a run that times out. For deadpool, see "Timeouts" below.
 //! async fn handle(context: &mut Context<()>, pool: &Pool<AsyncPgConnection>) -> Result<Outcome, TaskError> {
 //!     let mut connection = pool.get().await?;
 //!     connection.transaction(async |tx| {
@@ -38,31 +37,12 @@
 //!
 //! # Timeouts
 //!
-//! When a run exceeds its timeout, venturi drops its future, but diesel-async leaves the transaction open. After `step_via` or
-//! `complete_via`, that transaction locks the job, so the job can't be retried. bb8 closes such a connection, which rolls it back.
+//! When a run exceeds its timeout, venturi drops its future, but diesel-async leaves the
+//! transaction open. bb8 closes such a connection at once, which rolls it back. With deadpool, the
+//! server does so one lease after `step_via` or `complete_via`. The job is then retried.
 //!
-//! **deadpool keeps the transaction open** until a later `get` reaches its connection, which may never happen on a quiet worker.
-//! And with any pool, a statement that is still running keeps its transaction. So with deadpool, or if a statement may hang, let
-//! the server end the transaction. Choose the timeout of your kind for both settings:
-//!
-//! ```
-//! use diesel_async::pooled_connection::deadpool::Pool;
-//! use diesel_async::{AsyncConnection, AsyncPgConnection, SimpleAsyncConnection};
-//! # use venturi::r#async::CompleteIn;
-//! # use venturi::{Context, Outcome, TaskError};
-//! # use venturi_queue_diesel_async::DieselAsync;
-//!
-//! const TIMEOUTS: &str = "SET LOCAL statement_timeout = '30s'; SET LOCAL idle_in_transaction_session_timeout = '30s'";
-//!
-//! async fn handle(context: &mut Context<()>, pool: &Pool<AsyncPgConnection>) -> Result<Outcome, TaskError> {
-//!     let mut connection = pool.get().await?;
-//!     connection.transaction(async |tx| {
-//!         tx.batch_execute(TIMEOUTS).await?;
-//!         context.complete_via(&mut DieselAsync(tx)).await?;
-//!         Ok(Outcome::completed())
-//!     }).await
-//! }
-//! ```
+//! With any pool, the rollback waits for a statement that is still running. So begin a transaction
+//! whose statements may hang with `SET LOCAL statement_timeout = '30s'`.
 //!
 //! # Without a transaction
 //!

@@ -1,7 +1,6 @@
 //! Jobs, steps and signals of [venturi] in the transactions of diesel.
 //!
 //! ```
-//! use diesel::connection::SimpleConnection;
 //! use diesel::{Connection, PgConnection, RunQueryDsl, sql_query};
 //! use venturi::blocking::{CompleteIn, Steps};
 //! use venturi::{Context, Outcome, TaskError};
@@ -18,19 +17,14 @@
 //!     })
 //! }
 //!
-//! // A handler that hangs keeps its transaction, so the server has to end it.
-//! const TIMEOUTS: &str = "SET LOCAL statement_timeout = '30s'; SET LOCAL idle_in_transaction_session_timeout = '30s'";
-//!
 //! fn handle(context: &mut Context<()>, connection: &mut PgConnection) -> Result<Outcome, TaskError> {
 //!     connection.transaction(|tx| {
-//!         tx.batch_execute(TIMEOUTS)?;
 //!         context.step_via(&mut Diesel(tx), "reserve", |tx| {
 //!             Ok(sql_query("UPDATE stock SET pieces = pieces - 1").execute(&mut **tx)?)
 //!         })
 //!     })?;
 //!
 //!     connection.transaction(|tx| {
-//!         tx.batch_execute(TIMEOUTS)?;
 //!         sql_query("INSERT INTO parcels DEFAULT VALUES").execute(tx)?;
 //!         context.complete_via(&mut Diesel(tx))?;
 //!         Ok(Outcome::completed())
@@ -40,9 +34,10 @@
 //!
 //! # Timeouts
 //!
-//! A blocking handler continues after its timeout, and keeps its transaction. After `step_via` or `complete_via`, that transaction
-//! locks the job, so the job can't be retried. With `TIMEOUTS` above, the server rolls back a transaction that hangs for 30 seconds.
-//! Choose the timeout of your kind for both settings.
+//! A blocking handler continues after its timeout, and keeps its transaction. After `step_via` or
+//! `complete_via`, the server rolls that transaction back when it has paused for one lease, and the
+//! job is retried. Begin a transaction whose statements may hang with
+//! `SET LOCAL statement_timeout = '30s'`.
 //!
 //! # Without a transaction
 //!

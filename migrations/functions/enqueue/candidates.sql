@@ -24,9 +24,6 @@ BEGIN
         RETURN false;
       END IF;
       PERFORM pg_advisory_xact_lock(lock_id);
-    ELSIF wait IS NOT TRUE THEN
-      -- Several queues may miss each other all the time, which must not keep transactions out.
-      PERFORM stop_wanting(lock_id);
     END IF;
   END LOOP;
   RETURN true;
@@ -179,6 +176,10 @@ BEGIN
     held    := hold_candidate(task, expected, skip, wait);
     answer  := held.answer;
     pending := held.pending;
+  END IF;
+
+  IF wait IS NOT TRUE THEN
+    PERFORM review_wanted_keys(keys, task.kind || ' ' || task.dedup_key, expected, answer);
   END IF;
 
   -- An error resets it as well, because the setting is the transaction's.

@@ -115,13 +115,19 @@ BEGIN
     RETURNING
       job.id, job.run_count, job.kind, job.priority, job.created_at, job.visible_at, job.claimed_at,
       (job.start_by < job.claimed_at) IS TRUE,  -- too_late
-      job.start_by, job.failure_count, job.carry, job.trace, job.lane, job.parent,
+      job.start_by, job.failure_count,
+      CASE
+        WHEN NOT is_ahead OR job.carry IS NULL OR is_within_budget(job.id, job.carry) THEN job.carry
+      END,
+      job.trace, job.lane, job.parent,
       job.losses >= {losses.of_suspect},        -- suspect
       -- A large payload is in a table of its own.
-      coalesce(job.payload, CASE
-        WHEN is_ahead THEN payload_within_budget(job.id)
-        ELSE (SELECT large.body FROM payload large WHERE large.job_id = job.id)
-      END),
+      CASE
+        WHEN NOT is_ahead OR job.payload IS NOT NULL AND job.carry IS NULL
+          OR is_within_budget(job.id, job.carry)
+        THEN coalesce(
+          job.payload, (SELECT large.body FROM payload large WHERE large.job_id = job.id))
+      END,
       -- The columns that only the first row has, from `more` to `reached`.
       NULL::boolean, NULL::boolean, NULL::double precision, NULL::boolean, NULL::boolean,
       NULL::text[], NULL::double precision, NULL::text;

@@ -17,11 +17,12 @@ END
 $venturi_xid_offset$;
 
 -- Stores the result of a step, if its run still has the job.
+--   lease    the seconds for which the transaction may be silent from now on (silence.sql)
 --   xid      the ID of this transaction, plus `xid_offset`
 --   row_xid  the ID of its savepoint, if it has one
 CREATE OR REPLACE FUNCTION {schema}.store_step_inside(
   worker text, job bigint, run int, name text, result json, began timestamptz,
-  OUT answer smallint, OUT xid bigint, OUT row_xid bigint)
+  lease double precision, OUT answer smallint, OUT xid bigint, OUT row_xid bigint)
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 SET plan_cache_mode = force_generic_plan
@@ -29,6 +30,8 @@ SET enable_seqscan = off
 SET enable_bitmapscan = off
 SET jit = off
 AS $venturi_store_step_inside$
+DECLARE
+  ignored int := limit_silence(lease);
 BEGIN
   PERFORM
   FROM live held

@@ -210,9 +210,7 @@ fn work(facts: &Facts) -> Vec<Finding> {
         let remedy = "A running worker puts them back at its next poll. After it has connected, it waits for a third \
                       of its lease first, at least 10 seconds. If no worker runs, start one, or run `venturi recover` \
                       (`Queue::recover_stale`). Don't do that right after an outage, because live workers need time \
-                      to renew their leases. A job is listed, too, while its handler's transaction locks it with a \
-                      step or a completion. Nothing can put that job back before the transaction ends. If the \
-                      handler hangs or has timed out, end its session with pg_terminate_backend: \
+                      to renew their leases. A job is listed, too, while a busy transaction locks it: \
                       `old_transaction` names the oldest transaction.";
         found(Severity::Warning, "expired_leases", evidence, remedy)
     });

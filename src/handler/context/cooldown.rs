@@ -63,6 +63,8 @@ impl<C> Context<C> {
     /// The cooldown begins at once, however this run ends. Jobs that are claimed already continue. A shared lane cools down for all
     /// its kinds. For a job without a lane, this is [`cool_down_kind`](Self::cool_down_kind).
     ///
+    /// The call has no effect if this run has lost its job.
+    ///
     /// A later call can make a cooldown longer, but never shorter. The limit is 100 years.
     /// [`lift_cooldown`](crate::blocking::Queue::lift_cooldown) ends it early.
     #[doc(alias = "hold_lane")]

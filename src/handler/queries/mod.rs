@@ -48,6 +48,8 @@ pub(crate) struct Complete {
     pub(crate) attachment: Option<Json>,
     /// Seconds from the claim to the start. The jobs of a batch have none.
     pub(crate) slot_wait: f64,
+    /// Seconds for which the transaction may be silent from now on. `None` sets no limit.
+    pub(crate) lease: Option<f64>,
 }
 
 impl Operation for Complete {
@@ -92,7 +94,27 @@ fn completions<'a>(rows: &[&'a Complete]) -> Vec<Param<'a>> {
         param(rows.first().and_then(|row| row.note.as_deref())),
         column(rows, |row| row.attachment.as_deref().map(AsJson)),
         param(rows.first().map_or(0.0, |row| row.slot_wait)),
+        param(rows.first().and_then(|row| row.lease)),
     ]
+}
+
+/// Sets the limit of [`Complete::lease`], for a transaction that locks its job in another way.
+#[derive(Clone, Debug)]
+pub(crate) struct LimitSilence(pub(crate) Option<f64>);
+
+impl Operation for LimitSilence {
+    type Output = ();
+    const TEXT: Text = sql!("limit_silence");
+    /// On Citus, it has to reach the session that takes the locks.
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(self.0)]
+    }
+
+    fn read(&self, _: &[Row]) -> Result<Self::Output, ReadError> {
+        Ok(())
+    }
 }
 
 /// The newest entries, for the job's own handler.

@@ -164,6 +164,8 @@ impl Operation for StoreSteps {
 pub(crate) struct StoreStepInside {
     pub(crate) worker: Arc<str>,
     pub(crate) step: StepResult,
+    /// As [`Complete::lease`](super::Complete::lease).
+    pub(crate) lease: Option<f64>,
 }
 
 impl Operation for StoreStepInside {
@@ -181,6 +183,7 @@ impl Operation for StoreStepInside {
             param(&**name),
             param(result.as_deref().map(AsJson)),
             param(began_at.map(Stamp::from)),
+            param(self.lease),
         ]
     }
 

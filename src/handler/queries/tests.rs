@@ -7,7 +7,7 @@ use crate::sql::tests::*;
 
 fn completion(worker: &str, id: RunId) -> Complete {
     let (note, attachment) = (Some("paid".into()), Some(json("[7]")));
-    Complete { worker: worker.into(), id, note, attachment, slot_wait: 0.0 }
+    Complete { worker: worker.into(), id, note, attachment, slot_wait: 0.0, lease: None }
 }
 
 fn complete(client: &mut impl GenericClient, texts: &Texts, worker: &str, id: RunId) -> Settled {
@@ -40,6 +40,32 @@ fn a_completion_is_refused_unless_the_claim_is_still_this_runs() {
     assert_eq!(db.job(id.job).status, "claimed");
     db.settle_one(ME, bare(id, JournalEvent::Paused));
     assert_eq!(complete(&mut db.client, &texts, ME, id), Settled::Refused);
+}
+
+#[test]
+fn the_limit_on_silence_ends_with_its_transaction_and_takes_the_longest_lease() {
+    test_support::not_on_citus!("the limit is set on the schema's node");
+    const SHOW: &str = "SHOW idle_in_transaction_session_timeout";
+    let mut db = Db::new();
+    db.run("SET idle_in_transaction_session_timeout = 0");
+    for (lease, shown) in [(None, "0"), (Some(900.0), "15min"), (Some(365.0 * 86_400.0), "2147483647ms")] {
+        let mut transaction = db.client.transaction().unwrap();
+        ask_inside(&mut transaction, &db.texts, &LimitSilence(lease)).unwrap();
+        assert_eq!(transaction.query_one(SHOW, &[]).unwrap().get::<_, &str>(0), shown);
+        transaction.commit().unwrap();
+        assert_eq!(db.value::<String>(SHOW), "0");
+    }
+}
+
+#[test]
+fn a_worker_of_schema_50_stores_a_step_and_completes_its_job() {
+    test_support::not_on_citus!("it calls functions that are meant for the node");
+    let mut db = Db::new();
+    let RunId { job, run } = db.claimed_one(ME);
+    let step = format!("SELECT answer FROM {{schema}}.store_step_inside('{ME}', {job}, {run}, 'book', '1', NULL)");
+    let completion = format!("SELECT {{schema}}.complete_jobs('{ME}', '{{{job}}}', '{{{run}}}', NULL, '{{NULL}}', 0)");
+    assert_eq!([step, completion].map(|call| db.value::<i16>(&call)), [0, 0]);
+    assert_eq!(db.job(job).status, "completed");
 }
 
 #[test]

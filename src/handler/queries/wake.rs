@@ -1,5 +1,8 @@
 //! Waking jobs whose wait is over, and finishing cancels.
 
+use std::sync::Arc;
+
+use crate::job::id::RunId;
 use crate::sql::prelude::*;
 
 const WAKE_BRIEFLY: Text = sql!("wake_briefly").waiting_briefly();
@@ -47,7 +50,12 @@ impl Operation for Wake {
 
 /// Cancels children with their descendants, also if they are locked.
 #[derive(Clone, Debug)]
-pub(crate) struct CancelChildren(pub(crate) Vec<i64>);
+pub(crate) struct CancelChildren {
+    pub(crate) worker: Arc<str>,
+    /// The run of their parent.
+    pub(crate) id: RunId,
+    pub(crate) children: Vec<i64>,
+}
 
 impl Operation for CancelChildren {
     type Output = Woken;
@@ -56,7 +64,7 @@ impl Operation for CancelChildren {
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(&self.0)]
+        vec![param(&*self.worker), param(self.id.job), param(self.id.run), param(&self.children)]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

@@ -64,6 +64,8 @@ pub(crate) struct RunSteps(Arc<SharedSteps>);
 pub(crate) struct SharedSteps {
     pub(crate) facts: JobFacts,
     pub(crate) worker: Arc<str>,
+    /// The lease of the job's kind, in seconds.
+    pub(crate) lease: Option<f64>,
     pub(crate) send_request: SendRequest,
     pub(crate) token: CancellationToken,
     pub(crate) crasher: Option<Crasher>,
@@ -162,6 +164,10 @@ pub(crate) struct Step {
 impl Step {
     pub(crate) fn job(&self) -> i64 {
         self.steps.0.facts.id.job
+    }
+
+    pub(crate) fn lease(&self) -> Option<f64> {
+        self.steps.0.lease
     }
 
     pub(crate) fn worker(&self) -> Arc<str> {

@@ -19,6 +19,7 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/enqueue/key_rules.sql"),
     include_str!("../../../migrations/functions/enqueue/replacing.sql"),
     include_str!("../../../migrations/functions/giving_way.sql"),
+    include_str!("../../../migrations/functions/silence.sql"),
     include_str!("../../../migrations/functions/completion.sql"),
     include_str!("../../../migrations/functions/schedules.sql"),
     include_str!("../../../migrations/functions/repair.sql"),
@@ -91,6 +92,7 @@ const FOR_OLDER_RELEASES: &[&str] = &[
     include_str!("../../../migrations/older_releases/schema_37.sql"),
     include_str!("../../../migrations/older_releases/schema_42.sql"),
     include_str!("../../../migrations/older_releases/schema_46.sql"),
+    include_str!("../../../migrations/older_releases/schema_50.sql"),
 ];
 
 /// These look at the server and the roles, and need all functions, triggers and views.

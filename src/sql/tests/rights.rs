@@ -197,7 +197,8 @@ fn a_worker_needs_no_more_than_the_page_says() {
     assert!(db.settle(ME, rows).iter().all(|(_, answer)| *answer == Settled::Accepted));
     db.ask(brief(vec![bare(runs[4], JournalEvent::Completed)], false));
     db.ask(brief(vec![bare(runs[5], JournalEvent::Completed)], true));
-    let complete = Complete { worker: ME.into(), id: runs[6], note: None, attachment: None, slot_wait: 0.0 };
+    let complete =
+        Complete { worker: ME.into(), id: runs[6], note: None, attachment: None, slot_wait: 0.0, lease: Some(900.0) };
     ask_inside(&mut db.client, &db.texts, &complete).unwrap();
     db.ask(Stale { worker: ME.into(), look_back: ALWAYS, most: 10 });
     let row =

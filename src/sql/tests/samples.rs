@@ -176,11 +176,12 @@ pub(crate) fn step_result(id: RunId, name: &str) -> StepResult {
 pub(crate) fn samples_inside() -> Vec<AnyStatement> {
     let id = RunId { job: 1, run: 1 };
     let (note, attachment) = (Some("note".into()), Some(json("[1]")));
-    let complete = Complete { worker: ME.into(), id, note, attachment, slot_wait: 0.0 };
+    let complete = Complete { worker: ME.into(), id, note, attachment, slot_wait: 0.0, lease: Some(900.0) };
     vec![
         complete.clone().into(),
         CompleteAll(vec![complete]).into(),
-        StoreStepInside { worker: ME.into(), step: step_result(id, "s") }.into(),
+        StoreStepInside { worker: ME.into(), step: step_result(id, "s"), lease: Some(900.0) }.into(),
+        LimitSilence(Some(900.0)).into(),
         enqueue(vec![job("a"), job("a")]).into(),
         Enqueue { calls: vec![NewJobs::new(vec![job("a")])], channel: Some("c".into()), keeps_ids: false }.into(),
         EnqueueKeyed {
@@ -354,7 +355,7 @@ fn workflows() -> Vec<AnyStatement> {
         ReadSignals { job: 1, notes: vec!["s".into()] }.into(),
         FindSteps { job: 1, steps: vec![("s".into(), Default::default())], reads_journal: true, is_patient: false }
             .into(),
-        CancelChildren(vec![2]).into(),
+        CancelChildren { worker: ME.into(), id: RunId { job: 1, run: 1 }, children: vec![2] }.into(),
         Requeue::forgetting(
             Touch { ids: vec![1], statuses: vec![JobStatus::Dead], runs: Vec::new(), patient: true, by: None },
             vec![Forgotten { entry: 1, mark: json(r#"{"forgotten":null}"#) }],
@@ -485,9 +486,8 @@ pub(crate) fn claim(worker: &str) -> Claim {
 /// Cooldowns of the kind "a", of its lane "x" and of a shared lane.
 pub(crate) fn cool_down(seconds: u64) -> CoolDown {
     let time = Duration::from_secs(seconds);
-    CoolDown(
-        [None, Some("x"), Some("/a/b")].map(|lane| NewCooldown { kind: "a", lane: lane.map(Into::into), time }).into(),
-    )
+    let row = |lane: Option<&str>| (None, NewCooldown { kind: "a", lane: lane.map(Into::into), time });
+    CoolDown { worker: ME.into(), rows: [None, Some("x"), Some("/a/b")].map(row).into() }
 }
 
 /// A claim of the kind "a" through lanes.

@@ -44,6 +44,10 @@ const GRANT_BESIDE_OTHERS: Duration = Duration::from_millis(20);
 /// How long a probe may take. It may have to wait for an exchange, and carries results itself.
 const TIME_FOR_PROBE: Duration = Duration::from_millis(50);
 
+/// Nothing is fetched ahead while claims take longer. A grant would then cover one claim at most,
+/// and the window is too small to make up for the probes.
+const SLOW_CLAIM: Duration = Duration::from_millis(35);
+
 /// The jobs that a worker holds are fetched in so many claims. Two can be in flight while the slots
 /// work on the jobs of the third.
 const FETCHES: usize = 3;
@@ -58,6 +62,8 @@ const MAX_FETCH_SIZE_IN_LANES: usize = 100;
 pub(super) struct FetchingAhead {
     /// The last search of all priorities has left jobs behind.
     backlog_remains: bool,
+    /// About the shortest time that the recent claims have taken. `None` before the first one.
+    claim_time: Option<Duration>,
     /// By priority floor.
     grants: [Option<Grant>; 3],
     /// The last probe has given no grant.
@@ -80,6 +86,7 @@ impl FetchingAhead {
     pub(super) fn new(rules: &Rules) -> Self {
         Self {
             backlog_remains: false,
+            claim_time: None,
             grants: Default::default(),
             was_refused: false,
             priorities: PriorityQuotas::new(rules.config.priority_ratio, rules.seed),
@@ -92,6 +99,13 @@ impl FetchingAhead {
     pub(super) fn end(&mut self) {
         self.backlog_remains = false;
         self.grants = Default::default();
+    }
+
+    /// A fast claim counts at once, and slow ones only together, because a single one may be slow
+    /// for its size or for its commit.
+    pub(super) fn claim_took(&mut self, time: Duration) {
+        let before = self.claim_time.unwrap_or(time);
+        self.claim_time = Some(time.min(before + time.saturating_sub(before) / 8));
     }
 
     /// The exchange in flight on this connection will add so many jobs to those that the worker
@@ -117,7 +131,7 @@ impl Claimer {
     /// How many jobs an exchange should settle and claim. `None` unless the worker fetches ahead
     /// now.
     pub(in crate::worker) fn fetch_size(&self, cx: &WorkerContext) -> Option<usize> {
-        if !self.ahead.backlog_remains || !self.takes_jobs(cx) {
+        if !self.ahead.backlog_remains || self.ahead.claim_time > Some(SLOW_CLAIM) || !self.takes_jobs(cx) {
             return None;
         }
         let window = cx.runs.window_size(cx.now);

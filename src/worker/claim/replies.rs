@@ -41,6 +41,7 @@ impl Claimer {
     ) {
         let got = reply.size();
         self.ahead.set_growth(connection, 0);
+        self.ahead.claim_took(cx.since(sent_at));
         self.size.answered(got, cx.since(sent_at));
         self.poll.claim_checked(cx, sent_at, sent.look_back, reply.stale);
         self.boosts.claimed(sent.round.as_ref().and_then(|round| round.boost), &reply);

@@ -19,7 +19,8 @@ pub(crate) struct ClaimReply {
     /// By priority, age and id.
     pub(crate) jobs: Vec<ClaimedJob>,
     pub(crate) malformed: Vec<Malformed>,
-    /// Jobs that were fetched ahead without their payloads, because those before them were too large. With their kinds.
+    /// Jobs that were fetched ahead without their payloads and carries, because those before them
+    /// were too large. With their kinds.
     pub(crate) without_payload: Vec<(RunId, String)>,
     /// A claim of another worker has run out.
     pub(crate) stale: bool,

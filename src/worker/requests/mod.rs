@@ -125,7 +125,7 @@ impl Duty for Requests {
             HandlerRequest::Children { first, last, rest, sender } => {
                 read_children(ReadChildren { parent: id.job, first, last, after: 0, rest }, Vec::new(), sender)
             }
-            HandlerRequest::Cancel { jobs, sender } => cancel(jobs, sender),
+            HandlerRequest::Cancel { jobs, sender } => cancel(CancelChildren { worker, id, children: jobs }, sender),
         };
         self.waiting.push_back(Waiting::Single(id, request));
         None
@@ -234,8 +234,8 @@ fn announce_children(cx: &WorkerContext, ids: &[i64], jobs: &[NewJob]) {
     BTreeSet::from_iter(later.map(|(_, job)| &job.kind)).into_iter().for_each(|kind| cx.announce(kind, DUE_SOON));
 }
 
-fn cancel(ids: Vec<i64>, sender: AnswerSender<()>) -> Request {
-    ask_with(CancelChildren(ids), CancelChildren::DOING, sender, |requests, cx, sent, woken, sender| {
+fn cancel(cancel: CancelChildren, sender: AnswerSender<()>) -> Request {
+    ask_with(cancel, CancelChildren::DOING, sender, |requests, cx, sent, woken, sender| {
         announce(cx, &woken);
         woken.again.iter().for_each(|job| cx.out.notice(Notice::MayResume(*job)));
         if woken.cancelled.is_empty() && woken.again.is_empty() {

@@ -39,7 +39,7 @@ pub(super) struct Window {
     starting: VecDeque<Fetched>,
     /// The runs without a slot: those in `waiting`, and those whose results are not stored yet.
     pub(super) without_slot: usize,
-    /// The bytes of the payloads in `waiting` and `starting`.
+    /// The bytes of the payloads and carries in `waiting` and `starting`.
     bytes: usize,
     pub(super) size: WindowSize,
     /// The free slots that belong to an ordinary claim.
@@ -69,7 +69,7 @@ impl Window {
     pub(super) fn remove(&mut self, id: RunId) -> Option<ClaimedJob> {
         let take = |jobs: &mut VecDeque<Fetched>| jobs.remove(jobs.iter().rposition(|it| it.job.id == id)?);
         let Fetched { job, .. } = take(&mut self.waiting).or_else(|| take(&mut self.starting))?;
-        self.bytes -= job.bytes();
+        self.bytes -= job.bytes_with_carry();
         Some(job)
     }
 
@@ -119,7 +119,7 @@ impl Runs {
             let run = Run::new(now, kind, self.rules.is_blocking(kind), &job, None);
             self.add_run(kind, job.id, Run { has_slot: false, ..run });
             self.window.without_slot += 1;
-            self.window.bytes += job.bytes();
+            self.window.bytes += job.bytes_with_carry();
             let lease = self.rules.kind(kind).map(|rule| rule.lease);
             self.confirm(job.id, lease.and_then(|lease| Confirmation::of_claim(sent_at, now, &job, lease)));
             let fetched = Fetched { job, kind, fetched_at: now, asked_at: sent_at, confirmed_at: now };
@@ -204,7 +204,7 @@ impl Runs {
     }
 
     fn start_fetched(&mut self, now: Instant, Fetched { mut job, kind, fetched_at, .. }: Fetched) {
-        self.window.bytes -= job.bytes();
+        self.window.bytes -= job.bytes_with_carry();
         job.slot_wait = now.saturating_duration_since(fetched_at);
         // The handler reads the server's time as this, plus the time since its start.
         job.claimed_at = job.claimed_at.checked_add(job.slot_wait).unwrap_or(job.claimed_at);

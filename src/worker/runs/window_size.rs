@@ -17,7 +17,8 @@ const MEMORY: Duration = Duration::from_millis(100);
 /// It is half of the time after which a window is given back.
 pub(in crate::worker) const SLOW_RUN: Duration = Duration::from_millis(125);
 
-/// The bytes of the payloads that may wait. `payload_within_budget` stops a claim that has guessed wrong at twice as many.
+/// The bytes of the payloads and carries that may wait. `is_within_budget` stops a claim that has
+/// guessed wrong at twice as many.
 const MOST_BYTES: usize = 8_000_000;
 
 #[derive(Default)]
@@ -25,8 +26,8 @@ pub(super) struct WindowSize {
     /// The runs that have ended, each weighted by its age at `counted_at`.
     ended: f64,
     counted_at: Option<Instant>,
-    /// The mean size of the payloads of the last claim.
-    payload_bytes: usize,
+    /// The mean size of the jobs of the last claim.
+    job_bytes: usize,
 }
 
 impl WindowSize {
@@ -37,8 +38,8 @@ impl WindowSize {
     }
 
     pub(super) fn claimed(&mut self, jobs: &[ClaimedJob]) {
-        let bytes: usize = jobs.iter().map(ClaimedJob::bytes).sum();
-        self.payload_bytes = bytes.checked_div(jobs.len()).unwrap_or(self.payload_bytes);
+        let bytes: usize = jobs.iter().map(ClaimedJob::bytes_with_carry).sum();
+        self.job_bytes = bytes.checked_div(jobs.len()).unwrap_or(self.job_bytes);
     }
 
     pub(super) fn close(&mut self) {
@@ -51,9 +52,9 @@ impl WindowSize {
         (jobs as usize).min(self.jobs_beside(0))
     }
 
-    /// How many more jobs are likely to fit beside payloads of this size.
+    /// How many more jobs are likely to fit beside jobs of this size.
     pub(super) fn jobs_beside(&self, bytes: usize) -> usize {
-        MOST_BYTES.saturating_sub(bytes) / self.payload_bytes.max(1)
+        MOST_BYTES.saturating_sub(bytes) / self.job_bytes.max(1)
     }
 
     fn ended_by(&self, now: Instant) -> f64 {

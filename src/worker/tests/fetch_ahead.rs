@@ -305,6 +305,35 @@ fn large_payloads_make_the_window_small() {
 }
 
 #[test]
+fn large_carries_make_the_window_small() {
+    let mut world = world_of(1_000, vec![kind("a")]);
+    world.enqueue_many("a", 600);
+    let carry = format!("\"{}\"", "x".repeat(200_000));
+    world.server.live.values_mut().for_each(|row| row.carry = Some(carry.clone()));
+    assert!((SLOTS + 1..=SLOTS + 40).contains(&most_held(&mut world, S(1))));
+}
+
+#[test]
+fn fetching_ahead_makes_no_worker_slower_however_far_its_server_is() {
+    let mut slower = Vec::new();
+    for (slots, takes) in [(8, 2), (8, 50), (32, 10)] {
+        for latency in [30, 40, 60, 200] {
+            let [without, with] = [0, 1_000].map(|fetch_ahead| {
+                let mut world = World::new(1);
+                world.latency = ms(latency);
+                world.behave(move |_, _| Behaviour::takes(ms(takes)));
+                world.add(Config { fetch_ahead, ..config(slots) }, vec![kind("a")]);
+                world.enqueue_many("a", slots * 30);
+                assert!(world.run_while(S(600), |world| !world.all_finished()));
+                world.time
+            });
+            slower.extend((with > without.mul_f64(1.05)).then_some((slots, takes, latency)));
+        }
+    }
+    assert_eq!(slower, []);
+}
+
+#[test]
 fn younger_jobs_of_other_kinds_do_not_starve_the_window() {
     let others = [KindRule { attempts: Some(1), ..kind("b") }, KindRule { cap: Some(2), ..kind("b") }];
     // With some of these numbers, a probe comes just when the window has got the last older jobs.

@@ -38,3 +38,10 @@ pub fn without_place(text: &str) -> String {
     let parts = text.split_once(" (at ").and_then(|(before, rest)| Some((before, rest.split_once(')')?.1)));
     parts.map_or_else(|| text.to_owned(), |(before, after)| format!("{before}{after}"))
 }
+
+/// Says that a test does nothing here. `scripts/test` lists the reasons at its end.
+pub fn skipped(why: &str) {
+    use std::io::Write;
+    // The harness would hide what `println!` writes, and may have begun a line.
+    _ = writeln!(std::io::stdout().lock(), "\nskipped: {why}");
+}

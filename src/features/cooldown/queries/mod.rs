@@ -1,7 +1,10 @@
 //! Cooldowns: storing, listing and lifting them.
 
+use std::sync::Arc;
+
 use crate::error::Error;
 use crate::job::cooldown::NewCooldown;
+use crate::job::id::RunId;
 use crate::job::lane::Lane;
 use crate::job::stats::Cooldown;
 use crate::job::task::check_kind;
@@ -9,24 +12,32 @@ use crate::sql::notification::ALL;
 use crate::sql::prelude::*;
 
 #[derive(Clone, Debug)]
-pub(crate) struct CoolDown(pub(crate) Vec<NewCooldown>);
+pub(crate) struct CoolDown {
+    pub(crate) worker: Arc<str>,
+    /// With the run that has asked. `None` if the job was deleted when that run completed it.
+    pub(crate) rows: Vec<(Option<RunId>, NewCooldown)>,
+}
 
 impl Operation for CoolDown {
-    type Output = ();
+    /// For each row, `true` means that it was stored.
+    type Output = Vec<bool>;
     const TEXT: Text = sql!("cool_down");
     const WRITES: bool = true;
 
     fn params(&self) -> Vec<Param<'_>> {
-        let rows: Vec<&NewCooldown> = self.0.iter().collect();
+        let rows = Vec::from_iter(&self.rows);
         vec![
-            column(&rows, |it| it.kind),
-            column(&rows, |it| it.lane.as_deref()),
-            column(&rows, |it| seconds(it.time.as_secs_f64())),
+            column(&rows, |(_, it)| it.kind),
+            column(&rows, |(_, it)| it.lane.as_deref()),
+            column(&rows, |(_, it)| seconds(it.time.as_secs_f64())),
+            param(&*self.worker),
+            column(&rows, |(id, _)| id.map(|id| id.job)),
+            column(&rows, |(id, _)| id.map(|id| id.run)),
         ]
     }
 
-    fn read(&self, _: &[Row]) -> Result<Self::Output, ReadError> {
-        Ok(())
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| get(row, "is_stored"))
     }
 }
 

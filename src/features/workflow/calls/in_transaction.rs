@@ -14,8 +14,8 @@ use crate::handler::batch::BatchJob;
 use crate::handler::context::{COMPLETING, Context, completed};
 use crate::handler::outcome::TaskError;
 use crate::handler::output::buffer::OutputWrite;
-use crate::handler::queries::CompleteAll;
 use crate::handler::queries::steps::{ReadSteps, StoreStepInside};
+use crate::handler::queries::{Complete, CompleteAll, LimitSilence};
 use crate::handler::request::Answer;
 use crate::handler::steps::{RunSteps, Running, Step};
 use crate::job::crash::Moment;
@@ -74,7 +74,7 @@ pub(crate) async fn store<T: Serialize + DeserializeOwned>(
         if !running.is_confirmed {
             step.checked_in_transaction(&session.ask(&step.check_in_transaction(), &doing).await?)?;
         }
-        let statement = StoreStepInside { worker: step.worker(), step: step.entry(json) };
+        let statement = StoreStepInside { worker: step.worker(), step: step.entry(json), lease: step.lease() };
         let xid = step.stored_in_transaction(method, &doing, &session.ask(&statement, &doing).await?)?;
         Ok::<_, TaskError>(check_commits(&step.steps, Some(xid), session).await?)
     };
@@ -90,7 +90,15 @@ async fn flushed(flush: Option<Answer<Vec<OutputWrite>>>) -> Vec<OutputWrite> {
 }
 
 /// Stores such output before the completion, after which the job takes none.
-async fn store_output(worker: &Arc<str>, writes: Vec<OutputWrite>, session: &mut Borrowed<impl Client>) {
+async fn store_output(
+    Complete { worker, lease, .. }: &Complete,
+    writes: Vec<OutputWrite>,
+    session: &mut Borrowed<impl Client>,
+) -> Result<(), Error> {
+    if !writes.is_empty() {
+        // The output locks the job before the completion does.
+        session.ask(&LimitSilence(*lease), COMPLETING).await?;
+    }
     for write in writes {
         let job = write.id.job;
         let statement = StoreOutput { worker: Arc::clone(worker), writes: vec![write], is_ascii: true };
@@ -104,6 +112,7 @@ async fn store_output(worker: &Arc<str>, writes: Vec<OutputWrite>, session: &mut
             format_args!("job {job}: the pooler has no free connection, and its last output may be lost: {why:?}"),
         );
     }
+    Ok(())
 }
 
 /// Fails if the transaction doesn't see an earlier step of this run. With its own id, it stores a step. Without, it completes the job.
@@ -125,7 +134,7 @@ impl<C> Context<C> {
         }
         let unstored = flushed(self.flush_output()).await;
         let statement = self.completion(method, note)?;
-        store_output(&statement.worker, unstored, &mut session).await;
+        store_output(&statement, unstored, &mut session).await?;
         if let Some(steps) = self.steps().cloned() {
             check_commits(&steps, None, &mut session).await?;
         }
@@ -174,7 +183,7 @@ pub(crate) async fn complete_batch<T: Task>(
     let all =
         CompleteAll(open.iter_mut().map(|context| context.completion(method, note.clone())).collect::<Result<_, _>>()?);
     if let Some(first) = all.0.first() {
-        store_output(&first.worker, unstored, &mut session).await;
+        store_output(first, unstored, &mut session).await?;
     }
     let steps: Vec<RunSteps> = open.iter().filter_map(|context| context.steps().cloned()).collect();
     for steps in steps {

@@ -23,11 +23,18 @@ RETURNING job.id, job.run_count, job.kind, job.priority,
   job.created_at, job.visible_at, job.claimed_at,
   job.start_by IS NOT NULL AND job.start_by < job.claimed_at AS too_late,
   CASE WHEN job.failure_count > 0 THEN job.batch_limit END AS batch_limit,
-  job.failure_count, job.carry, job.trace, job.lane, job.parent,
+  job.failure_count,
+  CASE
+    WHEN NOT $16::bool OR job.carry IS NULL OR {schema}.is_within_budget(job.id, job.carry)
+      THEN job.carry
+  END AS carry,
+  job.trace, job.lane, job.parent,
   job.losses >= {losses.of_suspect} AS suspect,
   job.start_by IS NOT NULL OR job.losses > 0 AS needs_record,
   -- A large payload is in a table of its own.
-  coalesce(job.payload, CASE
-    WHEN $16::bool THEN {schema}.payload_within_budget(job.id)
-    ELSE (SELECT large.body FROM {schema}.payload large WHERE large.job_id = job.id)
-  END) AS payload
+  CASE
+    WHEN NOT $16::bool OR job.payload IS NOT NULL AND job.carry IS NULL
+      OR {schema}.is_within_budget(job.id, job.carry)
+    THEN coalesce(
+      job.payload, (SELECT large.body FROM {schema}.payload large WHERE large.job_id = job.id))
+  END AS payload

@@ -150,6 +150,22 @@ fn a_claim_returns_16_mb_of_payloads_however_well_they_compress() {
 }
 
 #[test]
+fn carries_count_for_the_16_mb_and_no_job_comes_without_its_carry() {
+    for (lane, payload_bytes, fit) in
+        [(None, 0, 16), (Some("acme"), 0, 16), (None, 999_998, 8), (Some("acme"), 999_998, 8)]
+    {
+        let mut db = Db::new();
+        let paused = NewJob { payload: json(&format!("\"{}\"", "x".repeat(payload_bytes))), ..job_in(lane) };
+        (0..4).for_each(|_| _ = db.enqueue(vec![paused.clone(); 5]));
+        db.run("UPDATE {schema}.live SET carry = to_json(repeat('x', 999998))");
+        db.enqueue(vec![job_in(lane)]);
+        let reply = db.fetch_ahead(lane);
+        assert_eq!((reply.jobs.len(), reply.without_payload.len(), reply.malformed.len()), (fit + 1, 20 - fit, 0));
+        assert_eq!(reply.jobs.iter().filter(|job| job.carry.is_some()).count(), fit);
+    }
+}
+
+#[test]
 fn a_stored_run_counts_from_its_start() {
     for (outcome, table) in
         [(JournalEvent::Completed, "finished"), (JournalEvent::Dead, "finished"), (JournalEvent::Retried, "journal")]

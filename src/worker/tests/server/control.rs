@@ -59,9 +59,9 @@ impl Server {
             Reply::new::<StoreOutput>(self.store_output(output))
         } else if inquiry.is::<NoteMissingLane>() {
             Reply::new::<NoteMissingLane>(())
-        } else if let Some(CoolDown(cooldowns)) = inquiry.get() {
-            self.cooldowns.extend(cooldowns.iter().map(|it| self.now + it.time));
-            Reply::new::<CoolDown>(())
+        } else if let Some(CoolDown { rows, .. }) = inquiry.get() {
+            self.cooldowns.extend(rows.iter().map(|(_, it)| self.now + it.time));
+            Reply::new::<CoolDown>(rows.iter().map(|_| true).collect())
         } else if let Some(AddThroughput { runs, .. }) = inquiry.get() {
             self.throughput.extend(runs.iter().map(|runs| (self.now, runs.clone())));
             Reply::new::<AddThroughput>(())
@@ -119,8 +119,8 @@ impl Server {
             Reply::new::<StoreSteps>(steps.iter().map(|step| self.store_step(step.id, worker)).collect())
         } else if let Some(StoreChildren { jobs, .. }) = inquiry.get() {
             Reply::new::<StoreChildren>((StepAnswer::Stored, jobs.iter().map(|job| self.enqueue_new(job).id).collect()))
-        } else if let Some(CancelChildren(jobs)) = inquiry.get() {
-            Reply::new::<CancelChildren>(Woken { cancelled: jobs.clone(), ..Woken::default() })
+        } else if let Some(CancelChildren { children, .. }) = inquiry.get() {
+            Reply::new::<CancelChildren>(Woken { cancelled: children.clone(), ..Woken::default() })
         } else {
             panic!("not modelled: {inquiry:?}")
         }

@@ -335,7 +335,10 @@ fn a_call_during_a_deployment_holds_back_all_names() {
             during(
                 &mut deployments,
                 &["a", "b"],
-                CoolDown(vec![NewCooldown { kind: "b", lane: None, time: 3_600 * SECOND }]),
+                CoolDown {
+                    worker: ME.into(),
+                    rows: vec![(None, NewCooldown { kind: "b", lane: None, time: 3_600 * SECOND })],
+                },
             );
         }
         deployments.db.enqueue_one("a");

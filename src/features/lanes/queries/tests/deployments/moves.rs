@@ -12,7 +12,8 @@ const BEHIND: &str = "z";
 const MANY: i64 = 1_100;
 
 fn cool_down(kind: &'static str, lane: &str) -> CoolDown {
-    CoolDown(vec![NewCooldown { kind, lane: Some(lane.into()), time: 3_600 * SECOND }])
+    let cooldown = NewCooldown { kind, lane: Some(lane.into()), time: 3_600 * SECOND };
+    CoolDown { worker: ME.into(), rows: vec![(None, cooldown)] }
 }
 
 impl Deployments {
