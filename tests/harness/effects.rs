@@ -5,11 +5,12 @@ use std::sync::Arc;
 use venturi::Context;
 
 use super::lab::Lab;
-use super::probe::{Finish, LONGEST, stored};
+use super::probe::{Finish, stored};
 
 /// The table for the effects.
 pub(crate) const TABLE: &str = "CREATE TABLE effect (job bigint NOT NULL)";
 const EFFECT: &str = "INSERT INTO effect VALUES ($1)";
+const WORK: &str = "SELECT pg_sleep(0.1)";
 
 fn url_and_search_path(lab: &Lab) -> (&str, String) {
     let (url, schema) = lab.url_and_schema.get().expect("handlers know where they are");
@@ -27,7 +28,9 @@ pub(crate) fn on_thread<C>(context: &mut Context<C>, lab: &Arc<Lab>, finish: &Fi
     let answer = context.complete_in(&mut transaction);
     let committed = answer.is_ok() && *finish != Finish::RollBack;
     if let Finish::CommitAfter(gate) = finish {
-        lab.gate(gate).wait_timeout(LONGEST);
+        while !lab.gate(gate).is_cancelled() {
+            transaction.batch_execute(WORK).expect("the transaction goes on");
+        }
     }
     // Otherwise it is dropped, which rolls it back.
     if committed {
@@ -52,7 +55,9 @@ pub(crate) async fn in_future<C: Send>(context: &mut Context<C>, lab: &Arc<Lab>,
     let answer = context.complete_in(&transaction).await;
     let committed = answer.is_ok() && *finish != Finish::RollBack;
     if let Finish::CommitAfter(gate) = finish {
-        lab.gate(gate).cancelled().await;
+        while !lab.gate(gate).is_cancelled() {
+            transaction.batch_execute(WORK).await.expect("the transaction goes on");
+        }
     }
     // Otherwise it is dropped, which rolls it back.
     if committed {

@@ -114,7 +114,7 @@ pub(crate) enum Step {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Finish {
     Commit,
-    /// Commits when the gate opens.
+    /// Sends statements until the gate opens, and then commits.
     CommitAfter(String),
     RollBack,
 }

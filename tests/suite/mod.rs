@@ -545,6 +545,7 @@ macro_rules! bodies {
                 a_transaction_that_outlives_its_lease_keeps_its_job,
                 a_worker_that_is_killed_after_the_commit_has_done_everything,
                 a_worker_that_is_killed_before_the_commit_has_done_nothing,
+                a_worker_that_freezes_before_the_commit_has_done_nothing,
             ]
             shutdown: [
                 a_handler_may_ask_for_the_signal_instead_of_waiting_for_it,

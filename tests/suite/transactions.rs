@@ -210,21 +210,33 @@ pub(crate) fn a_worker_that_is_killed_after_the_commit_has_done_everything(front
 }
 
 pub(crate) fn a_worker_that_is_killed_before_the_commit_has_done_nothing(front: &dyn Front) {
+    another_worker_does_everything_after(front, "KILL");
+}
+
+pub(crate) fn a_worker_that_freezes_before_the_commit_has_done_nothing(front: &dyn Front) {
+    another_worker_does_everything_after(front, "STOP");
+}
+
+fn another_worker_does_everything_after(front: &dyn Front, signal: &str) {
     let stage = stage(front);
     let mut victim = child::Worker::start(&stage, &short_lease(), Mood::Usual);
     let never = Step::CompleteIn(Finish::CommitAfter("never".to_owned()));
     let id = stage.enqueue(job("again").run([never]).run([commit()]));
     eventually("the transaction is open", || {
         let open = "SELECT count(*) FROM pg_locks l JOIN pg_class c ON c.oid = l.relation \
+             JOIN pg_stat_activity a ON a.pid = l.pid AND a.query LIKE '%pg_sleep%' \
              WHERE c.relname = 'effect' AND c.relnamespace = current_schema()::regnamespace AND mode = 'RowExclusiveLock'";
         (stage.fixture.number(open) > 0).then_some(())
     });
-    victim.signal("KILL");
-    victim.wait_end();
+    victim.signal(signal);
     assert_eq!(stage.effects(id), 0);
     stage.work(&short_lease());
     let row = stage.fixture.wait_status(id, "completed");
     assert_eq!((row.run_count, row.failure_count, stage.effects(id)), (2, 1, 1));
+    if signal == "STOP" {
+        victim.signal("KILL");
+    }
+    victim.wait_end();
 }
 
 const BEGIN: Inside = Inside::Sql("BEGIN");
