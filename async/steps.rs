@@ -326,6 +326,10 @@ pub trait Steps {
     /// completed, dead or cancelled. Their results are their attachments. Each replay gets the same result once a later step or wait
     /// is stored. Retention keeps the children while this job can continue, also after a requeue.
     ///
+    /// A replay gets for each task the child that was enqueued with an equal task. If a task has
+    /// none, the run fails and is retried. So make the list in a [`step`](Self::step) if it could
+    /// change, for example if it comes from your database or has the time.
+    ///
     /// If this job is cancelled, its children are cancelled, too. Dedup keys and once keys of the tasks don't count, because each task is a
     /// child of its own. A step has at most 10,000 children, with 8 MB of payloads.
     ///

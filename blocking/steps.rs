@@ -45,12 +45,12 @@ use super::session::{InTransaction, Session, borrow};
 /// # impl Task for Order { const KIND: &'static str = "order"; type Carry = (); }
 /// # struct Shop;
 /// # impl Shop {
-/// #     fn charge(&self, _: i64) -> Result<String, TaskError> { Ok(String::new()) }
+/// #     fn charge(&self, _: i64, _: &str) -> Result<String, TaskError> { Ok(String::new()) }
 /// #     fn ship(&self, _: i64, _: &str) -> Result<(), TaskError> { Ok(()) }
 /// # }
 ///
 /// fn fulfil(order: Order, context: &mut Context, shop: &Shop) -> Result<(), TaskError> {
-///     let receipt = context.step("charge", || shop.charge(order.id))?;
+///     let receipt = context.step("charge", || shop.charge(order.id, &context.idempotency_key()))?;
 ///     let day = Duration::from_secs(86_400);
 ///     let Some(true) = context.next_signal::<bool>("approval", "approved", day)? else {
 ///         return Err(TaskError::permanent("nobody has approved it"));
@@ -290,6 +290,10 @@ pub trait Steps {
     /// While they run, the job has no slot. So one slot is enough for a job and its children. It continues when the last one has ended:
     /// completed, dead or cancelled. Their results are their attachments. Each replay gets the same result once a later step or wait
     /// is stored. Retention keeps the children while this job can continue, also after a requeue.
+    ///
+    /// A replay gets for each task the child that was enqueued with an equal task. If a task has
+    /// none, the run fails and is retried. So make the list in a [`step`](Self::step) if it could
+    /// change, for example if it comes from your database or has the time.
     ///
     /// If this job is cancelled, its children are cancelled, too. Dedup keys and once keys of the tasks don't count, because each task is a
     /// child of its own. A step has at most 10,000 children, with 8 MB of payloads.

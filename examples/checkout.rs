@@ -48,8 +48,8 @@ impl Handler<App> for Checkout {
         context.step_in(&mut transaction, "reserve", |it| note(it, run, "reserved"))?;
         transaction.commit()?;
 
-        // Once, or again if the program dies before the result is stored.
-        let receipt = context.step("charge", || app.charge(run, self.order))?;
+        // Again if the program dies before the result is stored, but then with the same key.
+        let receipt = context.step("charge", || app.charge(run, self.order, &context.idempotency_key()))?;
 
         let Some(clerk) = context.next_signal::<String>("approval", "approved", DAY)? else {
             return Err(TaskError::permanent("no clerk has approved the order"));
@@ -90,11 +90,11 @@ impl App {
         Ok(Client::connect(&self.dsn, NoTls)?)
     }
 
-    /// Stands for a call of the bank. The bank would also get `order` as idempotency key, and so charge once.
-    fn charge(&self, run: u32, order: u32) -> Result<String, TaskError> {
+    /// Stands for a call of the bank. It charges once for all calls with one idempotency key.
+    fn charge(&self, run: u32, order: u32, key: &str) -> Result<String, TaskError> {
         note(&mut self.client()?, run, "charged")?;
         thread::sleep(Duration::from_millis(50));
-        Ok(format!("receipt for order {order}"))
+        Ok(format!("receipt {key} for order {order}"))
     }
 
     fn mail(&self, run: u32) -> Result<(), TaskError> {

@@ -111,6 +111,7 @@ mod duration;
 mod error;
 mod events;
 mod handler;
+mod hash;
 mod job;
 mod limits;
 mod panic_boundary;
@@ -197,7 +198,7 @@ pub use job::id::JobId;
 pub use job::submit::Submit;
 pub use job::task::{Priority, Task};
 #[doc(hidden)]
-pub use text::rearranges;
+pub use text::{quoted, rearranges};
 
 /// Keys, merges and results of new jobs, and other ways to enqueue them.
 pub mod enqueue {
@@ -341,7 +342,7 @@ pub mod fuzzing;
 ///
 /// | option | sets | default |
 /// |---|---|---|
-/// | `kind` | [`KIND`](Task::KIND) | none: you must choose a name |
+/// | `kind` | [`KIND`](Task::KIND): a literal or a constant | none: you must choose a name |
 /// | `carry` | the type [`Carry`](Task::Carry) | `()` |
 /// | `result` | the type of the result, by implementing [`Attaches`] | none |
 /// | `lease` | [`lease`](Task::lease), such as `"30s"` or `"1h30m"` | the worker's lease |
@@ -353,6 +354,7 @@ pub mod fuzzing;
 /// | `on_dead`, `on_dead_or_cancelled` | [`follow_up`](Task::follow_up): a task such as `struct Alert(DeadJob<Self>)` | none |
 /// | `priority` | [`priority`](Task::priority), such as `Priority::High` or `self.priority` | normal |
 /// | `coalesce`, without a value | [`COALESCE`](Task::COALESCE): drop a task if an equal job is pending | each task is a job |
+/// | `lossy`, without a value | [`LOSSY`](Task::LOSSY) | values must be read back as they were |
 /// | `dedup_key` | [`dedup_key`](Task::dedup_key), such as `self.page` | none |
 /// | `lane` | [`lane`](Task::lane), such as `self.customer` | none |
 /// | `per_lane`, `in_all` | how many jobs run at once, [in each lane](Limits::per_lane) or [in all](Limits::in_all) | no limit |
@@ -361,6 +363,24 @@ pub mod fuzzing;
 /// | `limits` | any [`Limits`], to which the five options above add | none |
 ///
 /// For a merge, write the `impl` yourself.
+///
+/// Each type of a generic task needs a kind of its own, or a worker for `Purge<User>` would run the
+/// jobs of `Purge<Post>`. So its kind can't be a literal:
+///
+/// ```
+/// # use serde::{Deserialize, Serialize};
+/// # use venturi::Task;
+/// trait Table {
+///     const PURGE: &'static str;
+/// }
+///
+/// #[derive(Serialize, Deserialize, Task)]
+/// #[task(kind = T::PURGE)]
+/// struct Purge<T: Table> {
+///     id: u64,
+///     table: std::marker::PhantomData<T>,
+/// }
+/// ```
 ///
 /// A mistake is an error of the compiler:
 ///

@@ -5,6 +5,9 @@
 /// the payload.
 pub(crate) const MAX_PAYLOAD: usize = 1_000_000;
 
+/// Bytes of a carry as JSON text. It shares a statement with other jobs, which wait for it.
+pub(crate) const MAX_CARRY: usize = 16_000_000;
+
 /// Bytes of a journal note. This is enough for a chain of errors, but not for the dump of a response.
 pub(crate) const MAX_NOTE: usize = 8_000;
 

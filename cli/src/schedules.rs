@@ -38,7 +38,7 @@ pub(crate) fn run(queue: &Queue, command: &Schedules, as_json: bool) -> Result<A
             answer(as_json, || json!({ "name": name, "id": job.get() }), || format!("job {job}"))
         }
         Schedules::Remove { name } if queue.remove_schedule(name)? => changed(name, true, "removed", ""),
-        Schedules::Remove { name } => Err(Failure::Usage(format!("there is no schedule {name:?}"))),
+        Schedules::Remove { name } => Err(Failure::Usage(format!("there is no schedule {}", venturi::quoted(name)))),
     }
 }
 
@@ -47,7 +47,8 @@ fn set(queue: &Queue, new: &NewSchedule, as_json: bool) -> Result<Answer, Failur
     let before = find()?;
     let needed = [(new.cron.is_some() || new.every.is_some(), "--cron or --every"), (new.kind.is_some(), "a kind")];
     if let Some((_, what)) = needed.iter().find(|(is_given, _)| !is_given && before.is_none()) {
-        return Err(Failure::Usage(format!("there is no schedule {:?} yet, and a new one needs {what}", new.name)));
+        let name = venturi::quoted(&new.name);
+        return Err(Failure::Usage(format!("there is no schedule {name} yet, and a new one needs {what}")));
     }
     queue.change_schedule(&new.name, &change(new)?)?;
     let stored = find()?;

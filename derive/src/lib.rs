@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use proc_macro2::TokenStream;
 use quote::quote;
-use syn::{DeriveInput, Expr, Ident, LitStr, Result, Token, Type, bracketed, parse_quote};
+use syn::{DeriveInput, Expr, ExprLit, Generics, Ident, Lit, LitStr, Result, Token, Type, bracketed, parse_quote};
 
 mod duration;
 mod limits;
@@ -31,6 +31,7 @@ fn implement(input: TokenStream) -> Result<TokenStream> {
         let advice = format!("name the kind of this task: #[task(kind = \"{}\")]", snake_case(&ident));
         return Err(syn::Error::new_spanned(ident, advice));
     };
+    check_own_kind(&kind, &generics)?;
     methods.extend(limits.method(given.contains("lane"))?);
     let carry = carry.unwrap_or_else(|| parse_quote!(()));
     if !generics.params.is_empty() {
@@ -66,7 +67,7 @@ fn implement(input: TokenStream) -> Result<TokenStream> {
 #[derive(Default)]
 struct Options {
     given: BTreeSet<String>,
-    kind: Option<LitStr>,
+    kind: Option<Expr>,
     formerly: Vec<LitStr>,
     carry: Option<Type>,
     result: Option<Type>,
@@ -79,7 +80,9 @@ impl Options {
     fn read(&mut self, option: &syn::meta::ParseNestedMeta<'_>) -> Result<()> {
         let name = option.path.get_ident().map(Ident::to_string).unwrap_or_default();
         match name.as_str() {
-            "kind" => self.kind = Some(checked_kind(option.value()?.parse()?)?),
+            "kind" => self.kind = Some(kind(option.value()?.parse()?)?),
+            "lossy" if option.input.peek(Token![=]) => return Err(option.error("write lossy without a value")),
+            "lossy" => self.methods.push(quote! { const LOSSY: bool = true; }),
             "formerly" => {
                 let list = option.value()?;
                 let names;
@@ -160,11 +163,33 @@ fn unknown(name: &str) -> String {
         "concurrency" => "write in_all = 3 for the whole kind, or per_lane = 3 for each lane",
         _ => {
             "there are kind, attempts, attempts_in_a_row, backoff, carry, coalesce, dedup_key, formerly, in_all, lane, \
-             lease, limits, on_dead, on_dead_or_cancelled, ordered, per_lane, priority, rate_in_all, rate_per_lane, \
-             result and timeout"
+             lease, limits, lossy, on_dead, on_dead_or_cancelled, ordered, per_lane, priority, rate_in_all, \
+             rate_per_lane, result and timeout"
         }
     };
     format!("unknown option; {advice}")
+}
+
+/// A literal is checked now. The value of a constant is checked when the program runs.
+fn kind(kind: Expr) -> Result<Expr> {
+    match &kind {
+        Expr::Lit(ExprLit { lit: Lit::Str(name), .. }) => checked_kind(name.clone()).map(|_| kind),
+        Expr::Lit(_) => Err(syn::Error::new_spanned(kind, "expected string literal, or a constant")),
+        // A `macro_rules!` passes its arguments in invisible brackets.
+        Expr::Group(group) => self::kind((*group.expr).clone()),
+        _ => Ok(kind),
+    }
+}
+
+/// With one kind for `Purge<User>` and `Purge<Post>`, the handler of either would get both tasks.
+fn check_own_kind(kind: &Expr, generics: &Generics) -> Result<()> {
+    let is_generic = generics.type_params().next().is_some() || generics.const_params().next().is_some();
+    if is_generic && matches!(kind, Expr::Lit(_)) {
+        let advice = "all types of this generic task would share one kind, and run each other's jobs; \
+                      write a constant that depends on its parameters, such as kind = T::KIND";
+        return Err(syn::Error::new_spanned(kind, advice));
+    }
+    Ok(())
 }
 
 /// A worker and a queue check the same when they run.

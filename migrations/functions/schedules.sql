@@ -13,13 +13,24 @@ DECLARE
     (NEW.kind, NEW.payload::text, NEW.priority, NEW.dedup_key, NEW.trace, NEW.start_within, NEW.lane, NEW.missed, NEW.overlap)
     IS DISTINCT FROM
     (OLD.kind, OLD.payload::text, OLD.priority, OLD.dedup_key, OLD.trace, OLD.start_within, OLD.lane, OLD.missed, OLD.overlap);
+  refusal text;
 BEGIN
   IF TG_OP = 'INSERT' AND is_restored(NEW.counts_from) THEN
     RETURN NEW;
   END IF;
 
   IF NEW.lane IS DISTINCT FROM OLD.lane AND NEW.lane ~ '^(/([^/]*/)?)?$' THEN
-    RAISE EXCEPTION 'venturi: the lane % has no name; NULL means none', quote_literal(NEW.lane) USING ERRCODE = '22023';
+    RAISE EXCEPTION 'venturi: the lane % has no name; NULL means none',
+      quote_literal(left(NEW.lane, 200))
+      USING ERRCODE = '22023';
+  END IF;
+
+  -- Only a new payload is checked, so that a worker can still move a schedule with an old one.
+  IF NEW.payload::text IS DISTINCT FROM OLD.payload::text THEN
+    refusal := problem_of_json(what => 'payload', given => NEW.payload);
+    IF refusal IS NOT NULL THEN
+      RAISE EXCEPTION 'venturi: %', refusal USING ERRCODE = '22023';
+    END IF;
   END IF;
 
   IF TG_OP = 'INSERT' OR (NEW.times, NEW.zone, NEW.paused_at) IS DISTINCT FROM (OLD.times, OLD.zone, OLD.paused_at)

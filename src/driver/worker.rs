@@ -112,7 +112,14 @@ pub(crate) fn start<S: Send + Sync + 'static>(
     // Sending fails only when the worker has ended and needs no more inputs.
     let inbox = Inbox::new(
         move |input| drop(inputs.try_send(input)),
-        WorkerInfo::new(Arc::clone(&rules.worker), rules.config.layers.clone(), policies, leases, &database),
+        WorkerInfo::new(
+            Arc::clone(&rules.worker),
+            rules.config.layers.clone(),
+            policies,
+            leases,
+            &database,
+            Arc::clone(&rules.installed_at),
+        ),
     );
     let (own_inbox, own_outbox, own_health) = (inbox.clone(), outbox.clone(), health.clone());
     let hook = tell_shutdown(&shutdown, inbox.clone());

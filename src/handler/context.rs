@@ -1,6 +1,7 @@
 //! The context of a run: the facts of the job, its carry, and requests to the database.
 
 mod cooldown;
+mod idempotency_key;
 mod output;
 mod successor;
 
@@ -11,6 +12,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime};
 
 use serde::Serialize;
+use serde::de::DeserializeOwned;
 
 use crate::connection::database::Database;
 use crate::error::{Error, ErrorKind};
@@ -28,6 +30,7 @@ use crate::job::crash::Crashes;
 use crate::job::id::JobId;
 use crate::job::journal::JournalEntry;
 use crate::job::policy::Policy;
+use crate::job::stored;
 use crate::job::successor::Successor;
 use crate::job::task::Priority;
 use crate::limits::{MAX_ATTACHMENT, MAX_HISTORY};
@@ -80,12 +83,28 @@ struct WorkerParts {
     policies: Policies,
     leases: Leases,
     crashes: Option<Arc<Crashes>>,
+    installed_at: InstalledAt,
 }
 
+/// When the schema was first migrated. A worker reads it before its first claim.
+pub(crate) type InstalledAt = Arc<OnceLock<SystemTime>>;
+
 impl WorkerInfo {
-    pub(crate) fn new(name: Arc<str>, layers: Layers, policies: Policies, leases: Leases, database: &Database) -> Self {
+    pub(crate) fn new(
+        name: Arc<str>,
+        layers: Layers,
+        policies: Policies,
+        leases: Leases,
+        database: &Database,
+        installed_at: InstalledAt,
+    ) -> Self {
         let (texts, crashes) = (Texts::new(database.schema_name()), database.crashes.clone());
-        Self(Arc::new(WorkerParts { name, texts, layers, policies, leases, crashes }))
+        Self(Arc::new(WorkerParts { name, texts, layers, policies, leases, crashes, installed_at }))
+    }
+
+    /// A context without a worker has no schema.
+    fn installed_at(&self) -> SystemTime {
+        self.0.installed_at.get().copied().unwrap_or(SystemTime::UNIX_EPOCH)
     }
 
     /// For tests that need no database.
@@ -103,6 +122,7 @@ impl WorkerInfo {
             policies: Policies::new(),
             leases: Leases::new(),
             crashes: None,
+            installed_at: InstalledAt::default(),
         }))
     }
 }
@@ -112,6 +132,9 @@ impl WorkerInfo {
 /// `C` is the carry of the task. The handler may change it. The change is stored when the run ends with a pause or a
 /// retryable error. It is lost when the run panics, times out or is released. To store the carry earlier, call
 /// [`checkpoint`](Self::checkpoint).
+///
+/// A carry has at most 16 MB as JSON. If it is larger, or [can't be read back](crate::Task::LOSSY),
+/// the job is dead instead of paused or retried.
 pub struct Context<C = ()> {
     facts: JobFacts,
     worker: WorkerHandle,
@@ -158,7 +181,7 @@ impl<C> Context<C> {
         }
     }
 
-    /// The job ID.
+    /// The job ID. For a call to another system, use [`idempotency_key`](Self::idempotency_key).
     #[must_use]
     pub fn job_id(&self) -> JobId {
         self.facts.id.job_id()
@@ -275,11 +298,11 @@ impl<C> Context<C> {
     /// [`ErrorKind::Payload`] when the value cannot be encoded as JSON or is too large. The previous attachment then
     /// stays. [`ErrorKind::Conflict`] for another value after `complete_in` or `complete_via`, which have stored the attachment.
     pub fn set_attachment(&mut self, value: &impl Serialize) -> Result<(), Error> {
-        self.attach("the attachment", "set_attachment", value)
+        let what = "the attachment";
+        self.attach(what, "set_attachment", text::to_json(what, value, MAX_ATTACHMENT)?)
     }
 
-    fn attach(&mut self, what: &str, method: &str, value: &impl Serialize) -> Result<(), Error> {
-        let attachment = text::to_json(what, value, MAX_ATTACHMENT)?;
+    fn attach(&mut self, what: &str, method: &str, attachment: Json) -> Result<(), Error> {
         // A handler that repeats its transaction sets the same value again.
         let is_same = self.attachment.as_ref().is_some_and(|sent| sent.get() == attachment.get());
         if self.has_sent_attachment && self.may_have_completed() && !is_same {
@@ -434,8 +457,9 @@ impl<C> Context<C> {
         if let Some(method) = self.completed_by.filter(|_| self.may_have_completed()) {
             // They would wait for each other, as in `checkpoint`.
             let what = format!(
-                "the step {name:?}: the transaction of {method} holds the lock of the job; call {method} after the \
-                 last step"
+                "the step {}: the transaction of {method} holds the lock of the job; call {method} after the \
+                 last step",
+                text::quoted(name)
             );
             return Err(TaskError::permanent(Error::new(ErrorKind::Conflict, what)));
         }
@@ -487,16 +511,22 @@ impl<C> Context<C> {
     }
 }
 
-impl<C: Serialize> Context<C> {
+impl<C: Serialize + DeserializeOwned> Context<C> {
+    /// The carry as it is stored.
+    pub(super) fn encoded_carry(&self) -> Result<Json, Error> {
+        stored::carry(&self.carry, self.facts.is_lossy)
+    }
+
     /// Stores the carry now. The next run then starts from it, even if this run crashes, panics, times out or loses its
     /// connection.
     ///
     /// The request is sent at once. Wait for the result before you do work that relies on the checkpoint.
     ///
     /// # Errors
-    /// The result is [`ErrorKind::Payload`] when the carry cannot be encoded as JSON, [`ErrorKind::ClaimLost`] when
-    /// this run no longer has the job, and [`ErrorKind::Unavailable`] when the worker stops first. After `complete_in`
-    /// it is [`ErrorKind::Conflict`], because that transaction holds the lock of the job's row.
+    /// The result is [`ErrorKind::Payload`] when the carry has over 16 MB or can't be read back,
+    /// [`ErrorKind::ClaimLost`] when this run no longer has the job, and [`ErrorKind::Unavailable`]
+    /// when the worker stops first. After `complete_in` it is [`ErrorKind::Conflict`], because that
+    /// transaction holds the lock of the job's row.
     pub fn checkpoint(&self) -> Answer<()> {
         if let Some(method) = self.completed_by {
             // Refuse it, because the two would wait for each other: the worker for the transaction, and the handler for
@@ -507,9 +537,9 @@ impl<C: Serialize> Context<C> {
             );
             return Answer::known(Err(Error::new(ErrorKind::Conflict, what)));
         }
-        let carry = match text::encode(&self.carry) {
+        let carry = match self.encoded_carry() {
             Ok(carry) => carry,
-            Err(cause) => return Answer::known(Err(text::not_encoded("the carry of a checkpoint", cause))),
+            Err(error) => return Answer::known(Err(error)),
         };
         self.omits_default_carry.store(false, Ordering::Relaxed);
         let has_changed = self.has_changed_carry.swap(false, Ordering::Relaxed);

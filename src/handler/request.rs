@@ -10,7 +10,7 @@ use crate::error::{Error, ErrorKind};
 use crate::handler::cancellation::CancelReason;
 use crate::handler::output::RunOutput;
 use crate::handler::output::buffer::OutputWrite;
-use crate::handler::queries::children::ChildrenPage;
+use crate::handler::queries::children::{ChildrenPage, Fingerprints};
 use crate::handler::queries::steps::{FindSteps, FoundStep, StepAnswer, StepEntry, StepResult};
 use crate::job::cooldown::NewCooldown;
 use crate::job::id::RunId;
@@ -52,6 +52,7 @@ pub(crate) enum HandlerRequest {
     StoreChildren {
         name: Arc<str>,
         jobs: Arc<Vec<NewJob>>,
+        fingerprints: Fingerprints,
         began_at: Option<SystemTime>,
         sender: AnswerSender<StepAnswer>,
     },

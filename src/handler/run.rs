@@ -5,8 +5,10 @@
 //! panic must not unwind through other user values.
 
 use serde::Serialize;
+use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
+use crate::error::Error;
 use crate::handler::context::{Context, WorkerHandle};
 use crate::handler::outcome::{Outcome, TaskError};
 use crate::handler::report::{RunEnd, RunReport};
@@ -16,7 +18,7 @@ use crate::job::claimed::{ClaimedJob, JobFacts};
 use crate::job::decode::{DecodeError, decode_job};
 use crate::job::task::Task;
 use crate::panic_boundary::{Contained, guarded};
-use crate::text::{NOT_FINITE, encode, not_encoded};
+use crate::text::encode;
 
 /// A decoded job.
 pub(crate) struct DecodedJob<T: Task> {
@@ -39,7 +41,7 @@ pub(crate) fn prepare<T: Task>(job: &ClaimedJob, worker: WorkerHandle) -> Result
     if job.lane.as_deref().is_none_or(str::is_empty) && guarded(|| task.lane().is_some()).unwrap_or(false) {
         (worker.send_request)(job.id, HandlerRequest::LacksLane { kind: T::KIND });
     }
-    let mut context = Context::new(JobFacts::new(job, T::KIND), worker, carry);
+    let mut context = Context::new(JobFacts::new(job, T::KIND, T::LOSSY), worker, carry);
     *context.omits_default_carry.get_mut() = T::COALESCE && job.carry.is_none();
     Ok(DecodedJob { task, context })
 }
@@ -47,7 +49,7 @@ pub(crate) fn prepare<T: Task>(job: &ClaimedJob, worker: WorkerHandle) -> Result
 /// Makes a report of a handler's result.
 ///
 /// The caller keeps the context and drops it in a guarded call, because the `Drop` of the carry may panic.
-pub(crate) fn conclude<C: Serialize + Default>(
+pub(crate) fn conclude<C: Serialize + DeserializeOwned + Default>(
     context: &mut Context<C>,
     result: Result<Outcome, TaskError>,
 ) -> RunReport {
@@ -75,20 +77,24 @@ pub(crate) fn conclude<C: Serialize + Default>(
     // A run that waits is repeated from its beginning, so it must find the carry as it was.
     if stores_carry(&report.end) && !context.steps().is_some_and(RunSteps::pauses) {
         let omits_default = *context.omits_default_carry.get_mut() && !matches!(report.end, RunEnd::Paused { .. });
-        match encode(context.carry()) {
+        match context.encoded_carry() {
             Ok(json) if omits_default && encode(&C::default()).is_ok_and(|default| default.get() == json.get()) => {}
             Ok(json) => report.carry = Some(json),
-            // The next run would compute the same float from the stored carry, and pauses have no limit.
-            Err(error) if matches!(report.end, RunEnd::Paused { .. }) && error.to_string().contains(NOT_FINITE) => {
-                report.end = RunEnd::Failed { message: not_encoded("the carry", error).to_string(), permanent: true };
-            }
-            Err(error) => {
-                report.degraded =
-                    Some(format!("cannot encode the carry as JSON ({error}), so the stored one was kept"));
-            }
+            Err(error) => report.end = without_carry(&report.end, &error),
         }
     }
     report
+}
+
+/// The end of a run whose carry can't be stored. Each further run would begin with the earlier
+/// carry, repeat the work and end here again.
+fn without_carry(end: &RunEnd, error: &Error) -> RunEnd {
+    let message = match end {
+        RunEnd::Failed { message, .. } => format!("{error}; the run had failed: {message}"),
+        RunEnd::Deferred { message, .. } => format!("{error}; the run had failed: {message}"),
+        _ => error.to_string(),
+    };
+    RunEnd::Failed { message, permanent: true }
 }
 
 /// Adds what the run knows about a retry, beyond the error that the handler has returned.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
+use crate::hash::Hash;
 use crate::job::id::RunId;
 use crate::job::task::Priority;
 use crate::text::Json;
@@ -74,10 +75,19 @@ pub(crate) struct JobFacts {
     pub(crate) parent: Option<i64>,
     /// The run begins with a carry that an earlier one has stored.
     pub(crate) has_carry: bool,
+    /// `Task::LOSSY` of its kind.
+    pub(crate) is_lossy: bool,
+    /// For its idempotency keys.
+    pub(crate) task_hash: Hash,
+}
+
+/// Takes the kind and the payload as they are stored, so that no deployment changes the hash.
+pub(crate) fn task_hash(kind: &str, payload: &str) -> Hash {
+    Hash::default().bytes(kind).bytes(payload)
 }
 
 impl JobFacts {
-    pub(crate) fn new(job: &ClaimedJob, kind: &'static str) -> Self {
+    pub(crate) fn new(job: &ClaimedJob, kind: &'static str, is_lossy: bool) -> Self {
         Self {
             id: job.id,
             kind,
@@ -91,6 +101,8 @@ impl JobFacts {
             lane: job.lane.clone().filter(|lane| !lane.is_empty()),
             parent: job.parent,
             has_carry: job.carry.as_ref().is_some_and(|carry| carry.get() != "null"),
+            is_lossy,
+            task_hash: task_hash(&job.kind, job.payload.get()),
         }
     }
 

@@ -242,7 +242,7 @@ impl FromStr for Rate {
     fn from_str(text: &str) -> Result<Self, Error> {
         let wrong = |problem: &str| {
             let advice = "write one like 100/1m or \"100/1m burst 10\"";
-            Error::new(ErrorKind::Config, format!("{text:?} is no rate ({problem}); {advice}"))
+            Error::new(ErrorKind::Config, format!("{} is no rate ({problem}); {advice}", crate::text::quoted(text)))
         };
         let number = |digits: &str| digits.parse().map_err(|_| wrong(&format!("{digits:?} is no number of jobs")));
         let (rate, burst) = text.split_once(" burst ").unwrap_or((text, "1"));

@@ -5,12 +5,15 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use crate::error::{Error, ErrorKind};
+use crate::hash::Hash;
 use crate::job::dedup_key::DedupKey;
+use crate::job::fingerprint::{Fingerprint, LANE};
 use crate::job::lane::Lane;
+use crate::job::stored;
 use crate::job::task::{Priority, Task, check_kind};
 use crate::limits::{MAX_DELAY, MAX_DUE, MAX_TRACE};
 use crate::panic_boundary::{Contained, guarded};
-use crate::text::{Json, encode, not_encoded};
+use crate::text::Json;
 
 /// A task with options for its job. An option takes precedence over what the task itself says.
 ///
@@ -377,13 +380,25 @@ impl<'a, T: Task> Submit<'a, T> {
         }
     }
 
+    /// Tells this child from the other children of its step. Equal tasks may be for different
+    /// customers, so the lane of the option counts. The task's own lane follows from its fields.
+    pub(crate) fn fingerprint(&self) -> Result<Fingerprint, Error> {
+        let task = self.task.borrow().ok_or_else(|| not_read(T::KIND, "was gone"))?;
+        let made = guarded(|| Fingerprint::of(task)).map_err(|panic| not_read(T::KIND, &panic))?;
+        let mut fingerprint = made.map_err(|cause| not_read(T::KIND, &format!("failed with \"{cause}\"")))?;
+        if let Some(lane) = &self.lane {
+            fingerprint.add(LANE, Hash::default().bytes(lane.as_str()));
+        }
+        Ok(fingerprint)
+    }
+
     /// Turns the task into a row to insert, and checks it. The payload may have at most `max_payload` bytes.
     pub(crate) fn into_job(self, max_payload: usize) -> Result<EncodedTask<'a, T>, Error> {
         check_kind(T::KIND)?;
         let Self { task: held, delay, due_at, priority, dedup_key, trace, start_within, once, debounce_at_most, lane } =
             self;
         let read = |task: &T| {
-            let payload = encode(task);
+            let payload = stored::payload(task, max_payload);
             let priority = priority.unwrap_or_else(|| task.priority());
             (payload, priority, dedup_key.or_else(|| task.dedup_key()), lane.or_else(|| task.lane()))
         };
@@ -412,7 +427,7 @@ impl<'a, T: Task> Submit<'a, T> {
             once,
             debounce_at_most,
         };
-        Ok((unchecked.checked(max_payload)?, held))
+        Ok((unchecked.checked()?, held))
     }
 }
 
@@ -421,7 +436,7 @@ struct UncheckedJob {
     kind: &'static str,
     formerly: &'static [&'static str],
     coalesces: bool,
-    payload: serde_json::Result<Json>,
+    payload: Result<Json, Error>,
     priority: Priority,
     dedup_key: Option<DedupKey>,
     lane: Option<Lane>,
@@ -434,9 +449,9 @@ struct UncheckedJob {
 }
 
 impl UncheckedJob {
-    fn checked(self, max_payload: usize) -> Result<NewJob, Error> {
+    fn checked(self) -> Result<NewJob, Error> {
         let Self { kind, formerly, due_at, .. } = self;
-        let payload = checked_payload(kind, self.payload, max_payload)?;
+        let payload = self.payload?;
         let dedup_key = self.dedup_key.map(|key| key.checked(kind)).transpose()?;
         let trace = self.trace.map(|trace| checked_trace(kind, trace)).transpose()?;
         let once = self.once.map(|(key, period)| Once::new(key, period, kind)).transpose()?;
@@ -465,13 +480,6 @@ pub(crate) fn checked_trace(kind: &str, trace: String) -> Result<String, Error> 
         return Ok(trace);
     };
     Err(Error::new(ErrorKind::Config, format!("the trace context of a {kind} {problem}")))
-}
-
-/// Returns the payload if it was encoded and is not too large.
-pub(crate) fn checked_payload(kind: &str, payload: serde_json::Result<Json>, most: usize) -> Result<Json, Error> {
-    let payload = payload.map_err(|cause| not_encoded(&format!("the task {kind}"), cause))?;
-    let size = payload.get().len();
-    if size <= most { Ok(payload) } else { Err(payload_too_large(kind, size, most)) }
 }
 
 pub(crate) fn payload_too_large(kind: &str, size: usize, most: usize) -> Error {

@@ -14,6 +14,7 @@ use crate::job::id::JobId;
 use crate::job::lane::Lane;
 use crate::job::limits::Limits;
 use crate::limits::MAX_NAME;
+use crate::text::quoted;
 
 /// The data of a job, and the policies of its kind.
 ///
@@ -84,6 +85,13 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
     /// is not run again. Otherwise the kind *combines*, and no retry or call from SQL drops a task.
     /// Set it if you implement this trait yourself, and write no `merge`.
     const REPLACES: bool = false;
+
+    /// Says that the values of this kind are meant to be read back differently. Default: `false`.
+    ///
+    /// Before venturi stores a task, a carry, a result or the result of a step, it decodes the
+    /// value's JSON, and refuses the value if the copy differs. Set this if the difference is
+    /// meant, for example because your `Deserialize` trims a text. Each value still has to decode.
+    const LOSSY: bool = false;
 
     /// Data that a run hands to the next run of the same job, such as progress, a cursor or a count. `()` means none.
     type Carry: Serialize + DeserializeOwned + Default + Send + 'static;
@@ -220,7 +228,7 @@ impl Priority {
 /// Checks the name of a kind. The table checks it again.
 pub(crate) fn check_kind(kind: &str) -> Result<(), Error> {
     let Some(problem) = problem_of_name(kind, MAX_NAME) else { return Ok(()) };
-    Err(Error::new(ErrorKind::Config, format!("the kind {kind:?} {problem}; choose another name")))
+    Err(Error::new(ErrorKind::Config, format!("the kind {} {problem}; choose another name", quoted(kind))))
 }
 
 /// The reason why a kind, a schedule or a step can't have this name. `most` is the number of bytes that it may have.

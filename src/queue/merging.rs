@@ -19,11 +19,11 @@ use crate::handler::current::running_jobs;
 use crate::job::decode::{DecodeError, decode_job};
 use crate::job::enqueued::Enqueued;
 use crate::job::id::JobId;
-use crate::job::submit::{EncodedTask, MaybeOwned, NewJob, checked_payload};
+use crate::job::stored;
+use crate::job::submit::{EncodedTask, MaybeOwned, NewJob};
 use crate::job::task::{Merge, Pending, Task};
 use crate::panic_boundary::{Contained, guarded, log_safely};
 use crate::queue::queries::keyed::{Candidate, Decision, Found, KeyedJob, Stance};
-use crate::text::{encode, not_encoded};
 
 use super::call::{KeyedRequest, KeyedResponse};
 use fold::Fold;
@@ -229,9 +229,8 @@ fn decide<T: Task>(merge: &Merge<T>, own: &Arc<NewJob>, max_payload: usize) -> D
         Merge::Replace => (Decision::Replace, Arc::clone(own)),
         Merge::Independent => (Decision::Independent, Arc::clone(own)),
         Merge::With { task, carry } => {
-            let payload = checked_payload(T::KIND, encode(task), max_payload)?;
-            let carry = carry.as_ref().map(encode).transpose();
-            let carry = carry.map_err(|cause| not_encoded(&format!("the merged carry of {}", T::KIND), cause))?;
+            let payload = stored::payload(task, max_payload)?;
+            let carry = carry.as_ref().map(|carry| stored::carry(carry, T::LOSSY)).transpose()?;
             let priority = own.priority.min(task.priority());
             (Decision::With(carry), Arc::new(own.with(priority, payload)))
         }

@@ -16,6 +16,7 @@ use crate::queue::call::{KeyedRequest, KeyedResponse, Request, Response};
 use crate::queue::enqueue_tasks::{MAX_BATCH, ROW};
 use crate::queue::merging::first_round;
 use crate::queue::queries::keyed::{Decision, Stance};
+use crate::text::check_json;
 
 /// A job given by the name of its kind and its payload as JSON text, for tools and gateways that have no [`Task`] type
 /// for it.
@@ -65,13 +66,15 @@ impl RawJob {
     ///
     /// # Errors
     /// [`ErrorKind::Config`] when the kind is empty, longer than 100 bytes or has a control character;
-    /// [`ErrorKind::Payload`] when the text is not one JSON value.
+    /// [`ErrorKind::Payload`] when the text is not one JSON value, or one that no handler could
+    /// read: with half of a character, over 127 levels, or a number beyond the range of a float.
     pub fn new(kind: impl Into<String>, payload: impl Into<String>) -> Result<Self, Error> {
         let kind = kind.into();
         check_kind(&kind)?;
         let payload = RawValue::from_string(payload.into()).map_err(|error| {
             Error::new(ErrorKind::Payload, format!("the payload of {kind} is not JSON")).with_source(error.into())
         })?;
+        check_json(&format_args!("the payload of {kind}"), &payload)?;
         let job = NewJob::new(kind.into(), Priority::default(), payload);
         Ok(Self { job, on_duplicate: OnDuplicate::default() })
     }

@@ -46,7 +46,8 @@ impl<T> Shards<T> {
                 return Err(refused("a name is empty; choose one that never changes"));
             }
             if !names.insert(name) {
-                return Err(refused(&format!("two have the name {name:?}; choose another one for one of them")));
+                let name = crate::text::quoted(name);
+                return Err(refused(&format!("two have the name {name}; choose another one for one of them")));
             }
         }
         Ok(shards)

@@ -93,6 +93,7 @@ impl TestQueue {
             version: latest(),
             compatible_from: 1,
             at: SystemTime::UNIX_EPOCH,
+            installed_at: SystemTime::UNIX_EPOCH,
         }));
         assert_eq!(queue.answers.remove(&0).unwrap().unwrap(), Response::Ready);
         queue
@@ -502,6 +503,7 @@ fn an_unusable_schema_is_reported_once_and_the_queue_ends_with_its_handle() {
         version: latest() + 1,
         compatible_from: latest() + 1,
         at: SystemTime::UNIX_EPOCH,
+        installed_at: SystemTime::UNIX_EPOCH,
     }));
     assert_eq!(queue.failure(1), ErrorKind::SchemaTooNew);
     assert!(queue.in_flight.is_empty(), "no call waits, so no statement is sent");
@@ -523,6 +525,7 @@ fn a_missing_schema_is_checked_again_only_for_the_next_call() {
         version: latest(),
         compatible_from: 1,
         at: SystemTime::UNIX_EPOCH,
+        installed_at: SystemTime::UNIX_EPOCH,
     }));
     assert_eq!(queue.rows(), 1);
 }

@@ -14,6 +14,8 @@ pub(crate) struct Version {
     pub(crate) compatible_from: i32,
     /// By the server's clock.
     pub(crate) at: SystemTime,
+    /// When the schema was first migrated.
+    pub(crate) installed_at: SystemTime,
 }
 
 impl Operation for CheckVersion {
@@ -23,7 +25,7 @@ impl Operation for CheckVersion {
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         let row = only(rows)?;
         let (version, compatible_from) = (get(row, "version")?, get(row, "compatible_from")?);
-        Ok(Version { version, compatible_from, at: get(row, "at")? })
+        Ok(Version { version, compatible_from, at: get(row, "at")?, installed_at: get(row, "installed_at")? })
     }
 
     fn server_time(version: &Self::Output) -> Option<SystemTime> {

@@ -42,7 +42,12 @@ pub(super) fn script(schema: &str, time: Duration) -> String {
         let columns: Vec<_> = columns.iter().map(assign).collect();
         format!("UPDATE {schema}.{table} SET {};", columns.join(", "))
     };
-    TIMES.map(update).concat()
+    // An idempotency key has the time from the first migration to the enqueue, which must stay.
+    let installation = format!(
+        "UPDATE {schema}.migration SET applied_at = {} WHERE version = (SELECT min(version) FROM {schema}.migration);",
+        earlier("applied_at")
+    );
+    TIMES.map(update).concat() + &installation
 }
 
 #[cfg(test)]
@@ -60,6 +65,7 @@ mod tests {
             _ => None,
         });
         // Nothing waits for these. The minute is a key, and a new `paused_at` would restart the schedule.
+        // Of the migrations, only the first one moves.
         let expected = [
             "id_range.begun_at",
             "limits.changed_at",

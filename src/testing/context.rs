@@ -11,7 +11,7 @@ use crate::handler::context::{Context, WorkerHandle, WorkerInfo};
 use crate::handler::queries::steps::StepAnswer;
 use crate::handler::report::ReportGuard;
 use crate::handler::request::{HandlerRequest, StoreStep, Verdict};
-use crate::job::claimed::JobFacts;
+use crate::job::claimed::{JobFacts, task_hash};
 use crate::job::id::RunId;
 use crate::job::task::{Priority, Task};
 use crate::threads::inbox::stopwatch;
@@ -47,10 +47,10 @@ use crate::threads::inbox::stopwatch;
 #[must_use]
 pub fn context<T: Task>() -> Context<T::Carry> {
     let now = wall();
-    Context::new(facts(T::KIND, now), worker(now), T::Carry::default())
+    Context::new(facts(T::KIND, T::LOSSY, now), worker(now), T::Carry::default())
 }
 
-fn facts(kind: &'static str, now: SystemTime) -> JobFacts {
+fn facts(kind: &'static str, is_lossy: bool, now: SystemTime) -> JobFacts {
     JobFacts {
         // No stored job has this ID, so a statement in the handler's transaction can't change one.
         id: RunId { job: 0, run: 1 },
@@ -65,6 +65,8 @@ fn facts(kind: &'static str, now: SystemTime) -> JobFacts {
         lane: None,
         parent: None,
         has_carry: false,
+        is_lossy,
+        task_hash: task_hash(kind, "null"),
     }
 }
 

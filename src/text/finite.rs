@@ -5,7 +5,7 @@ use std::fmt::Display;
 use serde::ser::{self, Serialize, Serializer};
 
 /// Each error about such a float says this.
-pub(crate) const NOT_FINITE: &str = "JSON has no NaN or infinity";
+const NOT_FINITE: &str = "JSON has no NaN or infinity";
 
 /// Wraps a value, its serializer and each of their parts. It checks floats while they are written, in one pass.
 pub(super) struct Finite<T>(pub(super) T);

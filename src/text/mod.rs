@@ -2,10 +2,13 @@
 #![deny(clippy::disallowed_methods)]
 
 mod finite;
+mod quoted;
+mod untyped;
 mod visible;
 
 use std::any::Any;
 use std::error::Error;
+use std::fmt;
 
 use serde::Serialize;
 use serde_json::value::{RawValue, to_raw_value};
@@ -13,7 +16,8 @@ use serde_json::value::{RawValue, to_raw_value};
 use crate::error::{self, ErrorKind};
 use crate::limits::MAX_NOTE;
 
-pub(crate) use finite::NOT_FINITE;
+pub use quoted::quoted;
+pub(crate) use untyped::check_json;
 pub use visible::rearranges;
 pub(crate) use visible::{Spelt, Visible};
 
@@ -35,13 +39,21 @@ pub(crate) fn encode(value: &impl Serialize) -> serde_json::Result<Json> {
 }
 
 /// The error of [`encode`], for the caller. `what` names the value.
-pub(crate) fn not_encoded(what: &str, cause: serde_json::Error) -> error::Error {
+pub(crate) fn not_encoded(what: &dyn fmt::Display, cause: serde_json::Error) -> error::Error {
     error::Error::new(ErrorKind::Payload, format!("cannot encode {what} as JSON: {cause}")).with_source(cause.into())
 }
 
-/// Encodes a value as JSON of at most `most` bytes. `what` names it in errors.
+/// Encodes a value whose type only its reader knows, such as a signal. `job/stored.rs` encodes the
+/// other values.
 pub(crate) fn to_json(what: &str, value: &impl Serialize, most: usize) -> Result<Json, error::Error> {
-    let json = encode(value).map_err(|cause| not_encoded(what, cause))?;
+    let json = encode_within(what, value, most)?;
+    check_json(&what, &json)?;
+    Ok(json)
+}
+
+/// Encodes a value as JSON of at most `most` bytes. `what` names it in errors.
+pub(crate) fn encode_within(what: &str, value: &impl Serialize, most: usize) -> Result<Json, error::Error> {
+    let json = encode(value).map_err(|cause| not_encoded(&what, cause))?;
     let size = json.get().len();
     if size <= most {
         return Ok(json);
@@ -138,7 +150,6 @@ pub(crate) fn panic_text(payload: &(dyn Any + Send)) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::fmt;
     use std::io;
 
     use proptest::prelude::*;

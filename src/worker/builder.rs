@@ -4,6 +4,7 @@ use std::hash::{BuildHasher, RandomState};
 
 use crate::connection::database::Database;
 use crate::error::Error;
+use crate::handler::context::InstalledAt;
 use crate::worker::Rules;
 use crate::worker::kinds::Kinds;
 use crate::worker::settings::{Config, worker_name};
@@ -360,6 +361,7 @@ pub(crate) fn assemble(
         channel: database.schema_name().as_str().to_owned(),
         listen: database.listens(),
         seed,
+        installed_at: InstalledAt::default(),
         config,
     };
     Ok((rules, database))

@@ -67,7 +67,10 @@ impl SchemaCheck {
 
     fn version_checked(&mut self, cx: &WorkerContext, _: &CheckVersion, reply: Replied<'_, CheckVersion>) -> Handled {
         let checked = match reply.map_err(|fault| fault.of_record()) {
-            Ok(found) => check_version(found.version, found.compatible_from),
+            Ok(found) => {
+                cx.rules.installed_at.get_or_init(|| found.installed_at);
+                check_version(found.version, found.compatible_from)
+            }
             Err(fault) if matches!(fault.kind, FaultKind::Fatal(_)) => {
                 Err(fault.to_error("checking for venturi's tables"))
             }

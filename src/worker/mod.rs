@@ -49,7 +49,7 @@ use crate::connection::state::{Epoch, StatementId};
 use crate::error::Error;
 use crate::events::observer::Event;
 use crate::handler::cancellation::CancelReason;
-use crate::handler::context::Policies;
+use crate::handler::context::{InstalledAt, Policies};
 use crate::handler::report::RunReport;
 use crate::handler::request::HandlerRequest;
 use crate::job::claimed::ClaimedJob;
@@ -170,6 +170,8 @@ pub(crate) struct Rules {
     pub(crate) listen: bool,
     /// A random number. It spreads actions that all workers would otherwise do at the same time.
     pub(crate) seed: u64,
+    /// The check of the schema sets it, and the contexts of all runs share it.
+    pub(crate) installed_at: InstalledAt,
 }
 
 impl Rules {

@@ -28,7 +28,7 @@ struct WithLanes {
 struct SharedLanes(u64);
 
 #[derive(Serialize, Deserialize, Task)]
-#[task(kind = "generic")]
+#[task(kind = ["none", "one", "two", "three"][N])]
 struct Generic<T, const N: usize>
 where
     T: Clone,
@@ -45,6 +45,11 @@ fn what_the_options_leave_out_has_the_default_of_the_trait() {
     assert_eq!((Plain::KIND, Plain::FORMERLY), ("plain", [].as_slice()));
     assert_eq!((Plain::lease(), Plain::timeout()), (None, None));
     let () = carry_of(&Plain);
+}
+
+#[test]
+fn a_kind_may_be_a_constant_that_depends_on_the_parameters() {
+    assert_eq!((Generic::<u8, 1>::KIND, Generic::<u8, 2>::KIND), ("one", "two"));
 }
 
 #[test]
@@ -118,7 +123,7 @@ fn a_task_may_be_generic() {
         }
         of(&Generic::<T, 3> { values })
     }
-    assert_eq!(kind(vec![1]), "generic");
+    assert_eq!(kind(vec![1]), "three");
 }
 
 #[test]

@@ -27,5 +27,6 @@ mod site;
 mod steps;
 mod testing;
 mod tracing;
+mod values;
 mod watching;
 mod without_a_queue;

@@ -179,11 +179,6 @@ impl Job {
         self.script.amount = amount;
         self
     }
-
-    pub(crate) fn whose_decoding_panics(mut self) -> Self {
-        self.script.decoding_panics = true;
-        self
-    }
 }
 
 impl Script {

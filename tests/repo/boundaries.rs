@@ -25,7 +25,7 @@ const FOLDERS: [&str; 12] = [
 ];
 
 /// The single files below all folders.
-const TOOLS: [&str; 8] = ["duration", "error", "limits", "manual", "panic_boundary", "sync", "text", "time"];
+const TOOLS: [&str; 9] = ["duration", "error", "hash", "limits", "manual", "panic_boundary", "sync", "text", "time"];
 
 /// Imports that point up, each for a reason: who imports, and what.
 const UPWARDS: &[(&str, &str)] = &[

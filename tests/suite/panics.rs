@@ -110,9 +110,15 @@ pub(crate) fn what_a_worker_was_given_may_panic_when_it_is_dropped(front: &dyn F
 fn dies_of(front: &dyn Front, script: Job, note: &str) {
     let stage = Stage::new(front);
     let kinds = [script.kind, Kind::Third];
+    let id = stage.enqueue(script);
+    // An enqueue would refuse a task whose decoding panics.
+    stage.fixture.run(
+        r#"UPDATE live SET payload = replace(payload::text, 'panics":false', 'panics":true')::json
+           WHERE payload #>> '{script,tag}' = 'trap'"#,
+    );
     stage.work(&WorkerSpec { backstop: Some(Some(2)), ..WorkerSpec::of(&kinds) });
-    let (_, row) = stage.finish(script);
-    assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("dead", 2, 2));
+    let row = stage.fixture.wait_status(id, "dead");
+    assert_eq!((row.run_count, row.failure_count), (2, 2));
     let stored = row.note.as_deref().unwrap_or_default();
     assert!(stored.starts_with(&format!("{note} (at tests/harness/")) && stored.contains(".rs:"), "{stored}");
     let another = stage.enqueue(job("another").of(Kind::Third));
@@ -124,7 +130,7 @@ pub(crate) fn the_default_of_a_carry_may_panic(front: &dyn Front) {
 }
 
 pub(crate) fn decoding_a_task_may_panic(front: &dyn Front) {
-    dies_of(front, job("trap").whose_decoding_panics(), "panicked: decoding sprang the trap");
+    dies_of(front, job("trap"), "panicked: decoding sprang the trap");
 }
 
 pub(crate) fn a_panic_is_dead_at_once_if_the_policy_says_so(front: &dyn Front) {

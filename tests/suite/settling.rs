@@ -150,15 +150,14 @@ pub(crate) fn a_megabyte_of_error_text_is_cut_with_a_mark(front: &dyn Front) {
     assert!(row.status == "dead" && note.len() <= 8_000 && note.ends_with("bytes cut]"), "{} bytes", note.len());
 }
 
-pub(crate) fn a_carry_that_cannot_be_written_leaves_the_stored_one_and_says_so(front: &dyn Front) {
+pub(crate) fn a_carry_that_cannot_be_written_makes_the_job_dead_and_leaves_the_stored_one(front: &dyn Front) {
     let stage = Stage::new(front);
     stage.work(&WorkerSpec::of(&[Kind::NoWriting]));
     let pause = |amount| [Step::Add(amount), Step::Pause(MS)];
-    let (id, row) = stage.finish(job("odd").of(Kind::NoWriting).run(pause(2)).run(pause(1)).run([Step::Complete]));
-    assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("completed", 3, 0));
-    assert_eq!(stage.look(|book| book.of("odd").iter().map(|run| run.carry).collect::<Vec<_>>()), [0, 2, 2]);
-    let note = stage.fixture.journal(id)[1].note.clone().expect("a note");
-    assert!(note.contains("carry") && note.contains("it is odd") && note.contains("a pause"), "{note}");
+    let (_, row) = stage.finish(job("odd").of(Kind::NoWriting).run(pause(2)).run(pause(1)).run([Step::Complete]));
+    assert_eq!((row.status.as_str(), row.run_count, row.carry.as_deref()), ("dead", 2, Some("2")));
+    let note = row.note.expect("a note");
+    assert!(note.contains("the carry") && note.contains("it is odd"), "{note}");
 }
 
 pub(crate) fn an_attachment_that_is_too_large_is_refused_and_the_earlier_one_stays(front: &dyn Front) {

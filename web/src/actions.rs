@@ -191,7 +191,9 @@ pub(crate) async fn set_aside(visit: Visit, Form(SetAside { id, name, number }):
 }
 
 fn value_of(signal: &str) -> Result<Box<RawValue>, Failure> {
-    let wrong = |error| Failure::of_input(format!("{signal:?} is no JSON: {error}. Put text into double quotes."));
+    let wrong = |error| {
+        Failure::of_input(format!("{} is no JSON: {error}. Put text into double quotes.", venturi::quoted(signal)))
+    };
     serde_json::from_str(signal.trim()).map_err(wrong)
 }
 

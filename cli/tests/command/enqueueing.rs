@@ -33,6 +33,39 @@ fn a_payload_may_follow_the_kind_without_its_option() {
 }
 
 #[test]
+fn json_that_no_handler_could_read_is_refused() {
+    let fixture = Fixture::new();
+    let id = fixture.venturi(&["enqueue", "chat", "--json"]).json()["id"].to_string();
+    let half = r#"{"text": "abc \ud83d"}"#;
+    for arguments in [
+        &["enqueue", "chat", half][..],
+        &["jobs", "signal", &id, "message", half],
+        &["schedules", "set", "daily", "chat", "--every", "1d", "--payload", half],
+    ] {
+        let done = fixture.venturi(arguments);
+        assert!(done.code != 0 && done.err.contains("half of a character"), "{arguments:?}: {}", done.err);
+    }
+    assert_eq!(fixture.value::<i64>("SELECT count(*) FROM {schema}.jobs"), 1);
+}
+
+#[test]
+fn no_error_has_a_long_name_whole() {
+    let fixture = Fixture::new();
+    let long = &*"x".repeat(100_000);
+    for arguments in [
+        &["enqueue", long][..],
+        &["enqueue", "mail", "--lane", long],
+        &["jobs", "signal", "1", long, "1"],
+        &["schedules", "remove", long],
+        &["schedules", "pause", long],
+        &["schedules", "set", long],
+    ] {
+        let done = fixture.venturi(arguments);
+        assert!(done.code != 0 && done.err.contains("100000 bytes") && done.err.len() < 600, "{:.900}", done.err);
+    }
+}
+
+#[test]
 fn no_more_of_a_payload_is_read_than_can_be_stored() {
     let fixture = Fixture::new();
     let file = std::env::temp_dir().join(format!("{}_large.json", fixture.schema));

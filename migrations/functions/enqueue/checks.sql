@@ -15,6 +15,49 @@ BEGIN
 END
 $venturi_problem_of_text$;
 
+-- Why no handler could read this payload or signal. NULL means that one could. JSON's grammar
+-- allows some texts that serde_json refuses. src/text/untyped.rs checks the same.
+CREATE OR REPLACE FUNCTION {schema}.problem_of_json(what text, given json)
+RETURNS text
+LANGUAGE plpgsql STABLE STRICT
+AS $venturi_problem_of_json$
+DECLARE
+  plain  text := given::text;
+  parsed jsonb;
+BEGIN
+  IF octet_length(plain) > 1000000 THEN
+    RETURN format('the %s has %s bytes, at most 1000000 are stored', what, octet_length(plain));
+  END IF;
+
+  IF strpos(plain, E'\\u') > 0 THEN
+    -- Without the escaped backslashes, each backslash begins an escape.
+    plain := replace(plain, E'\\\\', '__');
+    -- Escapes from D800 to DFFF are halves. A whole character has a low one behind a high one.
+    IF regexp_replace(plain COLLATE "C", E'\\\\ud[89ab]..\\\\ud[c-f]..', '_', 'gi')
+      ~* E'\\\\ud[89a-f]'
+    THEN
+      RETURN format(
+        E'the %s has half of a character, such as \\ud83d; cut texts only between characters',
+        what);
+    END IF;
+    -- `jsonb` would refuse NUL, and the characters that the database's encoding lacks.
+    plain := replace(plain, E'\\u', '_u');
+  END IF;
+
+  -- Most values are too short and too simple for the other faults, and need not be parsed.
+  IF octet_length(plain) < 256 AND plain COLLATE "C" !~ '[0-9][eE][+]?[0-9]{2}' THEN
+    RETURN NULL;
+  END IF;
+  parsed := plain::jsonb;
+  IF parsed @? 'strict $.**{127} ? (@.type() == "array" || @.type() == "object")' THEN
+    RETURN format('the %s has more than 127 levels of arrays and objects', what);
+  ELSIF parsed @? 'strict $.** ? (@.type() == "number") ? (@.abs() > 1.7976931348623158e308)' THEN
+    RETURN format('the %s has a number that is too large for a float', what);
+  END IF;
+  RETURN NULL;
+END
+$venturi_problem_of_json$;
+
 -- Fails if an argument makes no sense, and says which and why.
 CREATE OR REPLACE FUNCTION {schema}.check_task(
   task {schema}.new_task, decision text, expected text)
@@ -44,7 +87,7 @@ DECLARE
       'keep', 'replace', 'with', 'independent', 'auto', 'occurrence', 'coalesce') THEN
       format(
         'the decision about a duplicate is %L, not auto, keep, replace, independent or coalesce',
-        decision)
+        left(decision, 200))
     WHEN decision = 'coalesce' AND task.dedup_key IS NOT NULL THEN
       'a job that coalesces has its payload as its key; leave out dedup_key'
     WHEN decision IS NULL AND expected IS NOT NULL

@@ -8,16 +8,20 @@
 CREATE OR REPLACE FUNCTION {schema}.check_new_job(payload json, lane text) RETURNS void
 LANGUAGE plpgsql STABLE
 AS $venturi_check_new_job$
+DECLARE
+  problem CONSTANT text := problem_of_json(what => 'payload', given => payload);
 BEGIN
   IF octet_length(payload::text) > 1000000 THEN
-    RAISE EXCEPTION 'venturi: the payload has % bytes, at most 1000000 are stored',
-      octet_length(payload::text)
+    RAISE EXCEPTION 'venturi: %', problem
       USING ERRCODE = '22023', HINT = 'Store the data elsewhere and enqueue its name.';
+  ELSIF problem IS NOT NULL THEN
+    RAISE EXCEPTION 'venturi: %', problem USING ERRCODE = '22023';
   END IF;
 
   -- Not in store_keyed, because stored schedules may have such lanes.
   IF lane COLLATE "C" ~ '^(/([^/]*/)?)?$' THEN
-    RAISE EXCEPTION 'venturi: the lane % has no name; NULL means none', quote_literal(lane)
+    RAISE EXCEPTION 'venturi: the lane % has no name; NULL means none',
+      quote_literal(left(lane, 200))
       USING ERRCODE = '22023';
   END IF;
 END
@@ -78,7 +82,7 @@ BEGIN
   PERFORM check_new_job(payload, lane);
   IF on_duplicate IS NULL OR on_duplicate IN ('with', 'occurrence') THEN
     RAISE EXCEPTION 'venturi: on_duplicate is %, not auto, keep, replace, independent or coalesce',
-      coalesce(quote_literal(on_duplicate), 'NULL')
+      coalesce(quote_literal(left(on_duplicate, 200)), 'NULL')
       USING ERRCODE = '22023';
   END IF;
 

@@ -172,8 +172,7 @@ DECLARE
       THEN 'the ID of the signal has a control character'
     WHEN value IS NULL
       THEN 'the value is NULL; a signal without data has the value ''null'''
-    WHEN octet_length(value::text) > 1000000
-      THEN format('the value has %s bytes, at most 1000000 are stored', octet_length(value::text))
+    ELSE problem_of_json(what => 'value', given => value)
   END;
 BEGIN
   IF problem IS NOT NULL THEN

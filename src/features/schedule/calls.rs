@@ -11,6 +11,7 @@ use crate::job::id::JobId;
 use crate::limits::MAX_PAYLOAD;
 use crate::queue::raw_job::RawJob;
 use crate::queue::runner::Runner;
+use crate::text::quoted;
 
 pub(crate) async fn set(queue: &impl Runner, schedule: &Schedule) -> Result<(), Error> {
     let new = NewSchedule { revision: None, ..NewSchedule::try_from(schedule.clone())? };
@@ -49,7 +50,7 @@ fn other_kind(name: &str, kind: &str) -> Error {
 }
 
 fn unknown(name: &str) -> Error {
-    Error::new(ErrorKind::Config, format!("there is no schedule {name:?}; `schedules` lists all"))
+    Error::new(ErrorKind::Config, format!("there is no schedule {}; `schedules` lists all", quoted(name)))
 }
 
 #[cfg(feature = "schedules")]

@@ -28,6 +28,7 @@ use crate::job::submit::{NewJob, Submit};
 use crate::job::task::{Priority, Task, problem_of_name};
 use crate::limits::{MAX_NAME, MAX_PAYLOAD};
 use crate::text::chain;
+use crate::text::quoted;
 
 const MINUTE: Duration = Duration::from_secs(60);
 const DAY: Duration = Duration::from_secs(86_400);
@@ -212,7 +213,8 @@ impl ScheduleBuilder {
     fn checked(self) -> Result<Self, Error> {
         let Rule { times, zone, .. } = &self.rule;
         if let Some(own) = expression::split_zone(times).0.filter(|own| warnings::conflicts(own, zone)) {
-            return Err(refused(&self.name, &format!("it has the zones {own:?} and {zone:?}; give only one of them")));
+            let problem = format!("it has the zones {} and {}; give only one of them", quoted(own), quoted(zone));
+            return Err(refused(&self.name, &problem));
         }
         match self.rule.timetable() {
             Ok(_) => Ok(self),
@@ -330,7 +332,7 @@ impl FromStr for Missed {
 }
 
 pub(crate) fn refused(name: &str, problem: &str) -> Error {
-    Error::new(ErrorKind::Config, format!("the schedule {name:?}: {problem}"))
+    Error::new(ErrorKind::Config, format!("the schedule {}: {problem}", quoted(name)))
 }
 
 #[cfg(all(test, feature = "schedules"))]

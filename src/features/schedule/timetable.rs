@@ -71,13 +71,20 @@ mod known {
         period.parse::<SignedDuration>().or_else(with_days).ok()?.try_into().ok()
     }
 
+    /// Bytes of an expression. One that lists each value of each field has less.
+    const MAX_TIMES: usize = 2_000;
+
     impl Timetable {
         /// The error says what is wrong with the texts, and quotes them.
         pub(crate) fn parse(times: &str, zone: &str) -> Result<Self, String> {
+            if times.len() > MAX_TIMES {
+                return Err(format!("its times have {} bytes, but the limit is {MAX_TIMES}", times.len()));
+            }
             let (own_zone, rest) = expression::split_zone(times);
             let zone = own_zone.unwrap_or(zone);
-            let zone = TimeZone::get(zone)
-                .map_err(|_| format!("there is no time zone {zone:?}; give a name such as Europe/Berlin or UTC"))?;
+            let zone = TimeZone::get(zone).map_err(|_| {
+                format!("there is no time zone {}; give a name such as Europe/Berlin or UTC", crate::text::quoted(zone))
+            })?;
             if let Some(period) = expression::period(rest) {
                 let length = length(period).ok_or_else(|| {
                     format!("{times:?} is no interval; write one like \"every 15m\", in s, m, h, d or w")

@@ -12,6 +12,8 @@ use crate::handler::output::buffer::{NewProgress, OutputWrite};
 use crate::handler::request::{Answer, HandlerRequest, ask};
 use crate::job::ended::Attaches;
 use crate::job::output::Progress;
+use crate::job::stored;
+use crate::limits::MAX_ATTACHMENT;
 
 impl<C> Context<C> {
     /// Reports that `done` of `total` units of work are done. Pass 0 as `total` if you don't know it.
@@ -81,8 +83,9 @@ impl<C> Context<C> {
     /// ```
     ///
     /// # Errors
-    /// The value has more than 64 kB as JSON, can't be encoded, or comes after `complete_in` or `complete_via`. These errors are
-    /// permanent, because a retry would repeat the work and fail in the same way.
+    /// The value has more than 64 kB as JSON, can't be read back, or comes after `complete_in` or
+    /// `complete_via`. These errors are permanent, because a retry would repeat the work and fail
+    /// in the same way.
     pub fn set_result<T>(&mut self, task: &T, result: &T::Attachment) -> Result<(), TaskError>
     where
         T: Attaches<Attachment: Serialize>,
@@ -97,7 +100,9 @@ impl<C> Context<C> {
             );
             return Err(TaskError::permanent(Error::new(ErrorKind::Payload, what)));
         }
-        self.attach("the result", "set_result", result).map_err(TaskError::permanent)
+        let what = "the result";
+        let (json, _) = stored::value(what, result, MAX_ATTACHMENT, T::LOSSY).map_err(TaskError::permanent)?;
+        self.attach(what, "set_result", json).map_err(TaskError::permanent)
     }
 
     /// Asks the worker to store the output now, if there is any. It answers when that is done, or has taken too long.

@@ -3,11 +3,10 @@
 use super::Context;
 use crate::error::{Error, ErrorKind};
 use crate::handler::outcome::{Outcome, TaskError};
-use crate::job::submit::checked_payload;
+use crate::job::stored;
 use crate::job::successor::Successor;
 use crate::job::task::Task;
 use crate::limits::MAX_PAYLOAD;
-use crate::text::encode;
 
 impl<C> Context<C> {
     /// Completes this job, and continues as a new one with this task and an empty journal. Return the result from the handler.
@@ -39,23 +38,24 @@ impl<C> Context<C> {
     ///
     /// impl Handler<()> for Subscription {
     ///     fn handle(&self, context: &mut Context<()>, _state: &()) -> Result<Outcome, TaskError> {
-    ///         context.step("charge", || charge(self.customer, self.month))?;
+    ///         context.step("charge", || charge(self.customer, &context.idempotency_key()))?;
     ///         context.sleep("month", Duration::from_secs(30 * 86_400))?;
     ///         context.continue_as(&Subscription { month: self.month + 1, ..*self })
     ///     }
     /// }
-    /// # fn charge(_: u64, _: u32) -> Result<(), TaskError> { Ok(()) }
+    /// # fn charge(_: u64, _: &str) -> Result<(), TaskError> { Ok(()) }
     /// ```
     ///
     /// # Errors
-    /// The job is the child of a workflow, the task has another kind or an invalid lane or can't be encoded, or the handler has called `complete_in` or
-    /// `complete_via`. These errors are permanent.
+    /// The job is the child of a workflow, the task has another kind or an invalid lane or can't be
+    /// read back, or the handler has called `complete_in` or `complete_via`. These errors are
+    /// permanent.
     #[doc(alias = "continue as new")]
     pub fn continue_as<T: Task>(&mut self, task: &T) -> Result<Outcome, TaskError> {
         if let Some(why) = self.why_not_continue::<T>() {
             return Err(TaskError::permanent(Error::new(ErrorKind::Config, format!("continue_as: {why}"))));
         }
-        let payload = checked_payload(T::KIND, encode(task), MAX_PAYLOAD).map_err(TaskError::permanent)?;
+        let payload = stored::payload(task, MAX_PAYLOAD).map_err(TaskError::permanent)?;
         let lane = if self.facts.lane.is_some() { None } else { task.lane() };
         let lane = lane.map(|lane| lane.checked(T::KIND)).transpose().map_err(TaskError::permanent)?;
         self.successor = Some(Box::new(Successor { kind: T::KIND, payload, lane }));

@@ -3,6 +3,8 @@
 use std::sync::Arc;
 use std::time::SystemTime;
 
+use tokio_postgres::types::Json as AsJson;
+
 use super::steps::{StepAnswer, step_answer};
 use crate::connection::batch_size::PORTION;
 use crate::job::id::RunId;
@@ -12,6 +14,7 @@ use crate::queue::queries::columns;
 use crate::sql::job_rows::job_info;
 use crate::sql::param::Stamp;
 use crate::sql::prelude::*;
+use crate::text::Json;
 
 /// Enqueues the children of a job.
 #[derive(Clone, Debug)]
@@ -20,13 +23,21 @@ pub(crate) struct StoreChildren {
     pub(crate) id: RunId,
     pub(crate) name: Arc<str>,
     pub(crate) jobs: Arc<Vec<NewJob>>,
+    pub(crate) fingerprints: Fingerprints,
     pub(crate) began_at: Option<SystemTime>,
+}
+
+/// The entry of the journal by which a replay finds the child of each task.
+#[derive(Clone, Debug)]
+pub(crate) struct Fingerprints {
+    pub(crate) note: String,
+    pub(crate) json: Json,
 }
 
 impl Operation for StoreChildren {
     /// With the IDs of the jobs, unless an earlier statement has stored them.
     type Output = (StepAnswer, Vec<i64>);
-    const TEXT: Text = sql!("store_children").waiting_briefly();
+    const TEXT: Text = sql!("store_children");
     const DOING: &'static str = "storing children";
     const WRITES: bool = true;
 
@@ -34,7 +45,9 @@ impl Operation for StoreChildren {
         let step = [param(&*self.worker), param(self.id.job), param(self.id.run), param(&*self.name)];
         let [kinds, priorities, payloads, _dedup_keys, others @ ..] = columns(&self.jobs.iter().collect::<Vec<_>>());
         let jobs = [kinds, priorities, payloads].into_iter().chain(others);
-        step.into_iter().chain(jobs).chain([param(self.began_at.map(Stamp::from))]).collect()
+        let Fingerprints { note, json } = &self.fingerprints;
+        let rest = [param(self.began_at.map(Stamp::from)), param(note.as_str()), param(AsJson(&**json))];
+        step.into_iter().chain(jobs).chain(rest).collect()
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

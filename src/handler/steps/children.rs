@@ -5,10 +5,11 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::value::to_raw_value;
 
+use super::pairing::{GivenTasks, Pairs};
 use super::{Part, Step, used_twice};
 use crate::error::{Error, ErrorKind};
 use crate::handler::outcome::TaskError;
-use crate::handler::queries::children::ChildrenPage;
+use crate::handler::queries::children::{ChildrenPage, Fingerprints};
 use crate::handler::queries::steps::StepAnswer;
 use crate::handler::request::{Answer, HandlerRequest};
 use crate::job::decode::decode_value;
@@ -31,7 +32,29 @@ pub(crate) type Range = (i64, i64, usize);
 type Row = (i64, String, [i16; 3], [u64; 3], Text, [u32; 3], Text, Text, Text, Vec<Json>);
 type Text = Option<String>;
 
-pub(crate) fn new_jobs<'a, T: Task>(
+/// The tasks that a handler has passed, and their jobs if they are to be enqueued.
+pub(crate) type ReadTasks = Result<(GivenTasks, Vec<NewJob>), TaskError>;
+
+/// A replay makes no jobs, so that no check of new jobs can fail a parent that has its children.
+pub(crate) fn read_tasks<'a, T: Task>(
+    name: &str,
+    tasks: impl IntoIterator<Item: Into<Submit<'a, T>>>,
+    are_new: bool,
+) -> ReadTasks {
+    let mut fingerprints = Vec::new();
+    let tasks = tasks.into_iter().map(Into::into).inspect(|task| fingerprints.push(task.fingerprint()));
+    let jobs = if are_new {
+        new_jobs::<T>(name, tasks)?
+    } else {
+        // One task more than there can be children is enough to fail.
+        tasks.take(MAX_CHILDREN + 1).for_each(drop);
+        Vec::new()
+    };
+    let fingerprints = fingerprints.into_iter().collect::<Result<_, Error>>()?;
+    Ok((GivenTasks { kind: T::KIND, formerly: T::FORMERLY, fingerprints }, jobs))
+}
+
+fn new_jobs<'a, T: Task>(
     name: &str,
     tasks: impl IntoIterator<Item: Into<Submit<'a, T>>>,
 ) -> Result<Vec<NewJob>, TaskError> {
@@ -64,9 +87,21 @@ impl Step {
         Ok(state.past.result(name).map(|json| range(name, &json)).transpose()?)
     }
 
-    pub(crate) fn enqueue(&self, name: &str, jobs: Vec<NewJob>) -> Answer<StepAnswer> {
+    pub(crate) fn enqueue(
+        &self,
+        name: &str,
+        tasks: &GivenTasks,
+        jobs: Vec<NewJob>,
+    ) -> Result<Answer<StepAnswer>, Error> {
+        let part = Part::Tasks(tasks.to_stored());
+        let fingerprints = Fingerprints { note: part.note(name, self.steps.0.facts.id.run), json: part.encode()? };
+        self.steps.state().past.add_own_part(name, part, &fingerprints.json);
         let (name, jobs, began_at) = (name.into(), Arc::new(jobs), self.began_at.get().copied());
-        self.steps.ask(|sender| HandlerRequest::StoreChildren { name, jobs, began_at, sender })
+        Ok(self.steps.ask(|sender| HandlerRequest::StoreChildren { name, jobs, fingerprints, began_at, sender }))
+    }
+
+    pub(crate) fn pair(&self, name: &str, (.., children): Range, tasks: &GivenTasks) -> Pairs {
+        tasks.pair(name, children, self.steps.state().past.tasks(name))
     }
 
     pub(crate) fn enqueued(&self, name: &str, answer: StepAnswer) -> Result<Range, Error> {

@@ -5,14 +5,13 @@ use std::time::{Duration, SystemTime};
 
 use serde::de::DeserializeOwned;
 
-use super::children::new_jobs;
+use super::children::{ReadTasks, read_tasks};
 use super::signals::Fits;
 use super::waits::Timing;
 use crate::error::Error;
-use crate::handler::outcome::TaskError;
 use crate::job::decode::decode_value;
 use crate::job::info::JobInfo;
-use crate::job::submit::{NewJob, Submit};
+use crate::job::submit::Submit;
 use crate::job::task::Task;
 use crate::text::Json;
 
@@ -54,7 +53,8 @@ type ReadSignal<'a, R> = Box<dyn FnOnce(&Json) -> Result<R, Error> + Send + 'a>;
 
 pub(crate) struct Children<'a, R> {
     pub(crate) name: String,
-    pub(crate) jobs: Box<dyn FnOnce() -> Result<Vec<NewJob>, TaskError> + Send + 'a>,
+    /// Its argument says whether they are to be enqueued.
+    pub(crate) tasks: Box<dyn FnOnce(bool) -> ReadTasks + Send + 'a>,
     pub(crate) then: Box<dyn FnOnce(Vec<JobInfo>) -> R + Send + 'a>,
 }
 
@@ -76,15 +76,16 @@ impl<'a, R> FirstOf<'a, R> {
 
     /// Enqueues these tasks as [`children`](crate::blocking::Steps::children) does, and adds the end of the last one.
     ///
-    /// If they lose, they continue. A later wait for children of this name finds them, and enqueues no others.
+    /// If they lose, they continue. A later wait with this name and these tasks finds them, and
+    /// enqueues no others.
     pub fn children<'t, T, I>(mut self, name: &str, tasks: I, then: impl FnOnce(Vec<JobInfo>) -> R + Send + 'a) -> Self
     where
         T: Task,
         I: IntoIterator<Item: Into<Submit<'t, T>>> + Send + 'a,
     {
         let step = name.to_owned();
-        let jobs = Box::new(move || new_jobs(&step, tasks));
-        self.children.push(Children { name: name.to_owned(), jobs, then: Box::new(then) });
+        let tasks = Box::new(move |are_new| read_tasks(&step, tasks, are_new));
+        self.children.push(Children { name: name.to_owned(), tasks, then: Box::new(then) });
         self
     }
 

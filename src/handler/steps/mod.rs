@@ -11,6 +11,7 @@ mod commits;
 mod ending;
 pub(crate) mod first_of;
 mod names;
+pub(crate) mod pairing;
 mod part;
 mod past;
 mod positions;
@@ -40,9 +41,10 @@ use crate::handler::steps::attempts::StepFailed;
 use crate::job::claimed::JobFacts;
 use crate::job::crash::Moment;
 use crate::job::decode::decode_value;
+use crate::job::stored;
 use crate::limits::MAX_RESULT;
 use crate::sync::{Mutex, MutexGuard};
-use crate::text::{self, Json};
+use crate::text::Json;
 
 use admission::Admission;
 pub(crate) use admission::Running;
@@ -211,10 +213,9 @@ impl Step {
     /// Encodes the result of this run, and reads it back as each replay will. If that fails, another try would do the work again and
     /// fail, too.
     pub(crate) fn encode<T: Serialize + DeserializeOwned>(&self, result: T) -> Result<(T, Json), TaskError> {
-        let what = format!("result of the step {:?}", self.name);
-        let json = text::to_json(&format!("the {what}"), &result, MAX_RESULT).map_err(TaskError::permanent)?;
-        let what = format!("{what} back as a replay would");
-        Ok((decode_value(&what, &json).map_err(TaskError::permanent)?, Winner::set_apart(json)))
+        let (what, is_lossy) = (format!("the result of the step {:?}", self.name), self.steps.0.facts.is_lossy);
+        let (json, mut copy) = stored::value(&what, &result, MAX_RESULT, is_lossy).map_err(TaskError::permanent)?;
+        Ok((copy.0.take().unwrap_or(result), Winner::set_apart(json)))
     }
 
     pub(crate) fn decode<T: DeserializeOwned>(&self, json: &Json) -> Result<T, Error> {

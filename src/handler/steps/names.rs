@@ -8,6 +8,7 @@ use crate::error::{Error, ErrorKind};
 use crate::handler::outcome::TaskError;
 use crate::job::task::problem_of_name;
 use crate::limits::MAX_KEY;
+use crate::text::quoted;
 
 #[derive(Default)]
 pub(super) struct Names {
@@ -29,7 +30,8 @@ pub(crate) enum Use {
 /// Refuses names that can't be stored.
 pub(crate) fn check_name(name: &str) -> Result<(), Error> {
     let Some(problem) = problem_of_name(name, MAX_KEY) else { return Ok(()) };
-    Err(Error::new(ErrorKind::Config, format!("the name {name:?} of a step or signal {problem}; choose another one")))
+    let what = format!("the name {} of a step or signal {problem}; choose another one", quoted(name));
+    Err(Error::new(ErrorKind::Config, what))
 }
 
 pub(crate) fn used_twice(name: &str) -> TaskError {

@@ -7,11 +7,14 @@ use serde::Serialize;
 use serde_json::json;
 use serde_json::value::to_raw_value;
 
+use super::pairing::StoredTasks;
 use crate::error::{Error, ErrorKind};
 use crate::text::Json;
 use crate::time::seconds;
 
 pub(crate) enum Part {
+    /// The fingerprints of the tasks of children.
+    Tasks(StoredTasks),
     /// A page of the ends of children, counted from 1.
     Ends { nth: usize, of: usize, page: Json },
     Failed {
@@ -52,6 +55,7 @@ impl Part {
     /// The note of its entry. `migrations/functions/workflows/signal_rows.sql` looks for some of these.
     pub(super) fn note(&self, of: &str, run: i32) -> String {
         match self {
+            Self::Tasks(_) => format!("{of} (tasks, run {run})"),
             Self::Ends { nth, of: pages, .. } => format!("{of} (ends {nth} of {pages}, run {run})"),
             Self::Failed { attempt, .. } => format!("{of} (attempt {attempt}, run {run})"),
             Self::WentFirst => format!("{of} (went first, run {run})"),
@@ -72,6 +76,7 @@ impl Part {
             to_raw_value(&BTreeMap::from([(tag, value)]))
         }
         let json = match self {
+            Self::Tasks(tasks) => tagged("tasks", tasks),
             Self::Ends { nth, of, page } => tagged("ends", (nth, of, page)),
             // Workers of schema 15 read only the first key.
             Self::Failed { attempt, is_last, error, retry_in } => to_raw_value(
@@ -98,6 +103,7 @@ impl Part {
         let retry_in = keys.get("retry_in").and_then(|it| serde_json::from_str(it.get()).ok()).map(seconds);
         let value = value.get();
         match &*tag {
+            "tasks" => serde_json::from_str(value).ok().map(Self::Tasks),
             "ends" => serde_json::from_str(value).ok().map(|(nth, of, page)| Self::Ends { nth, of, page }),
             "failed" => serde_json::from_str(value).ok().map(|(attempt, is_last, error)| Self::Failed {
                 attempt,

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::SystemTime;
 
+use super::pairing::StoredTasks;
 use super::part::{Part, is_marker};
 use super::positions::StoredPositions;
 use super::signals::{Signal, Signals};
@@ -26,6 +27,7 @@ pub(super) struct Past {
     /// The answers of `changed`.
     markers: BTreeMap<String, bool>,
     deadlines: BTreeMap<(Cause, String), Deadline>,
+    tasks: BTreeMap<String, StoredTasks>,
     ends: BTreeMap<String, Ends>,
     failures: BTreeMap<String, Failure>,
     /// The order in which concurrent waits have returned.
@@ -89,6 +91,9 @@ impl Past {
                 if let Some(winner) = Winner::signal_in(&result) {
                     self.signals.take(&winner.name, winner.nth);
                 }
+                // The fingerprints of children follow them. Earlier ones are of children that were
+                // forgotten by a program of schema 50, which does not know such entries.
+                self.tasks.remove(&name);
                 self.results.insert(name, result);
             }
             (_, None, _) => {}
@@ -152,6 +157,7 @@ impl Past {
     fn add_part(&mut self, step: String, part: Part, at: Option<SystemTime>) {
         let entry = self.entries;
         match part {
+            Part::Tasks(tasks) => _ = self.tasks.insert(step, tasks),
             Part::Ends { nth, of, page } => {
                 let mut pages = self.ends.remove(&step).filter(|_| nth > 1).map(|it| it.pages).unwrap_or_default();
                 pages.push(page);
@@ -199,6 +205,10 @@ impl Past {
 
     pub(super) fn return_position(&self, name: &str) -> Option<usize> {
         self.return_order.get(name).copied()
+    }
+
+    pub(super) fn tasks(&self, name: &str) -> Option<&StoredTasks> {
+        self.tasks.get(name)
     }
 
     /// The pages of the ends of these children, and whether a later step or wait has fixed them.

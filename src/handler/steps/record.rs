@@ -13,6 +13,7 @@ use crate::handler::queries::steps::Forgotten;
 use crate::handler::queries::steps::StepEntry;
 use crate::job::journal::JournalEvent;
 use crate::job::wait::{Cause, Wait};
+use crate::text::quoted;
 
 /// So many steps are named in the error about an unknown one.
 const MOST_NAMES: usize = 20;
@@ -205,7 +206,7 @@ impl Record {
         };
         Error::new(
             ErrorKind::Config,
-            format!("requeueing from the step {step:?}: the job has not stored that step; {known}"),
+            format!("requeueing from the step {}: the job has not stored that step; {known}", quoted(step)),
         )
     }
 }

@@ -34,7 +34,7 @@ impl Winner {
     }
 
     pub(crate) fn encode(&self) -> Result<Json, Error> {
-        text::encode(self).map_err(|cause| text::not_encoded("the winner of a first_of", cause))
+        text::encode(self).map_err(|cause| text::not_encoded(&"the winner of a first_of", cause))
     }
 
     /// The signal that has won, if this result is that of a `first_of`.

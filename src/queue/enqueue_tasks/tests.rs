@@ -12,7 +12,14 @@ use crate::job::enqueued::Effect;
 use crate::queue::call::KeyedResponse;
 
 #[derive(Deserialize)]
+#[serde(from = "String")]
 struct Padding(usize);
+
+impl From<String> for Padding {
+    fn from(text: String) -> Self {
+        Self(text.len() + 2)
+    }
+}
 
 impl Serialize for Padding {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {

@@ -371,7 +371,15 @@ fn workflows() -> Vec<AnyStatement> {
         RelayNotifications { opens: false }.into(),
         Wake { jobs: vec![1], after: Some(0), waits: false }.into(),
         Wake { jobs: vec![1], after: None, waits: true }.into(),
-        StoreChildren { worker: ME.into(), id, name: "s".into(), jobs: vec![job("a")].into(), began_at: None }.into(),
+        StoreChildren {
+            worker: ME.into(),
+            id,
+            name: "s".into(),
+            jobs: vec![job("a")].into(),
+            fingerprints: fingerprints(),
+            began_at: None,
+        }
+        .into(),
         ReadChildren { parent: 1, first: 1, last: 2, after: 0, rest: true }.into(),
         ForgetChildren(vec![1]).into(),
         ReadUnread { job: 1, after: 0 }.into(),
@@ -591,4 +599,8 @@ pub(crate) fn output(worker: &str, id: RunId, last: i64, values: &[&str]) -> Sto
 
 pub(crate) fn follow(job: i64, after: ItemPosition) -> ReadOutput {
     ReadOutput { ends: ReadEnds([job].into()), readers: vec![(job, after)] }
+}
+
+pub(crate) fn fingerprints() -> Fingerprints {
+    Fingerprints { note: "s (tasks, run 1)".to_owned(), json: json("{}") }
 }

@@ -5,6 +5,7 @@ DECLARE
   used     regclass;
   -- There the rows are on another server, so the size of a table says nothing.
   is_citus boolean := to_regclass('pg_dist_node') IS NOT NULL;
+  long_ago timestamptz := now() - interval '1 year';
   members  oid[] := ARRAY(
     SELECT objid
     FROM pg_depend
@@ -20,6 +21,8 @@ BEGIN
       EXECUTE format('TRUNCATE %s', used);
     END IF;
   END LOOP;
+  -- Each `advance` moves this time back, so many tests together could take it out of range.
+  UPDATE {schema}.migration SET applied_at = now() WHERE applied_at < long_ago;
   PERFORM setval(oid, 1, false)
   FROM pg_class
   WHERE oid = ANY (members) AND relkind = 'S';

@@ -26,5 +26,6 @@ SELECT concat(
   ARRAY(SELECT xmin FROM pg_index WHERE indexrelid = ANY (oids)),
   ARRAY(SELECT xmin FROM pg_trigger WHERE tgrelid = ANY (oids)),
   ARRAY(SELECT xmin FROM pg_sequence WHERE seqrelid = ANY (oids)),
-  ARRAY(SELECT xmin FROM {schema}.migration))
+  -- `advance` changes `applied_at`.
+  ARRAY(SELECT (version, compatible_from) FROM {schema}.migration ORDER BY version))
 FROM (SELECT array_agg(oid) AS oids FROM relation) relations

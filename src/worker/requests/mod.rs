@@ -119,8 +119,8 @@ impl Duty for Requests {
                 ask(ReadSignals { job: id.job, notes }, ReadSignals::DOING, sender, answer)
             }
             HandlerRequest::FindSteps(find, sender) => ask(find, FindSteps::DOING, sender, answer),
-            HandlerRequest::StoreChildren { name, jobs, began_at, sender } => {
-                store_children(StoreChildren { worker, id, name, jobs, began_at }, sender)
+            HandlerRequest::StoreChildren { name, jobs, fingerprints, began_at, sender } => {
+                store_children(StoreChildren { worker, id, name, jobs, fingerprints, began_at }, sender)
             }
             HandlerRequest::Children { first, last, rest, sender } => {
                 read_children(ReadChildren { parent: id.job, first, last, after: 0, rest }, Vec::new(), sender)

@@ -256,6 +256,7 @@ fn a_few_children_are_claimed_without_a_search_by_any_worker_of_their_kind() {
     let _stored = request(&mut world, 1, |sender| HandlerRequest::StoreChildren {
         name: "all".into(),
         jobs,
+        fingerprints: samples::fingerprints(),
         began_at: None,
         sender,
     });

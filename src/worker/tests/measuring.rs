@@ -135,7 +135,15 @@ fn keep_book(concurrency: usize, jobs: usize) -> Duration {
 
 fn rules(concurrency: usize) -> Rules {
     let (config, kinds) = (config(concurrency), vec![kind(KIND)]);
-    Rules { config, kinds, worker: "host:1:sim".into(), channel: "venturi".to_owned(), listen: true, seed: 1 }
+    Rules {
+        config,
+        kinds,
+        worker: "host:1:sim".into(),
+        channel: "venturi".to_owned(),
+        listen: true,
+        seed: 1,
+        installed_at: Default::default(),
+    }
 }
 
 fn completed() -> RunReport {

@@ -329,7 +329,12 @@ impl Server {
             Reply::new::<EnqueueKeyed>(keyed.rows.iter().map(|job| self.enqueue_keyed(job)).collect())
         } else if statement.is::<CheckVersion>() {
             let version = crate::schema::migration::latest();
-            Reply::new::<CheckVersion>(Version { version, compatible_from: 1, at: self.clock() })
+            Reply::new::<CheckVersion>(Version {
+                version,
+                compatible_from: 1,
+                at: self.clock(),
+                installed_at: std::time::UNIX_EPOCH,
+            })
         } else if statement.is::<CheckSetup>() {
             Reply::new::<CheckSetup>(self.problems.clone())
         } else if let Some(Wake { jobs, after, .. }) = statement.get() {

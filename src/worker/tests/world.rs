@@ -380,7 +380,8 @@ impl World {
             backlog: Vec::new(),
         };
         let (channel, listen) = (notifications::CHANNEL.to_owned(), !self.deaf);
-        let rules = Rules { config, kinds, worker: name.into(), channel, listen, seed };
+        let rules =
+            Rules { config, kinds, worker: name.into(), channel, listen, seed, installed_at: Default::default() };
         self.nodes.push(node);
         let woken = Arc::clone(&self.woken);
         let wake = move || woken.lock().unwrap().push(index);

@@ -253,10 +253,12 @@ fn parent_of_a_dead_child(site: &Site, is_requeued: bool) -> JobId {
     let billing = site.queue.enqueue(import("all", Does::Splits(Reports::Nothing, children))).unwrap().id;
     site.drain();
     site.queue.push_signal(billing, "other", &serde_json::json!({ "ends": "kept" }), None).unwrap();
-    // The payload of the parent must have no marker.
+    // The payload of the parent must have no marker. Its task then equals no child, so the child
+    // has to be paired by position.
     site.sql(&format!(
         "UPDATE live SET payload = replace(payload::text, 'invoice', '{MARKER}')::json WHERE lane = '{MARKER}';
-         UPDATE live SET payload = replace(payload::text, '{MARKER}', 'other')::json WHERE id = {billing}"
+         UPDATE live SET payload = replace(payload::text, '{MARKER}', 'other')::json WHERE id = {billing};
+         DELETE FROM journal WHERE job_id = {billing} AND part_of = 'parts'"
     ));
     site.queue.reset_limits("import", Some(MARKER)).unwrap();
     site.drain();

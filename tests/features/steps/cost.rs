@@ -20,6 +20,6 @@ fn a_family_reads_its_children_once_and_stores_steps_without_a_transaction_block
         let blocks = |name: &str| log.matches(&format!(": -- {name}: its end")).count();
         let calls = |name: &str| log.matches(&format!(": -- {name}:")).count() - blocks(name);
         assert_eq!(["store_steps", "store_children", "steps", "children"].map(calls), [3, 1, 1, 1]);
-        assert_eq!(["store_steps", "store_children"].map(blocks), [1, 1], "only to prepare them");
+        assert_eq!(blocks("store_steps"), 1, "only to prepare it");
     }
 }

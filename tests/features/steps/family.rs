@@ -191,7 +191,7 @@ fn an_answer_of_several_pages_is_replayed_whole() {
                    CREATE TRIGGER enlarge BEFORE INSERT ON finished FOR EACH ROW EXECUTE FUNCTION enlarge()";
     fixture.value(enlarge);
     fixture.work();
-    assert_eq!(fixture.value("SELECT count(*) FROM journal WHERE part_of = 'spawn'"), "3");
+    assert_eq!(fixture.value("SELECT count(*) FROM journal WHERE note ^@ 'spawn (ends'"), "3");
     fixture.pass(DAY);
     assert_eq!(fixture.work(), [JournalEvent::Completed]);
     let answers: Vec<_> = fixture.notes().into_iter().filter(|it| it.starts_with('#')).collect();

@@ -48,8 +48,15 @@ impl Order {
     }
 }
 
-fn child(notes: &Notes) -> impl Iterator<Item = Measure> {
-    std::iter::once_with(|| Measure(notes.note("charge").to_string()))
+/// Notes the charge when the child is enqueued, but not when the next run replays that.
+fn child(notes: &Notes, run: u32) -> impl Iterator<Item = Measure> {
+    std::iter::once_with(move || {
+        if notes.need(&format!("child of run {}", run - 1)).is_err() {
+            notes.note("charge");
+            notes.note(format!("child of run {run}"));
+        }
+        Measure("charge".to_owned())
+    })
 }
 
 impl venturi::blocking::Handler<&'static Notes> for Order {
@@ -68,7 +75,7 @@ impl venturi::blocking::Handler<&'static Notes> for Order {
         match self.1 {
             Charge::Step => _ = context.step("charge", charge),
             Charge::StepIn => _ = context.step_in(&mut transaction, "charge", |_| charge()),
-            Charge::Children => _ = context.children("charge", child(notes)),
+            Charge::Children => _ = context.children("charge", child(notes, context.run_count())),
             Charge::Nested => {}
         }
         _ = context.step("ship", || Ok(notes.note("ship")));
@@ -97,7 +104,7 @@ impl venturi::r#async::Handler<&'static Notes> for Order {
         match self.1 {
             Charge::Step => _ = context.step("charge", charge).await,
             Charge::StepIn => _ = context.step_in(&transaction, "charge", charge).await,
-            Charge::Children => _ = context.children("charge", child(notes)).await,
+            Charge::Children => _ = context.children("charge", child(notes, context.run_count())).await,
             Charge::Nested => {}
         }
         _ = context.step("ship", async || Ok(notes.note("ship"))).await;

@@ -27,7 +27,7 @@ pub(crate) async fn fulfil_order(task: FulfilOrder, context: &mut Context) -> Re
 
     let attempts = Attempts::at_most(5).backoff(Backoff::exponential(Duration::from_secs(2), Duration::from_secs(60)));
     let run = context.run_count();
-    context.step_with("charge", attempts, || services::charge(order, run)).await??;
+    context.step_with("charge", attempts, || services::charge(order, run, context.idempotency_key())).await??;
 
     let parcels = task.articles.iter().map(|article| PackParcel { order, article: article.clone() });
     context.child_results("parcels", Vec::from_iter(parcels)).await?;

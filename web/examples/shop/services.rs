@@ -10,7 +10,7 @@ pub(crate) async fn reserve(order: u64) -> Result<String, TaskError> {
 }
 
 /// Some cards are declined for good, and the bank is often busy at the first try.
-pub(crate) async fn charge(order: u64, run: u32) -> Result<String, TaskError> {
+pub(crate) async fn charge(order: u64, run: u32, _idempotency_key: String) -> Result<String, TaskError> {
     take_about(500, order).await;
     if is_declined(order) {
         Err(TaskError::permanent("the card was declined: insufficient funds"))

@@ -53,8 +53,12 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
         return Ok(Page { name: "schedules", title, refreshes: false, body: form(&visit.access, &Fields::new()) });
     };
     let all = visit.queue().schedules().await?;
-    let gone =
-        || Failure::new(StatusCode::NOT_FOUND, format!("There is no schedule {name:?}. It may have been removed."));
+    let gone = || {
+        Failure::new(
+            StatusCode::NOT_FOUND,
+            format!("There is no schedule {}. It may have been removed.", venturi::quoted(&name)),
+        )
+    };
     let it = all.iter().find(|it| it.name == name).ok_or_else(gone)?;
     let body = html! {
         @if let Some(declared) = it.declared_at {
@@ -161,7 +165,8 @@ impl Fields {
         if let Some(Self { name, kind, .. }) = &shown {
             if !visit.queue().schedules().await?.iter().any(|it| it.name == *name && it.kind == *kind) {
                 return Err(Failure::of_input(format!(
-                    "The schedule {name:?} was removed or replaced. Nothing was changed."
+                    "The schedule {} was removed or replaced. Nothing was changed.",
+                    venturi::quoted(name)
                 )));
             }
         }

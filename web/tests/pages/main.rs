@@ -338,6 +338,13 @@ async fn nonsense_is_answered_in_plain_words_and_what_was_typed_is_still_there()
     let job = [("kind", "mail"), ("payload", "{not json"), ("delay", "5m")];
     let wrong = fixture.post("ada", "enqueue", &job).await.text;
     assert!(wrong.contains("is not JSON") && wrong.contains("{not json") && wrong.contains("value=\"5m\""), "{wrong}");
+    let half = r#""abc \ud83d""#;
+    let (job, signal) = ([("kind", "mail"), ("payload", half)], [("id", "1"), ("name", "paid"), ("value", half)]);
+    for wrong in [fixture.post("ada", "enqueue", &job).await, fixture.post("ada", "signal", &signal).await] {
+        assert!(wrong.status == 400 && wrong.text.contains("half of a character"), "{}", wrong.text);
+    }
+    let unknown = fixture.get("ada", &format!("schedule?name={}", "x".repeat(5_000))).await.text;
+    assert!(unknown.contains("(5000 bytes). It may have been removed"), "{unknown}");
     let pause = fixture.post("ada", "kind", &[("kind", "typo"), ("to", "pause")]).await.to;
     assert!(fixture.get("ada", &pause).await.text.contains("no job of this kind yet"));
 }

@@ -50,12 +50,13 @@ pub(crate) struct LiftCooldown {
 
 impl LiftCooldown {
     pub(crate) fn new(kind: &str, lane: Option<&str>) -> Result<Self, Error> {
-        let lane = lane.map(|lane| Lane::from(lane).checked(kind)).transpose()?;
-        if lane.as_ref().is_some_and(|lane| lane.starts_with('/')) {
-            return Ok(Self { kind: String::new(), lane });
+        // A shared lane is stored without a kind.
+        let is_shared = lane.is_some_and(|lane| lane.starts_with('/'));
+        if !(is_shared && kind.is_empty()) {
+            check_kind(kind)?;
         }
-        check_kind(kind)?;
-        Ok(Self { kind: kind.to_owned(), lane })
+        let lane = lane.map(|lane| Lane::from(lane).checked(kind)).transpose()?;
+        Ok(Self { kind: if is_shared { String::new() } else { kind.to_owned() }, lane })
     }
 }
 

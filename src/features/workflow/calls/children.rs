@@ -6,12 +6,13 @@ use super::steps::{admit, store_part, watch};
 use super::waits::{Standing, wait};
 use crate::handler::outcome::TaskError;
 use crate::handler::queries::children::ChildrenPage;
-use crate::handler::steps::children::{check_all_there, new_jobs};
+use crate::handler::steps::children::{Range, ReadTasks, check_all_there, read_tasks};
+use crate::handler::steps::pairing::Pairs;
 use crate::handler::steps::{Part, Step};
 use crate::job::crash::Moment;
 use crate::job::ended::{Attaches, Ended};
 use crate::job::info::JobInfo;
-use crate::job::submit::{NewJob, Submit};
+use crate::job::submit::Submit;
 use crate::job::task::Task;
 use crate::job::wait::{Cause, Limit, Wait};
 
@@ -22,8 +23,8 @@ pub(crate) async fn children<'a, T: Task>(
 ) -> Result<Vec<JobInfo>, TaskError> {
     let name = &*step.name;
     let check = async {
-        let ends =
-            ends(step, name, || new_jobs(name, tasks), if or_cancel { Rest::IfOneIsDead } else { Rest::Never }).await?;
+        let rest = if or_cancel { Rest::IfOneIsDead } else { Rest::Never };
+        let (ends, pairs) = ends(step, name, |are_new| read_tasks(name, tasks, are_new), rest).await?;
         if ends.wait {
             step.cancel(if ends.has_dead { ends.rest } else { Vec::new() }).await?;
             return Ok(Standing::Blocked(vec![Wait {
@@ -32,9 +33,9 @@ pub(crate) async fn children<'a, T: Task>(
                 ..Wait::new(Cause::Children, name, Limit::Never)
             }]));
         }
+        let children = step.decoded(pairs.children_of_tasks(&ends.jobs))?;
         store_ends(step, name, &ends.jobs).await?;
-        let since = last_end(&ends.jobs);
-        Ok(Standing::Over(ends.jobs, since))
+        Ok(Standing::Over(children, last_end(&ends.jobs)))
     };
     wait(step, check).await
 }
@@ -63,28 +64,40 @@ pub(super) enum Rest {
     Always,
 }
 
-/// Enqueues the children unless they are stored, and says how they stand.
+/// Enqueues the children unless they are stored. Says how they stand, and which one each task has.
 pub(super) async fn ends(
     step: &Step,
     name: &str,
-    jobs: impl FnOnce() -> Result<Vec<NewJob>, TaskError>,
+    tasks: impl FnOnce(bool) -> ReadTasks,
     rest: Rest,
-) -> Result<ChildrenPage, TaskError> {
+) -> Result<(ChildrenPage, Pairs), TaskError> {
     let stored = step.children(name)?;
-    let range = match stored {
-        Some(range) => range,
+    let (range, tasks) = match stored {
+        Some(range) => (range, tasks(false)?.0),
         None => {
             let running = admit(step).await?;
-            let range = step.enqueued(name, watch(&running, step.enqueue(name, jobs()?)).await?)?;
+            let (tasks, jobs) = tasks(true)?;
+            let range = step.enqueued(name, watch(&running, step.enqueue(name, &tasks, jobs)?).await?)?;
             step.pass(Moment::AfterStore);
-            range
+            (range, tasks)
         }
     };
+    let pairs = step.pair(name, range, &tasks);
+    Ok((read_ends(step, name, range, stored.is_none(), rest).await?, pairs))
+}
+
+async fn read_ends(
+    step: &Step,
+    name: &str,
+    range: Range,
+    are_new: bool,
+    rest: Rest,
+) -> Result<ChildrenPage, TaskError> {
     if let Some(jobs) = step.fixed_ends(name)? {
         return Ok(ChildrenPage { jobs, ..ChildrenPage::default() });
     }
     let (.., count) = range;
-    let ends = if stored.is_none() && count > 0 && rest != Rest::Always {
+    let ends = if are_new && count > 0 && rest != Rest::Always {
         // They are new. If they end before the pause is stored, the job is woken at once.
         ChildrenPage { wait: true, ..ChildrenPage::default() }
     } else {
@@ -92,7 +105,7 @@ pub(super) async fn ends(
     };
     if !ends.wait {
         // A failover may have lost children that this run has stored, together with their step. The next run finds out.
-        let is_final = stored.is_some();
+        let is_final = !are_new;
         check_all_there(name, range, &ends.jobs)
             .map_err(|error| if is_final { TaskError::permanent(error) } else { error.into() })?;
     } else if step.has_ends(name) {

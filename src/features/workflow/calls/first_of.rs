@@ -69,13 +69,13 @@ async fn race<R>(step: &Step, waits: FirstOf<'_, R>) -> Result<Standing<R>, Task
     let mut blocked = Vec::new();
     let mut losers = Vec::new();
     let mut ended = Vec::new();
-    for Children { name, jobs, then } in children {
-        let ends = ends(step, &name, jobs, if cancels_losers { Rest::Always } else { Rest::Never }).await?;
+    for Children { name, tasks, then } in children {
+        let (ends, pairs) = ends(step, &name, tasks, if cancels_losers { Rest::Always } else { Rest::Never }).await?;
         losers.extend(ends.rest);
         if ends.wait {
             blocked.push(part_of(step, Cause::Children, &name));
         } else {
-            ended.push((last_end(&ends.jobs), name, ends.jobs, then));
+            ended.push((last_end(&ends.jobs), name, ends.jobs, pairs, then));
         }
     }
     let deadline = deadline.map(|(timing, result)| (step.end(Cause::Timeout, timing), result));
@@ -106,12 +106,13 @@ async fn race<R>(step: &Step, waits: FirstOf<'_, R>) -> Result<Standing<R>, Task
             step.cancel(losers).await?;
             Ok(Standing::Takes(result, at, Receipt::FirstOf(Winner { cause: Cause::Signal, name, nth })))
         }
-        (_, _, Some((at, name, jobs, then))) => {
+        (_, _, Some((at, name, jobs, pairs, then))) => {
+            let children = step.decoded(pairs.children_of_tasks(&jobs))?;
             step.cancel(losers).await?;
             // In this order, because the winner would fix ends that are stored before it.
             store_winner(step, Winner::new(Cause::Children, &name)).await?;
             store_ends(step, &name, &jobs).await?;
-            Ok(Standing::Over(then(jobs), at))
+            Ok(Standing::Over(then(children), at))
         }
         (deadline, ..) => {
             blocked.extend(missing);
@@ -172,8 +173,8 @@ async fn replay<R>(step: &Step, waits: FirstOf<'_, R>, winner: Winner) -> Result
 
 /// They stay the winner. If one was requeued before their ends were fixed, the job waits for them alone.
 async fn replay_children<R>(step: &Step, children: Children<'_, R>) -> Result<Standing<R>, TaskError> {
-    let Children { name, jobs, then } = children;
-    let ends = ends(step, &name, jobs, Rest::Never).await?;
+    let Children { name, tasks, then } = children;
+    let (ends, pairs) = ends(step, &name, tasks, Rest::Never).await?;
     if ends.wait {
         // A wait beside this one may go first now.
         if step.has_gone_first() {
@@ -181,7 +182,7 @@ async fn replay_children<R>(step: &Step, children: Children<'_, R>) -> Result<St
         }
         return Ok(Standing::Blocked(vec![part_of(step, Cause::Children, &name)]));
     }
+    let children = step.decoded(pairs.children_of_tasks(&ends.jobs))?;
     store_ends(step, &name, &ends.jobs).await?;
-    let since = last_end(&ends.jobs);
-    Ok(Standing::Over(then(ends.jobs), since))
+    Ok(Standing::Over(then(children), last_end(&ends.jobs)))
 }

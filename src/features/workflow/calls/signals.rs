@@ -29,7 +29,7 @@ pub(crate) fn pushed(to: Recipient, name: &str, value: &impl Serialize, id: Opti
     if let Some(problem) = id.and_then(|id| problem_of_name(id, MAX_KEY)) {
         return Err(Error::new(
             ErrorKind::Config,
-            format!("the ID of the signal {name:?} {problem}; choose another one"),
+            format!("the ID of the signal {} {problem}; choose another one", text::quoted(name)),
         ));
     }
     Ok(SendSignal { is_pushed: true, id: id.map(str::to_owned), ..signal(to, name, value)? })

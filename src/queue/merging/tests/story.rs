@@ -210,6 +210,7 @@ impl Story {
                 version: latest(),
                 compatible_from: 1,
                 at: SystemTime::UNIX_EPOCH,
+                installed_at: SystemTime::UNIX_EPOCH,
             }))
         } else if statement.is::<EnqueueKeyed>() && self.pick(10) == 0 {
             Err(Fault::connection("cut").not_sent())
