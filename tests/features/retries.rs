@@ -213,7 +213,9 @@ fn a_follow_up_gets_a_large_task_or_an_unreadable_one_and_outlasts_the_dead_job(
     for site in sites() {
         let large = Webhook::Refused("\0\"".repeat(120_000));
         let refused = site.queue.enqueue(Submit::new(&large).priority(Priority::High).lane("7")).unwrap().id;
-        let unreadable = site.queue.enqueue_raw(RawJob::new("hook", "[1e400]").unwrap()).unwrap().id;
+        let unreadable = site.queue.enqueue_raw(RawJob::new("hook", "null").unwrap()).unwrap().id;
+        // An enqueue would refuse this number.
+        site.sql(&format!("UPDATE live SET payload = '[1e400]' WHERE id = {unreadable}"));
         for _ in 0..3 {
             site.schema.advance(6 * HOUR).unwrap();
             drain!(site, Arc::clone(&site.log), .register::<Webhook>());

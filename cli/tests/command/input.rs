@@ -67,9 +67,15 @@ fn json_shows_stored_text_unchanged() {
     let fixture = Fixture::new();
     let deep = format!("{}{}", "[".repeat(200), "]".repeat(200));
     let text = format!(r#"{{"z": 123456789012345678901, "a": [51.248178375505404, 1e400, "\ud800", {deep}]}}"#);
-    assert_eq!(fixture.venturi(&["enqueue", "mail", "--payload", &text]).code, 0);
-    assert_eq!(fixture.venturi(&["schedules", "set", "s", "mail", "--every", "1H", "--payload", &text]).code, 0);
-    assert_eq!(fixture.venturi(&["jobs", "signal", "1", "paid", &text]).code, 0);
+    assert_eq!(fixture.venturi(&["enqueue", "mail", "--payload", "1"]).code, 0);
+    assert_eq!(fixture.venturi(&["schedules", "set", "s", "mail", "--every", "1H"]).code, 0);
+    assert_eq!(fixture.venturi(&["jobs", "signal", "1", "paid", "1"]).code, 0);
+    // Each way in refuses this text, but an older release may have stored it.
+    fixture.run(&format!(
+        "ALTER TABLE {{schema}}.schedule DISABLE TRIGGER schedule_changed;
+         UPDATE {{schema}}.live SET payload = '{text}'; UPDATE {{schema}}.schedule SET payload = '{text}';
+         UPDATE {{schema}}.journal SET attachment = '{text}'"
+    ));
     fixture.run("UPDATE {schema}.live SET carry = payload");
     for (command, fields) in [
         (&["jobs", "list"][..], &["payload", "carry"][..]),

@@ -40,6 +40,11 @@ impl Payload {
         Self { due: None, takes_ms: exponential(HANDLER).as_millis() as u64, fails_once: false, text: "x".repeat(40) }
     }
 
+    /// The task of a child, which has to be the same in each run of its parent.
+    pub(super) fn of_child(&self) -> Self {
+        Self { due: None, fails_once: false, ..self.clone() }
+    }
+
     pub(super) fn is_timed(&self) -> bool {
         self.due.is_some()
     }

@@ -153,7 +153,7 @@ impl State {
             }
         }
         if self.feature == Feature::Child {
-            context.children("part", [Job::<0>(Payload::untimed())]).await?;
+            context.children("part", [Job::<0>(payload.of_child())]).await?;
         }
         payload.work().await;
         if self.feature == Feature::CompleteVia {
