@@ -41,6 +41,44 @@ DROP FUNCTION IF EXISTS
 
 -- Lanes and limits
 
+ALTER TABLE {schema}.live ADD has_no_lane boolean;
+
+ALTER TABLE {schema}.limits
+  ADD unordered   boolean     NOT NULL DEFAULT false,
+  ADD goes_on     boolean     NOT NULL DEFAULT false,
+  ADD stops_since timestamptz NOT NULL DEFAULT now(),
+  DROP CONSTRAINT limits_valid;
+
+ALTER TABLE {schema}.limits ADD CONSTRAINT limits_valid CHECK (
+  octet_length(kind) BETWEEN 1 AND 100
+  AND per_lane >= 0
+  AND in_all >= 0
+  AND (lane_starts IS NULL) = (lane_period IS NULL)
+  AND lane_burst BETWEEN 1 AND coalesce(lane_starts, 1)
+  AND (kind_starts IS NULL) = (kind_period IS NULL)
+  AND kind_burst BETWEEN 1 AND coalesce(kind_starts, 1)
+  AND lane_period > 0
+  AND kind_period > 0
+  AND (ordered OR NOT stops OR NOT declared)
+  AND (lane = '' OR NOT declared AND in_all IS NULL AND kind_starts IS NULL
+    AND NOT (ordered OR unordered OR stops OR goes_on)));
+
+-- This silences the triggers, also on a node of Citus, which can't notify in a two-phase commit.
+SET LOCAL citus.propagate_set_commands = 'local';
+SET LOCAL venturi.declaring = 'inherited';
+
+-- A lane that is stopped now stays stopped. In all other kinds, only later deaths stop a lane.
+-- So far, the row of an operator has hidden the declared one, and with it its `stops`.
+UPDATE {schema}.limits rule
+SET stops_since = '-infinity'
+WHERE rule.stops
+  AND (NOT rule.declared OR NOT EXISTS (
+    SELECT FROM {schema}.limits hiding
+    WHERE hiding.kind = rule.kind AND hiding.lane = '' AND NOT hiding.declared
+      AND NOT hiding.stops));
+
+SET LOCAL venturi.declaring = '';
+
 -- Children and stored values
 
 -- Failures

@@ -163,6 +163,12 @@ impl Error {
         self.inner.has_met_lock || self.kind() == ErrorKind::Contended
     }
 
+    /// True if a function of the schema has refused its arguments. It would do so again.
+    pub(crate) fn is_refusal(&self) -> bool {
+        let Some(Source::Postgres(source)) = &self.inner.source else { return false };
+        source.code() == Some(&SqlState::INVALID_PARAMETER_VALUE)
+    }
+
     /// True if the call may have taken effect in spite of this error.
     pub(crate) fn is_in_doubt(&self) -> bool {
         matches!(self.kind(), ErrorKind::Unknown | ErrorKind::Internal)

@@ -356,7 +356,7 @@ pub mod fuzzing;
 /// | `coalesce`, without a value | [`COALESCE`](Task::COALESCE): drop a task if an equal job is pending | each task is a job |
 /// | `lossy`, without a value | [`LOSSY`](Task::LOSSY) | values must be read back as they were |
 /// | `dedup_key` | [`dedup_key`](Task::dedup_key), such as `self.page` | none |
-/// | `lane` | [`lane`](Task::lane), such as `self.customer` | none |
+/// | `lane` | [`lane`](Task::lane), such as `format!("customer-{}", self.customer)` | none |
 /// | `per_lane`, `in_all` | how many jobs run at once, [in each lane](Limits::per_lane) or [in all](Limits::in_all) | no limit |
 /// | `rate_per_lane`, `rate_in_all` | how many [start in a period](Limits::rate_per_lane), such as `"10/s"` or `"100/1m burst 10"` | no limit |
 /// | `ordered`, without a value | the jobs of each lane run [one at a time, in order](Limits::ordered) | no order |

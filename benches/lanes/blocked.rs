@@ -17,7 +17,7 @@ const REASONS: [(&str, &str); 5] = [
     (
         "zero",
         "INSERT INTO limits (kind, per_lane) VALUES ('tick', 0);
-         INSERT INTO limits (kind, lane) SELECT 'tick', 'free ' || n FROM generate_series(0, 999) n",
+         INSERT INTO limits (kind, lane, per_lane) SELECT 'tick', 'free ' || n, 1000000 FROM generate_series(0, 999) n",
     ),
     (
         "full",
@@ -38,7 +38,7 @@ const REASONS: [(&str, &str); 5] = [
     ),
     (
         "dead",
-        "INSERT INTO limits (kind, ordered, stops) VALUES ('tick', true, true);
+        "INSERT INTO limits (kind, ordered, stops_since) VALUES ('tick', true, '-infinity');
          INSERT INTO finished (id, kind, lane, created_at, visible_at, run_count, failure_count, priority, status, outcome, claimed_by)
          SELECT -n, 'tick', n, now(), now(), 1, 1, 1, 4, 4, 'other' FROM each_lane",
     ),

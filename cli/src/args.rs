@@ -488,7 +488,7 @@ pub(crate) struct NewLimits {
     /// Change the limits of this lane only.
     #[arg(long, allow_hyphen_values = true, conflicts_with_all = ["in_all", "rate_in_all", "ordered", "on_dead"])]
     pub(crate) lane: Option<String>,
-    /// Begin without limits, instead of keeping those that you don't give.
+    /// Remove the earlier overrides that you don't give again. The limits in the code stay.
     #[arg(long)]
     pub(crate) replace: bool,
     /// The most jobs of each lane that run at the same time. 0 stops them.
@@ -515,7 +515,7 @@ pub(crate) struct NewLimits {
 pub(crate) enum AfterDeath {
     /// The next job starts.
     GoOn,
-    /// The lane stops until an operator decides.
+    /// The lane stops until an operator decides. That is the default of an ordered lane.
     Stop,
 }
 

@@ -9,7 +9,7 @@ use venturi::{Effect, OnDuplicate, RawJob};
 
 use crate::answer::{Answer, answer};
 use crate::args::Enqueue;
-use crate::failure::{Failure, remark};
+use crate::failure::Failure;
 use crate::input;
 
 /// The largest payload in bytes. It is the default of a queue, which this command does not change.
@@ -21,7 +21,6 @@ pub(crate) const AROUND: u64 = 1_000;
 pub(crate) fn enqueue(queue: &Queue, it: &Enqueue, as_json: bool) -> Result<Answer, Failure> {
     let given = it.payload_argument.as_ref().unwrap_or(&it.payload);
     let stored = queue.enqueue_raw(job(it, &payload(given)?)?)?;
-    warn_of_missing_lane(queue, it);
     let said = match stored.effect {
         Effect::Kept if it.coalesce => format!("job {} is equal and pending, and was kept", stored.id),
         Effect::Kept => format!("job {} is pending with this key, and was kept", stored.id),
@@ -30,21 +29,6 @@ pub(crate) fn enqueue(queue: &Queue, it: &Enqueue, as_json: bool) -> Result<Answ
         _ => format!("job {}", stored.id),
     };
     answer(as_json, || json!({ "id": stored.id.get(), "effect": stored.effect.as_str() }), || said)
-}
-
-pub(crate) fn warn_of_missing_lane(queue: &Queue, it: &Enqueue) {
-    if let Some(warning) = missing_lane(queue, &it.kind, it.lane.as_deref()) {
-        remark(&format!("warning: {warning}"));
-    }
-}
-
-/// A warning if jobs without a lane escape the limits of their kind. It is only advice, so an error gives none.
-pub(crate) fn missing_lane(queue: &Queue, kind: &str, lane: Option<&str>) -> Option<String> {
-    if lane.is_some() {
-        return None;
-    }
-    let rule = queue.limits_for(kind, None).ok()?.into_iter().find(|it| it.limits.needs_lanes())?;
-    Some(format!("the kind {kind:?} has rules for lanes ({}), which a job without --lane does not follow", rule.limits))
 }
 
 pub(crate) fn job(it: &Enqueue, payload: &str) -> Result<RawJob, Failure> {

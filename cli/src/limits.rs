@@ -19,11 +19,17 @@ pub(crate) fn run(queue: &Queue, command: &Limits, as_json: bool) -> Result<Answ
         }
         Limits::Set(new) => {
             let before = queue.limits_for(&new.kind, new.lane.as_deref())?;
-            let limits = changed(new, &before);
-            queue.set_limits(&new.kind, new.lane.as_deref(), limits.clone())?;
-            for rate in before.iter().flat_map(|it| other_rates(it, new.lane.is_none())) {
-                remark(&format!("note: some workers declare {rate}, which no longer counts here"));
+            let (lane, named) = (new.lane.as_deref(), named(new));
+            let is_ordered = new.ordered.unwrap_or_else(|| before.iter().any(|it| it.limits.ordered));
+            if new.on_dead.is_some() && !is_ordered {
+                return Err(Failure::Usage("--on-dead is only for ordered lanes; add --ordered".to_owned()));
             }
+            if new.replace {
+                queue.replace_limits(&new.kind, lane, named)?;
+            } else {
+                queue.set_limits(&new.kind, lane, named)?;
+            }
+            let limits = queue.limits_for(&new.kind, lane)?.pop().map(|it| it.limits).unwrap_or_default();
             if is_unknown(queue, &new.kind) {
                 remark(&format!("note: there is no job of the kind {:?} yet", new.kind));
             }
@@ -38,42 +44,35 @@ pub(crate) fn run(queue: &Queue, command: &Limits, as_json: bool) -> Result<Answ
     }
 }
 
-/// The limits with the given changes.
-fn changed(new: &NewLimits, all: &[LimitsInfo]) -> venturi::Limits {
-    let find = |lane: Option<&str>| all.iter().find(|it| it.lane.as_deref() == lane);
-    let of_kind = || find(None).map(|it| it.limits.clone()).unwrap_or_default();
-    let mut limits = match new.lane.as_deref() {
-        _ if new.replace => venturi::Limits::none(),
-        None => of_kind(),
-        Some(lane) => find(Some(lane)).map_or_else(|| of_kind().of_one_lane(), |it| it.limits.clone()),
+/// The limits that the options name.
+fn named(new: &NewLimits) -> venturi::Limits {
+    let mut limits = match new.ordered {
+        Some(true) => venturi::Limits::none().ordered(),
+        Some(false) => venturi::Limits::none().unordered(),
+        None => venturi::Limits::none(),
     };
-    limits.per_lane = new.per_lane.or(limits.per_lane);
-    limits.in_all = new.in_all.or(limits.in_all);
-    limits.rate_per_lane = new.rate_per_lane.or(limits.rate_per_lane);
-    limits.rate_in_all = new.rate_in_all.or(limits.rate_in_all);
-    limits.ordered = new.ordered.unwrap_or(limits.ordered);
-    limits.on_dead = match new.on_dead {
-        Some(AfterDeath::GoOn) => OnDead::GoOn,
-        Some(AfterDeath::Stop) => OnDead::Stop,
-        None if !limits.ordered => OnDead::default(),
-        None => limits.on_dead,
-    };
-    limits
+    (limits.per_lane, limits.in_all) = (new.per_lane, new.in_all);
+    (limits.rate_per_lane, limits.rate_in_all) = (new.rate_per_lane, new.rate_in_all);
+    match new.on_dead {
+        Some(AfterDeath::GoOn) => limits.on_dead(OnDead::GoOn),
+        Some(AfterDeath::Stop) => limits.on_dead(OnDead::Stop),
+        None => limits,
+    }
 }
 
-/// The other rates per lane. `with_kind` adds those of the whole kind.
-fn other_rates(it: &LimitsInfo, with_kind: bool) -> impl Iterator<Item = venturi::Limits> {
+/// The further rates of workers that disagree.
+fn other_rates(it: &LimitsInfo) -> impl Iterator<Item = venturi::Limits> {
     let none = venturi::Limits::none;
     let per_lane = it.other_rates_per_lane.iter().map(move |rate| none().rate_per_lane(rate.starts, rate.period));
     let in_all = it.other_rates_in_all.iter().map(move |rate| none().rate_in_all(rate.starts, rate.period));
-    per_lane.chain(in_all.filter(move |_| with_kind))
+    per_lane.chain(in_all)
 }
 
 fn list(all: &[LimitsInfo]) -> Table {
     let row = |it: &LimitsInfo| {
         let source = if it.declared { "code" } else { "set" };
         let lane = it.lane.clone().unwrap_or_else(|| "-".to_owned());
-        let limits = other_rates(it, true).fold(it.limits.to_string(), |all, rate| format!("{all}, {rate}"));
+        let limits = other_rates(it).fold(it.limits.to_string(), |all, rate| format!("{all}, {rate}"));
         vec![it.kind.clone(), lane, limits, source.to_owned(), when(it.changed_at)]
     };
     Table::new(&["KIND", "LANE", "LIMITS", "FROM", "CHANGED"], all.iter().map(row))
@@ -85,6 +84,7 @@ fn to_json(it: &LimitsInfo) -> Value {
     let rates = |rates: &[Rate]| Value::from_iter(rates.iter().copied().map(rate_json));
     let about = json!({
         "kind": it.kind, "lane": it.lane, "declared": it.declared, "changed_at": instant(it.changed_at),
+        "overrides": it.overrides.to_string(),
         "other_rates_per_lane": rates(&it.other_rates_per_lane), "other_rates_in_all": rates(&it.other_rates_in_all),
     });
     with_limits(about, &it.limits)
@@ -99,7 +99,7 @@ pub(crate) fn with_limits(mut object: Value, limits: &venturi::Limits) -> Value 
     let fields = json!({
         "per_lane": limits.per_lane, "in_all": limits.in_all,
         "rate_per_lane": limits.rate_per_lane.map(rate_json), "rate_in_all": limits.rate_in_all.map(rate_json),
-        "ordered": limits.ordered, "stopped_by_dead_job": limits.on_dead == OnDead::Stop,
+        "ordered": limits.ordered, "stopped_by_dead_job": limits.stops_at_dead_job(),
     });
     if let (Value::Object(object), Value::Object(fields)) = (&mut object, fields) {
         object.extend(fields);

@@ -12,7 +12,7 @@ use venturi::{Enqueued, ErrorKind, JobId, RawJob};
 
 use crate::answer::{Answer, answer};
 use crate::args::Enqueue;
-use crate::enqueue::{AROUND, MOST, job, warn_of_missing_lane};
+use crate::enqueue::{AROUND, MOST, job};
 use crate::failure::{Failure, remark};
 use crate::input::{self, Text};
 use crate::interruption::Interruption;
@@ -50,11 +50,7 @@ pub(crate) fn enqueue(queue: &Queue, it: &Enqueue, file: &Path, as_json: bool) -
     let interruption = Interruption::watch(import.summary(), &bar)?;
     let store = |import: &mut Import| {
         interruption.unless_interrupted(|done| {
-            let is_first = import.stored == 0;
             let stored = import.store(queue);
-            if is_first && import.stored > 0 {
-                bar.suspend(|| warn_of_missing_lane(queue, it));
-            }
             *done = import.summary();
             bar.set_position(import.stored);
             stored

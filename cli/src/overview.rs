@@ -95,7 +95,8 @@ impl Overview {
             let later = self.scheduled.get(kind).copied().unwrap_or_default();
             json!({
                 "kind": kind, "ready": it.ready, "scheduled": it.scheduled, "claimed": it.claimed, "dead": it.dead,
-                "abandoned": it.abandoned, "finished_last_minute": it.finished_last_minute,
+                "abandoned": it.abandoned, "stopped_lanes": it.stopped_lanes,
+                "finished_last_minute": it.finished_last_minute,
                 "oldest_ready_seconds": it.oldest_ready.map(|age| age.as_secs_f64()), "paused": it.paused,
                 "waits_for_worker_seconds": it.waits_for_worker.map(|age| age.as_secs_f64()),
                 "scheduled_by_state": {

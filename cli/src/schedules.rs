@@ -8,7 +8,7 @@ use venturi::{Overlap, ScheduleChange, ScheduleInfo};
 
 use crate::answer::{Answer, Table, answer};
 use crate::args::{NewSchedule, Overlapping, Schedules};
-use crate::enqueue::{missing_lane, payload};
+use crate::enqueue::payload;
 use crate::failure::Failure;
 use crate::json::Json;
 use crate::plain::plain;
@@ -53,8 +53,7 @@ fn set(queue: &Queue, new: &NewSchedule, as_json: bool) -> Result<Answer, Failur
     queue.change_schedule(&new.name, &change(new)?)?;
     let stored = find()?;
     let next: Vec<String> = stored.iter().flat_map(ScheduleInfo::next_times).take(NEXT).map(instant).collect();
-    let mut warnings: Vec<String> = stored.iter().flat_map(ScheduleInfo::warnings).collect();
-    warnings.extend(stored.as_ref().and_then(|it| missing_lane(queue, &it.kind, it.lane.as_deref())));
+    let warnings: Vec<String> = stored.iter().flat_map(ScheduleInfo::warnings).collect();
     let problem = stored.as_ref().and_then(|it| it.problem.clone());
     let text = || {
         let done = if before.is_some() { "changed" } else { "stored" };

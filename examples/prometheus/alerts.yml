@@ -14,7 +14,14 @@ groups:
         annotations:
           summary: A job of {{ $labels.kind }} has been due for over five minutes.
 
-      # For a limit that is too low, or a lane that a dead job has stopped.
+      # It lasts until somebody decides about the dead job.
+      - alert: VenturiLaneStopped
+        expr: max by (schema, kind) (venturi_stopped_lanes) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: A dead job has stopped an ordered lane of {{ $labels.kind }}.
+
+      # For a limit that is too low.
       - alert: VenturiJobsHeldBack
         expr: max by (schema, kind) (venturi_oldest_ready_seconds unless venturi_kind_paused == 1) > 6 * 3600
         for: 5m

@@ -83,6 +83,9 @@ CREATE TABLE {schema}.live (
   -- An earlier job had its dedup key, so it becomes ready only when that one can't run any more.
   -- See functions/enqueue/replacing.sql.
   replaces_earlier    boolean,
+  -- A worker has read its task, which has no lane either. So it holds up no ordered lane. Only
+  -- kinds with an order set it. See functions/lanes/missing_lanes.sql.
+  has_no_lane         boolean,
   CONSTRAINT live_pkey PRIMARY KEY (id) WITH (fillfactor = 45),
   CONSTRAINT live_valid CHECK (
     priority BETWEEN 0 AND 2

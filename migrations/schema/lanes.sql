@@ -47,14 +47,14 @@ CREATE INDEX live_delayed ON {schema}.live (kind, lane, visible_at, id)
 CREATE INDEX finished_stops ON {schema}.finished (kind, lane, finished_at)
   WHERE status = 4 AND lane > '';
 
--- The limits that claims obey. NULL means no limit. A declared row stays when no worker runs, and
--- changes when workers declare other limits. A job without a lane has only those of its kind.
+-- The limits that claims obey. A declared row stays when no worker runs, and changes when workers
+-- declare other limits. A job without a lane has only those of its kind.
 CREATE TABLE {schema}.limits (
   kind         text             COLLATE "C" NOT NULL,
   -- Empty: the limits of the kind. Otherwise this lane has its own `per_lane` and rate.
   lane         text             COLLATE "C" NOT NULL DEFAULT '',
   -- True: the strictest limits in `declaration`, which a function derives. False: those of an
-  -- operator. That row replaces the declared one as a whole, so a NULL in it lifts a limit.
+  -- operator. That row overrides only what it names, so NULL and false in it change nothing.
   declared     boolean          NOT NULL DEFAULT false,
   -- So many jobs may run at once in each lane.
   per_lane     int,
@@ -77,6 +77,11 @@ CREATE TABLE {schema}.limits (
   -- Further rates as pairs of starts and seconds, while workers declare different ones.
   lane_windows double precision[],
   kind_windows double precision[],
+  -- With these, an operator switches off `ordered` and `stops` of the declared row.
+  unordered    boolean          NOT NULL DEFAULT false,
+  goes_on      boolean          NOT NULL DEFAULT false,
+  -- If this row makes dead jobs stop their lanes: jobs that have died before this time stop none.
+  stops_since  timestamptz      NOT NULL DEFAULT now(),
   CONSTRAINT limits_pkey PRIMARY KEY (kind, lane, declared),
   CONSTRAINT limits_valid CHECK (
     octet_length(kind) BETWEEN 1 AND 100
@@ -88,8 +93,9 @@ CREATE TABLE {schema}.limits (
     AND kind_burst BETWEEN 1 AND coalesce(kind_starts, 1)
     AND lane_period > 0
     AND kind_period > 0
-    AND (ordered OR NOT stops)
-    AND (lane = '' OR NOT declared AND in_all IS NULL AND kind_starts IS NULL AND NOT ordered)),
+    AND (ordered OR NOT stops OR NOT declared)
+    AND (lane = '' OR NOT declared AND in_all IS NULL AND kind_starts IS NULL
+      AND NOT (ordered OR unordered OR stops OR goes_on))),
   CONSTRAINT limits_windows CHECK (declared OR coalesce(lane_windows, kind_windows) IS NULL)
 );
 
@@ -116,7 +122,7 @@ CREATE TABLE {schema}.kind_state (
   is_parting   boolean     NOT NULL DEFAULT false,
   -- The kind whose workers last had this one as a former name.
   declared_by  text        COLLATE "C",
-  -- For the doctor: a job that has run without the lane of its task, and when.
+  -- Only programs up to schema 50 use these: a job that has run without its lane, and when.
   laneless_job bigint,
   laneless_at  timestamptz,
   CONSTRAINT kind_state_pkey PRIMARY KEY (kind)

@@ -117,6 +117,7 @@ pub(crate) fn start<S: Send + Sync + 'static>(
             rules.config.layers.clone(),
             policies,
             leases,
+            rules.ordered_kinds(),
             &database,
             Arc::clone(&rules.installed_at),
         ),

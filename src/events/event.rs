@@ -251,6 +251,17 @@ pub enum Event {
         /// The number of signals.
         count: u64,
     },
+    /// A dead job has stopped its ordered lane. No later job of that lane starts until you retry,
+    /// cancel or delete this one, or resume the lane.
+    #[non_exhaustive]
+    LaneStopped {
+        /// The dead job.
+        job: JobId,
+        /// The kind of the job.
+        kind: String,
+        /// The lane.
+        lane: String,
+    },
     /// A schedule has no jobs, or not those that this worker expects.
     #[non_exhaustive]
     ScheduleProblem {
@@ -384,6 +395,7 @@ impl Event {
             | Self::AttemptFailed { job, .. }
             | Self::ChildrenEnqueued { job, .. }
             | Self::SignalsUnread { job, .. }
+            | Self::LaneStopped { job, .. }
             | Self::SpawnerLost { job, .. }
             | Self::SlotsTaken { job, .. }
             | Self::Orphan { job, .. }
@@ -422,7 +434,7 @@ impl Event {
     pub fn kind(&self) -> Option<&str> {
         match self {
             Self::Enqueued { kind, .. } | Self::Merged { kind, .. } | Self::Recovered { kind, .. } => Some(kind),
-            Self::ScheduleFired { kind, .. } => Some(kind),
+            Self::ScheduleFired { kind, .. } | Self::LaneStopped { kind, .. } => Some(kind),
             Self::Started { kind, .. }
             | Self::StepStored { kind, .. }
             | Self::AttemptFailed { kind, .. }
@@ -453,6 +465,7 @@ impl Event {
             Self::AttemptFailed { .. } => "attempt_failed",
             Self::ChildrenEnqueued { .. } => "children_enqueued",
             Self::SignalsUnread { .. } => "signals_unread",
+            Self::LaneStopped { .. } => "lane_stopped",
             Self::ScheduleProblem { .. } => "schedule_problem",
             Self::Enqueued { .. } => "enqueued",
             Self::Merged { .. } => "merged",

@@ -43,6 +43,8 @@ impl Event {
             Self::Settled { outcome: JournalEvent::Retried, .. } => Level::Info,
             // A warning has already said that the run was not started.
             Self::Released { reason: "discarded" | "not_started", .. } => Level::Debug,
+            // This happens to each job that SQL enqueues without its lane.
+            Self::Released { reason: "moved_to_lane", .. } => Level::Debug,
             Self::Claimed { .. }
             | Self::Counted { .. }
             | Self::Enqueued { .. }
@@ -65,6 +67,7 @@ impl Event {
             Self::ClaimLost { .. }
             | Self::Overruled { .. }
             | Self::SignalsUnread { .. }
+            | Self::LaneStopped { .. }
             | Self::Released { .. }
             | Self::Recovered { .. }
             | Self::Degraded { .. }
@@ -176,6 +179,12 @@ impl fmt::Display for Event {
             Self::SignalsUnread { job, run, kind, count } => {
                 write!(f, "job {job} ({kind}), run {run}: ended without reading {count} of its signals")
             }
+            Self::LaneStopped { job, kind, lane } => write!(
+                f,
+                "job {job} ({}) is dead, and has stopped its ordered lane {}; retry or cancel it, or resume the lane",
+                OneLine(kind),
+                OneLine(lane)
+            ),
             Self::ScheduleProblem { schedule, problem } => {
                 write!(f, "schedule {}: {}", OneLine(schedule), OneLine(problem))
             }
@@ -299,6 +308,7 @@ impl Source for EventFields<'_> {
                 pair("count", Some((*count).into()))
             }
             Event::SignalsUnread { count, .. } => pair("count", Some((*count).into())),
+            Event::LaneStopped { lane, .. } => pair("lane", Some(lane.as_str().into())),
             Event::ScheduleProblem { schedule, problem } => {
                 pair("schedule", Some(schedule.as_str().into()))?;
                 pair("problem", Some(problem.as_str().into()))
@@ -393,6 +403,7 @@ pub(crate) mod tests {
             Event::AttemptFailed { job, run, kind, step: "charge".to_owned(), attempt: 1, error: "a\nb".to_owned() },
             Event::ChildrenEnqueued { job, run, kind, child_kind: "page".to_owned(), count: 2 },
             Event::SignalsUnread { job, run, kind, count: 2 },
+            Event::LaneStopped { job, kind: kind.to_owned(), lane: "a\nb".to_owned() },
         ]
     }
 
@@ -437,7 +448,7 @@ pub(crate) mod tests {
     fn what_each_job_does_is_debug_and_what_needs_a_look_is_a_warning() {
         let levels: Vec<Level> = one_of_each().iter().map(Event::level).collect();
         let count = |level| levels.iter().filter(|it| **it == level).count();
-        assert_eq!((count(Level::Debug), count(Level::Info), count(Level::Warn)), (8, 7, 13));
+        assert_eq!((count(Level::Debug), count(Level::Info), count(Level::Warn)), (8, 7, 14));
     }
 
     #[test]

@@ -154,6 +154,8 @@ impl Metrics {
         }
         let abandoned = u32::try_from(jobs.abandoned).unwrap_or(u32::MAX);
         self.series.set_gauge(ABANDONED, &[Label::new("kind", kind.to_owned())], abandoned);
+        let stopped = u32::try_from(jobs.stopped_lanes).unwrap_or(u32::MAX);
+        self.series.set_gauge(STOPPED_LANES, &[Label::new("kind", kind.to_owned())], stopped);
         self.series.set_gauge(PAUSED, &[Label::new("kind", kind.to_owned())], u8::from(jobs.paused));
     }
 
@@ -245,6 +247,7 @@ impl Observer for Metrics {
             Event::WorkerStarted { .. }
             | Event::LinkUp { .. }
             | Event::ShutdownState { .. }
+            | Event::LaneStopped { .. }
             | Event::Cooldown { .. } => {}
         }
     }

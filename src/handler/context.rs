@@ -82,6 +82,8 @@ struct WorkerParts {
     layers: Layers,
     policies: Policies,
     leases: Leases,
+    /// The kinds whose code has an order.
+    ordered: Vec<&'static str>,
     crashes: Option<Arc<Crashes>>,
     installed_at: InstalledAt,
 }
@@ -95,16 +97,21 @@ impl WorkerInfo {
         layers: Layers,
         policies: Policies,
         leases: Leases,
+        ordered: Vec<&'static str>,
         database: &Database,
         installed_at: InstalledAt,
     ) -> Self {
         let (texts, crashes) = (Texts::new(database.schema_name()), database.crashes.clone());
-        Self(Arc::new(WorkerParts { name, texts, layers, policies, leases, crashes, installed_at }))
+        Self(Arc::new(WorkerParts { name, texts, layers, policies, leases, ordered, crashes, installed_at }))
     }
 
     /// A context without a worker has no schema.
     fn installed_at(&self) -> SystemTime {
         self.0.installed_at.get().copied().unwrap_or(SystemTime::UNIX_EPOCH)
+    }
+
+    pub(crate) fn is_ordered(&self, kind: &str) -> bool {
+        self.0.ordered.contains(&kind)
     }
 
     /// For tests that need no database.
@@ -121,6 +128,7 @@ impl WorkerInfo {
             layers: Layers::default(),
             policies: Policies::new(),
             leases: Leases::new(),
+            ordered: Vec::new(),
             crashes: None,
             installed_at: InstalledAt::default(),
         }))
@@ -236,7 +244,8 @@ impl<C> Context<C> {
         self.facts.lane.as_deref()
     }
 
-    /// When the job was enqueued, by the database's clock.
+    /// When the job was enqueued, by the database's clock. In an ordered lane, a successor keeps
+    /// the time of its first job, because that time is its position.
     #[must_use]
     pub fn created_at(&self) -> SystemTime {
         self.facts.created_at

@@ -62,6 +62,8 @@ pub(crate) enum RunEnd {
     CompletedItself(&'static str),
     /// The payload or the carry did not decode.
     Undecodable(String),
+    /// The job was stored without this lane, which its task has. So its handler was not called.
+    LacksLane(Box<str>),
     /// A crash test has interrupted the run.
     Crashed,
     /// The worker asked to drop the future.

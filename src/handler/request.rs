@@ -33,8 +33,8 @@ pub(crate) enum HandlerRequest {
     Output(Arc<RunOutput>),
     /// Store it now. The sender is dropped when that is done, or has taken too long. Behind a pooler, it gets what is left then.
     FlushOutput(AnswerSender<Vec<OutputWrite>>),
-    /// The task has a lane, but its job has none.
-    LacksLane { kind: &'static str },
+    /// Neither the job nor its task has a lane, so the ordered lanes of its kind needn't wait.
+    HasNoLane,
     /// Read what the job has behind it.
     Steps(AnswerSender<Vec<StepEntry>>),
     /// Read the signals with these notes.

@@ -38,12 +38,35 @@ pub(crate) fn prepare<T: Task>(job: &ClaimedJob, worker: WorkerHandle) -> Result
             DecodeError::Panicked(text) => RunEnd::Panicked(text),
         }
     })?;
-    if job.lane.as_deref().is_none_or(str::is_empty) && guarded(|| task.lane().is_some()).unwrap_or(false) {
-        (worker.send_request)(job.id, HandlerRequest::LacksLane { kind: T::KIND });
+    if let Some(end) = check_lane(job, &worker, &task) {
+        // Both are the user's values, whose `Drop` may panic.
+        drop((Contained::new(carry), Contained::new(task)));
+        return Err(end);
     }
     let mut context = Context::new(JobFacts::new(job, T::KIND, T::LOSSY), worker, carry);
     *context.omits_default_carry.get_mut() = T::COALESCE && job.carry.is_none();
     Ok(DecodedJob { task, context })
+}
+
+/// Ends the run of a job that was stored without the lane of its task, because it would escape the
+/// limits and the order of that lane.
+fn check_lane<T: Task>(job: &ClaimedJob, worker: &WorkerHandle, task: &T) -> Option<RunEnd> {
+    if job.has_lane() {
+        return None;
+    }
+    match guarded(|| task.lane()) {
+        Ok(Some(lane)) => Some(match lane.checked(T::KIND) {
+            Ok(lane) => RunEnd::LacksLane(lane.into()),
+            Err(error) => RunEnd::Failed { message: error.to_string(), permanent: true },
+        }),
+        Ok(None) => {
+            if worker.info.is_ordered(T::KIND) {
+                (worker.send_request)(job.id, HandlerRequest::HasNoLane);
+            }
+            None
+        }
+        Err(panic) => Some(RunEnd::Panicked(panic)),
+    }
 }
 
 /// Makes a report of a handler's result.

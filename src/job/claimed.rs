@@ -40,6 +40,10 @@ pub(crate) struct ClaimedJob {
 }
 
 impl ClaimedJob {
+    pub(crate) fn has_lane(&self) -> bool {
+        self.lane.as_ref().is_some_and(|lane| !lane.is_empty())
+    }
+
     /// True if jobs of other kinds may wait in its lane.
     pub(crate) fn shares_lane(&self) -> bool {
         self.lane.as_ref().is_some_and(|lane| lane.starts_with('/'))

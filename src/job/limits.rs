@@ -16,7 +16,8 @@ const MAX_PERIOD: Duration = Duration::from_secs(366 * 86_400);
 /// allow it. While a lane is full, workers take the jobs of others.
 ///
 /// Return them from [`Task::limits`](crate::Task::limits). Operators can change them at any time, with `set_limits` of a
-/// `Queue` or `venturi limits`. Their limits count instead, also for workers that run already.
+/// `Queue` or `venturi limits`. Such an override changes only the limits that it names, and applies
+/// at once.
 ///
 /// ```
 /// use std::time::Duration;
@@ -49,6 +50,9 @@ pub struct Limits {
     pub on_dead: OnDead,
     /// Which rate `burst` is about.
     pub(crate) last: Option<RateOf>,
+    /// An override changes `ordered` or `on_dead` even to its default, because it was named.
+    pub(crate) names_order: bool,
+    pub(crate) names_on_dead: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,14 +82,15 @@ pub struct Rate {
 #[non_exhaustive]
 pub enum OnDead {
     /// The next job starts.
-    #[default]
     GoOn,
-    /// The lane stops until the dead job is requeued or deleted, or until `resume_lane` lets the next one start.
+    /// The lane stops until the dead job is retried, cancelled or deleted, or until `resume_lane`
+    /// lets the next one start.
+    #[default]
     Stop,
 }
 
 impl Limits {
-    /// No limits.
+    /// No limits. As an override, it changes nothing.
     pub fn none() -> Self {
         Self::default()
     }
@@ -149,48 +154,76 @@ impl Limits {
     /// jobs with an earlier due time may overtake a delayed job. If two transactions are open at
     /// the same time, their jobs have no order.
     ///
-    /// Jobs without a lane have no order.
+    /// A dead job stops its lane, unless [`on_dead`](Self::on_dead) says otherwise. Jobs without a
+    /// lane have no order.
     ///
     /// In a [shared](crate::Lane::shared) lane, only one job of all kinds runs at a time, and each kind has its own
     /// order.
     pub fn ordered(mut self) -> Self {
-        self.ordered = true;
+        (self.ordered, self.names_order) = (true, true);
         self
     }
 
-    /// Says what happens to an ordered lane when one of its jobs is dead. Default: the next job starts.
+    /// As an override, switches off the order in the code.
+    pub fn unordered(mut self) -> Self {
+        (self.ordered, self.names_order) = (false, true);
+        self
+    }
+
+    /// Says what happens to an ordered lane when one of its jobs is dead. Default: the lane stops.
     pub fn on_dead(mut self, on_dead: OnDead) -> Self {
-        self.on_dead = on_dead;
+        (self.on_dead, self.names_on_dead) = (on_dead, true);
         self
     }
 
     /// The part of these limits that a single lane can have: `per_lane` and `rate_per_lane`.
-    ///
-    /// Begin with it to change one of them for a lane. Limits that are set for a lane replace both.
     pub fn of_one_lane(&self) -> Self {
         Self { per_lane: self.per_lane, rate_per_lane: self.rate_per_lane, ..Self::none() }
     }
 
-    /// Only for the CLI and the dashboard. True if a job without a lane would escape some of these limits.
+    /// True if the lanes are ordered, and a dead job stops its lane.
+    #[must_use]
+    pub fn stops_at_dead_job(&self) -> bool {
+        self.ordered && self.on_dead == OnDead::Stop
+    }
+
+    /// Only for the dashboard. True if, as an override, it would change nothing.
     #[doc(hidden)]
     #[must_use]
-    pub fn needs_lanes(&self) -> bool {
-        self.per_lane.is_some() || self.rate_per_lane.is_some() || self.ordered
+    pub fn names_nothing(&self) -> bool {
+        self.is_none() && !self.names_order && !self.names_on_dead
+    }
+
+    /// What an override says about the order. The field is public, so it may be set without a call.
+    pub(crate) fn named_order(&self) -> Option<bool> {
+        (self.names_order || self.ordered).then_some(self.ordered)
+    }
+
+    pub(crate) fn named_on_dead(&self) -> Option<OnDead> {
+        (self.names_on_dead || self.on_dead != OnDead::default()).then_some(self.on_dead)
     }
 
     pub(crate) fn is_none(&self) -> bool {
         *self == Self::default()
     }
 
+    /// Checks the limits in the code of a kind.
+    pub(crate) fn check_declared(&self, kind: &str) -> Result<(), Error> {
+        if self.named_on_dead().is_some() && !self.ordered {
+            let problem = "say what a dead job stops, which only `ordered` lanes can do; add `ordered()`";
+            return Err(Error::new(ErrorKind::Config, format!("the limits of {kind} {problem}")));
+        }
+        self.check(kind, None)
+    }
+
     /// Checks the limits of a kind, or of one of its lanes.
     pub(crate) fn check(&self, kind: &str, lane: Option<&str>) -> Result<(), Error> {
         let rates = [self.rate_per_lane, self.rate_in_all].into_iter().flatten();
         let problem = rates.filter_map(Rate::problem).next().or_else(|| {
-            let of_kind = self.in_all.is_some() || self.rate_in_all.is_some() || self.ordered;
+            let is_of_order = self.named_order().is_some() || self.named_on_dead().is_some();
+            let of_kind = self.in_all.is_some() || self.rate_in_all.is_some() || is_of_order;
             if self.last == Some(RateOf::Nothing) {
                 Some("have a burst before its rate; give the rate first".to_owned())
-            } else if self.on_dead == OnDead::Stop && !self.ordered {
-                Some("say what a dead job stops, which only `ordered` lanes can do; add `ordered()`".to_owned())
             } else if lane.is_some() && of_kind {
                 Some("are for one lane, which can only have `per_lane` and `rate_per_lane`".to_owned())
             } else {
@@ -275,8 +308,11 @@ pub struct LimitsInfo {
     /// The lane that has these limits instead of those that the kind gives each lane. `None` means the limits of the
     /// kind.
     pub lane: Option<String>,
-    /// The limits.
+    /// The limits that apply: the overrides, and for the rest those of the code. A lane has the
+    /// rest from its kind.
     pub limits: Limits,
+    /// Only the limits that an operator has named.
+    pub overrides: Limits,
     /// The rates per lane that hold beside that in `limits`, while workers declare different periods. They set no pace.
     pub other_rates_per_lane: Vec<Rate>,
     /// The same for the whole kind.
@@ -297,17 +333,19 @@ impl fmt::Display for Limits {
                 format!("{} starts {of} in {:?}{burst}", it.starts, it.period)
             })
         };
-        let order = match (self.ordered, self.on_dead) {
-            (false, _) => None,
-            (true, OnDead::GoOn) => Some("in order".to_owned()),
-            (true, OnDead::Stop) => Some("in order, stopped by a dead job".to_owned()),
+        let order = match (self.named_order(), self.on_dead) {
+            (Some(true), OnDead::Stop) => Some("in order"),
+            (Some(true), OnDead::GoOn) => Some("in order, also after a dead job"),
+            (Some(false), _) => Some("in any order"),
+            (None, OnDead::GoOn) => Some("going on after a dead job"),
+            (None, OnDead::Stop) => self.names_on_dead.then_some("stopped by a dead job"),
         };
         let all = [
             jobs(self.per_lane, "per lane"),
             jobs(self.in_all, "in all"),
             rate(self.rate_per_lane, "per lane"),
             rate(self.rate_in_all, "in all"),
-            order,
+            order.map(str::to_owned),
         ];
         let all: Vec<String> = all.into_iter().flatten().collect();
         f.write_str(if all.is_empty() { "none" } else { "" })?;
@@ -335,8 +373,11 @@ mod tests {
             (none().on_dead(OnDead::Stop), None, "add `ordered()`"),
             (none().in_all(3), Some("x"), "for one lane"),
             (none().ordered(), Some("x"), "for one lane"),
+            (none().unordered(), Some("x"), "for one lane"),
+            (none().on_dead(OnDead::GoOn), Some("x"), "for one lane"),
         ] {
-            let error = limits.check("sync", lane).unwrap_err();
+            let checked = if lane.is_some() { limits.check("sync", lane) } else { limits.check_declared("sync") };
+            let error = checked.unwrap_err();
             assert_eq!(error.kind(), ErrorKind::Config);
             assert!(error.to_string().contains(says) && error.to_string().contains("sync"), "{error}");
         }

@@ -53,6 +53,8 @@ pub struct KindStats {
     pub abandoned: u64,
     /// Dead jobs.
     pub dead: u64,
+    /// Ordered lanes that one of these has [stopped](crate::OnDead::Stop).
+    pub stopped_lanes: u64,
     /// Jobs that ended within the last minute: completed, dead or cancelled.
     pub finished_last_minute: u64,
     /// How long the oldest ready job has been due. `None` means that no job is ready.
@@ -76,6 +78,7 @@ impl Stats {
             claimed: sum.claimed + kind.claimed,
             abandoned: sum.abandoned + kind.abandoned,
             dead: sum.dead + kind.dead,
+            stopped_lanes: sum.stopped_lanes + kind.stopped_lanes,
             finished_last_minute: sum.finished_last_minute + kind.finished_last_minute,
             oldest_ready: sum.oldest_ready.max(kind.oldest_ready),
             waits_for_worker: sum.waits_for_worker.max(kind.waits_for_worker),

@@ -111,6 +111,9 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
     ///
     /// Workers go round the lanes of a kind, so that no customer has to wait behind all jobs of another one. See
     /// [`limits`](Self::limits) for how many jobs of a lane may run.
+    ///
+    /// If a job was stored without a lane, as by SQL, a worker gives it this one before it calls
+    /// the handler.
     fn lane(&self) -> Option<Lane> {
         None
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 /// Each table with its times. They have to move together, because claims compare them with each other.
 ///
 /// `lane_change` comes first, because triggers of the others write to it.
-const TIMES: [(&str, &[&str]); 18] = [
+const TIMES: [(&str, &[&str]); 19] = [
     ("lane_change", &["at", "since"]),
     ("turn", &["due", "since", "running_since", "checked_at", "next_by", "job_ages", "passed_at", "kept_at"]),
     ("live", &["created_at", "visible_at", "claim_expires_at", "cancel_requested_at", "claimed_at", "start_by"]),
@@ -20,6 +20,7 @@ const TIMES: [(&str, &[&str]); 18] = [
     ("requeue_marker", &["task_at"]),
     ("form_token", &["expires_at"]),
     ("kind_state", &["paused_at", "cools_until", "laneless_at"]),
+    ("limits", &["stops_since"]),
     ("lane", &["next_start", "released_at", "cools_until", "times"]),
     ("rate_state", &["expires_at", "times"]),
     ("worker", &["started_at", "seen_at", "expires_at", "remove_at"]),

@@ -98,7 +98,7 @@ fn answer(request: HandlerRequest, now: SystemTime) {
         HandlerRequest::Children { sender, .. } => sender.send(Err(no_children())),
         HandlerRequest::CoolDown(_)
         | HandlerRequest::Output(_)
-        | HandlerRequest::LacksLane { .. }
+        | HandlerRequest::HasNoLane
         | HandlerRequest::Progressed
         | HandlerRequest::InTransaction(_) => {}
     }

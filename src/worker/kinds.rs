@@ -264,7 +264,7 @@ impl Entry {
                 format!("{} {panic} in `lease`, `timeout`, `backoff`, `attempts`, `follow_up` or `limits`; they must not panic", self.type_name),
             )
         })?;
-        policies.limits.check(self.kind, None)?;
+        policies.limits.check_declared(self.kind)?;
         if policies.attempts.is_some() && policies.attempts_in_a_row.is_some() {
             let what = format!("{} has both `attempts` and `attempts_in_a_row`; remove one", self.type_name);
             return Err(Error::new(ErrorKind::Config, what));

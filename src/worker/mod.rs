@@ -214,6 +214,10 @@ impl Rules {
         self.kind(kind).and_then(KindRule::lingering_batch).is_some()
     }
 
+    pub(crate) fn ordered_kinds(&self) -> Vec<&'static str> {
+        self.kinds.iter().filter(|rule| rule.limits.ordered).map(|rule| rule.kind).collect()
+    }
+
     pub(crate) fn policies(&self) -> Policies {
         self.kinds.iter().enumerate().map(|(index, rule)| (rule.kind, self.policy_of(Some(index)))).collect()
     }

@@ -98,6 +98,8 @@ pub(crate) enum Notice {
     ReconcileWaits(bool),
     /// The lease of another worker has expired.
     LeaseExpired,
+    /// Recovery has ended this job, which may be in a lane.
+    RecoveredAsDead(i64),
     /// Recovery scans for expired leases.
     LeasesScanned,
 }

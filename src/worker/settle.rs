@@ -319,6 +319,9 @@ impl Settler {
             return;
         } else if settlement.successor.is_some() {
             return self.give_up_handover(cx, id, fault);
+        } else if let Some(run) = cx.runs.get(id).filter(|_| settlement.lane.is_some()) {
+            it.result = RunResult::refused_lane(&cx.rules, id, run, &fault.message);
+            return;
         }
         if let Some(retry) = &mut it.degraded {
             it.not_before.set(cx.after(retry.next_delay()));

@@ -24,6 +24,7 @@ mod batches;
 mod busy_keys;
 mod conversations;
 mod crew;
+mod declarations;
 mod erasure;
 mod fronts;
 mod handler;

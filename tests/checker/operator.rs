@@ -260,15 +260,18 @@ pub(super) fn lift(stage: &Stage<'_>) -> Outcomes {
 pub(super) fn limit(stage: &Stage<'_>, kind: Kind, lane: &Option<String>, caps: Option<Caps>) -> Outcomes {
     let mut names = names_for_limits(stage, kind);
     let mut next = stage.history().policies[kind].current().clone();
-    next.set.remove(lane);
+    // Names that have not joined may have different overrides, so a renamed kind gets whole ones.
+    let replaces = stage.history().setup.names.is_some();
+    let earlier = next.set.remove(lane).filter(|_| !replaces).unwrap_or_default();
     if let Some(caps) = caps {
         names.retain(|name| next.names.is_empty() || next.names.iter().any(|it| it.has(Names::of_job(name))));
-        next.set.insert(lane.clone(), caps);
+        next.set.insert(lane.clone(), earlier.with(caps));
         next.set_twice.extend((names.len() > 1).then(|| lane.clone()));
     } else if !next.set_twice.remove(lane) && uses_only_current_name(stage, kind) {
         names = Names::Current.texts(kind);
     }
     let call = |name| match caps {
+        Some(caps) if replaces => ask!(stage.queue, replace_limits(name, lane.as_deref(), caps.limits())),
         Some(caps) => ask!(stage.queue, set_limits(name, lane.as_deref(), caps.limits())),
         None => ask!(stage.queue, reset_limits(name, lane.as_deref())).map(drop),
     };

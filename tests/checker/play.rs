@@ -176,9 +176,11 @@ impl Play<'_> {
         self.act(&Action::Retire)?;
         for kind in 0..KINDS.len() {
             let policy = self.stage.history().policies[kind].current().clone();
-            let declared = (policy.declared != [Caps::default()]).then_some(None);
-            for lane in policy.set.into_keys().chain(declared) {
-                self.act(&Action::Limit(kind, lane, Some(Caps::default())))?;
+            for lane in policy.set.into_keys() {
+                self.act(&Action::Limit(kind, lane, None))?;
+            }
+            if policy.declared != [Caps::default()] {
+                self.act(&Action::Limit(kind, None, Some(Caps::lifting(&policy.declared))))?;
             }
             self.act(&Action::Resume(kind))?;
         }

@@ -46,13 +46,15 @@ impl Policy {
 
     /// The limits that may count for a job in this lane.
     pub(super) fn caps(&self, lane: &Option<String>) -> Vec<Caps> {
-        let of_kind = self.set.get(&None).map_or(&self.declared[..], std::slice::from_ref);
-        let for_lane = |caps: &Caps| match (lane, self.set.get(lane)) {
-            (None, _) => Caps { in_all: caps.in_all, kind_rate: caps.kind_rate, ..Caps::default() },
-            (_, Some(own)) => Caps { per_lane: own.per_lane, lane_rate: own.lane_rate, ..*caps },
-            (_, None) => *caps,
+        let overridden = |caps: Caps, lane| self.set.get(lane).map_or(caps, |set| caps.with(*set));
+        let for_lane = |declared: &Caps| {
+            let caps = overridden(*declared, &None);
+            match lane {
+                None => Caps { in_all: caps.in_all, kind_rate: caps.kind_rate, ..Caps::default() },
+                Some(_) => overridden(caps, lane),
+            }
         };
-        of_kind.iter().map(for_lane).collect()
+        self.declared.iter().map(for_lane).collect()
     }
 
     /// The rates that certainly count for a job in this lane.
@@ -94,6 +96,11 @@ impl Policies {
         all.any(|caps| caps.lane_rate.or(caps.kind_rate).is_some())
     }
 
+    pub(super) fn had_order(&self) -> bool {
+        let mut all = self.0.iter().flat_map(|era| era.policy.declared.iter().chain(era.policy.set.values()));
+        all.any(|caps| caps.ordered)
+    }
+
     /// All limits that a job in this lane has ever had.
     pub(super) fn ever(&self, lane: &Option<String>) -> Vec<Caps> {
         self.0.iter().flat_map(|era| era.policy.caps(lane)).collect()
@@ -101,6 +108,32 @@ impl Policies {
 }
 
 impl Caps {
+    /// An override changes only the limits that it names. With an order, it also names `stops`.
+    pub(super) fn with(self, set: Self) -> Self {
+        let order = if set.ordered || set.unordered { set } else { self };
+        Self {
+            per_lane: set.per_lane.or(self.per_lane),
+            in_all: set.in_all.or(self.in_all),
+            lane_rate: set.lane_rate.or(self.lane_rate),
+            kind_rate: set.kind_rate.or(self.kind_rate),
+            ..order
+        }
+    }
+
+    /// An override under which none of these limits holds a job back.
+    pub(super) fn lifting(all: &[Self]) -> Self {
+        let (jobs, all) = (1_000_000, all.iter().copied().fold(Self::default(), Self::strictest));
+        let rate = Rate { starts: jobs, period: 1, burst: jobs };
+        Self {
+            per_lane: all.per_lane.and(Some(jobs)),
+            in_all: all.in_all.and(Some(jobs)),
+            lane_rate: all.lane_rate.and(Some(rate)),
+            kind_rate: all.kind_rate.and(Some(rate)),
+            unordered: all.ordered,
+            ..Self::default()
+        }
+    }
+
     pub(super) fn strictest(self, other: Self) -> Self {
         let fewer = |a: Option<u32>, b| a.into_iter().chain(b).min();
         let slower = |a: Rate, b: Rate| {
@@ -114,6 +147,7 @@ impl Caps {
             kind_rate: self.kind_rate.into_iter().chain(other.kind_rate).reduce(slower),
             ordered: self.ordered || other.ordered,
             stops: self.stops || other.stops,
+            unordered: false,
         }
     }
 }

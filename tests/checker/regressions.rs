@@ -508,6 +508,31 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"Enqueue": {"count": 1, "lanes": 1}}, "Rest"]}"#,
     ),
     (
+        "an override of another limit leaves the order",
+        r#"{"setup": {"declared": [{"ordered": true}, {}, {}]}, "workers": [{"kinds": [0], "slots": 4}],
+            "actions": [{"Limit": [0, null, {"in_all": 40}]},
+                {"Enqueue": {"count": 4, "lanes": 1, "program": ["Gate"]}}, "Rest"]}"#,
+    ),
+    (
+        "an override of the rate of a lane leaves its concurrency",
+        r#"{"setup": {"declared": [{"per_lane": 2}, {}, {}]}, "workers": [{"kinds": [0], "slots": 8}],
+            "actions": [{"Limit": [0, "0", {"lane_rate": {"starts": 50, "period": 500, "burst": 10}}]},
+                {"Enqueue": {"count": 6, "lanes": 1, "program": ["Gate"]}}, "Rest"]}"#,
+    ),
+    (
+        "a successor keeps the place of its job in an ordered lane",
+        r#"{"setup": {"declared": [{"ordered": true}, {}, {}]}, "workers": [{"kinds": [0], "slots": 2}],
+            "actions": [{"Enqueue": {"count": 1, "lanes": 1, "once_keys": 1, "until_ended": true,
+                    "program": ["Gate", {"ContinueAs": []}]}},
+                {"Enqueue": {"count": 1, "lanes": 1}}, "Rest", "OpenGate", "Rest"]}"#,
+    ),
+    (
+        "a child in the ordered lane of its parent is refused",
+        r#"{"setup": {"declared": [{"ordered": true}, {}, {}]}, "workers": [{"kinds": [0], "slots": 2}],
+            "actions": [{"Enqueue": {"count": 1, "lanes": 1, "program": [{"Children": {"count": 1, "lanes": 1}}]}},
+                "Rest"]}"#,
+    ),
+    (
         "the timeline has the runs that began from the window",
         r#"{"workers": [{"fetch_ahead": 1000, "kinds": [0], "slots": 1}],
             "actions": [{"Enqueue": {"count": 40, "via": "Bulk"}}, "Rest", "Inspect"]}"#,

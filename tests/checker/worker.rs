@@ -17,6 +17,7 @@ use super::handler::State;
 use super::history::{Cooldown, History, WorkerLog, now};
 use super::names::Names;
 use super::oracle::Check;
+use super::policy::Policies;
 use super::server::WORKER;
 use super::stage::{Stage, until};
 use super::task::{DECLARED, Job, RETRIES, with_kind};
@@ -179,6 +180,9 @@ fn observe(history: &mut History, number: usize, event: &Event) {
         // The second connection only comes back when it is needed.
         Event::LinkLost { link, .. } if *link != "second" => _ = worker.lost_connections.insert(link),
         Event::LinkUp { link, .. } => _ = worker.lost_connections.remove(link),
+        // The server refuses a child in the ordered lane of an ancestor.
+        Event::StatementFailed { error, .. }
+            if error.starts_with("a child could never run") && history.policies.iter().any(Policies::had_order) => {}
         Event::StatementFailed { .. } | Event::Unclaimable { .. } | Event::Degraded { .. } if !worker.gone => {
             history.breaches.push(Check::NoError.broken(format!("worker {number}: {event:?}")));
         }

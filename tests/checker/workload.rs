@@ -138,7 +138,7 @@ pub(super) enum Action {
     Push(Push),
     Pause(Kind),
     Resume(Kind),
-    /// Sets or resets the limits of a kind, or of one lane.
+    /// Overrides some limits of a kind or of one lane, or resets all of them.
     Limit(Kind, Option<String>, Option<Caps>),
     ResumeLane(Kind, String),
     /// Lifts each cooldown that is listed.
@@ -434,6 +434,8 @@ pub(super) struct Caps {
     pub(super) kind_rate: Option<Rate>,
     pub(super) ordered: bool,
     pub(super) stops: bool,
+    /// Only in an override: it switches the order off.
+    pub(super) unordered: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
@@ -649,7 +651,10 @@ impl Caps {
             limits = limits.rate_in_all(rate.starts, ms(rate.period)).burst(rate.burst);
         }
         (limits.per_lane, limits.in_all, limits.ordered) = (self.per_lane, self.in_all, self.ordered);
-        if self.stops { limits.on_dead(OnDead::Stop) } else { limits }
+        if self.unordered {
+            return limits.unordered();
+        }
+        if self.ordered { limits.on_dead(if self.stops { OnDead::Stop } else { OnDead::GoOn }) } else { limits }
     }
 }
 

@@ -5,6 +5,7 @@ mod busy_keys;
 mod cancelled_futures;
 mod coalescing;
 mod cooldowns;
+mod declared;
 mod derive;
 mod doctor;
 mod frozen_workers;

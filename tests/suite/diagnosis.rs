@@ -397,7 +397,7 @@ pub(crate) fn the_doctor_reports_paused_kinds_with_due_jobs(front: &dyn Front) {
     stage.queue().resume_kind("held").expect("an answer");
     stage.queue().set_limits("held", None, Limits::none().in_all(0)).expect("it makes sense");
     assert!(found(&stage, "kind_paused").expect("it stands still").1.ends_with(": held (its limit is 0)"));
-    stage.queue().set_limits("held", None, Limits::none().per_lane(0)).expect("it makes sense");
+    stage.queue().set_limits("held", None, Limits::none().in_all(1).per_lane(0)).expect("it makes sense");
     let in_lane = "UPDATE live SET lane = 'x', state = -1";
     assert!(planted(&stage, "kind_paused", in_lane).1.ends_with(": held (its limit is 0)"));
 }
@@ -431,7 +431,7 @@ pub(crate) fn the_doctor_asks_for_no_worker_if_limits_hold_back_the_jobs_of_a_li
         assert!(found(&stage, "kind_unserved").is_some(), "the job may start");
         stage.queue().set_limits("a", lane, limits.clone()).expect("it makes sense");
         assert_eq!(found(&stage, "kind_unserved"), None, "{limits:?}");
-        stage.queue().set_limits("a", lane, none().per_lane(1)).expect("it makes sense");
+        stage.queue().reset_limits("a", lane).expect("an answer");
     }
     stage.queue().set_limits("a", None, none().in_all(0)).expect("it makes sense");
     planted(&stage, "kind_unserved", "UPDATE worker SET expires_at = now()");

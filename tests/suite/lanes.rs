@@ -214,7 +214,7 @@ pub(crate) fn a_free_lane_among_thousands_of_blocked_ones_is_found(front: &dyn F
     let stage = Stage::new(front);
     stage.queue().set_limits("plain", None, Limits::none().per_lane(0)).expect("it makes sense");
     for lane in ["busy", "hidden"] {
-        stage.queue().set_limits("plain", Some(lane), Limits::none()).expect("it makes sense");
+        stage.queue().set_limits("plain", Some(lane), Limits::none().per_lane(100)).expect("it makes sense");
     }
     stage.enqueue_many(Kind::Plain, (0..1_500).map(|nth| job("blocked").in_lane(&nth.to_string())));
     let hidden = stage.enqueue(job("hidden").in_lane("hidden"));

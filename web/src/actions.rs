@@ -262,8 +262,12 @@ pub(crate) async fn change_limits(visit: Visit, Form(form): Form<limits::Fields>
         "reset" | "lift" => "none",
         "set" => {
             let set = async {
-                let limits = form.applied_to(&visit.queue().limits_for(&form.kind, lane).await?)?;
-                Ok(visit.queue().set_limits(&form.kind, lane, limits).await?)
+                let overrides = form.applied_to(&visit.queue().limits_for(&form.kind, lane).await?)?;
+                match overrides {
+                    Some(overrides) => visit.queue().replace_limits(&form.kind, lane, overrides).await?,
+                    None => _ = visit.queue().reset_limits(&form.kind, lane).await?,
+                }
+                Ok(())
             };
             set.await.map_err(|failure: Failure| failure.with(limits::form(&form)))?;
             "changed"
@@ -300,20 +304,14 @@ pub(crate) async fn change_schedule(visit: Visit, Form(ChangeSchedule { name, wh
 pub(crate) async fn set_schedule(visit: Visit, Form(form): Form<schedule::Fields>) -> Done {
     form.store(&visit).await.map_err(|failure| failure.with(schedule::form(&visit.access, &form)))?;
     visit.note(&format!("stored the schedule {:?}: {:?} {:?}", form.name, form.times, form.zone));
-    let lacks_lane = enqueue::missed_limits(&visit, &form.kind, &form.lane).await.is_some();
-    Ok(Redirect::to(if lacks_lane { "schedules?done=stored_without_lane" } else { "schedules?done=stored" }))
+    Ok(Redirect::to("schedules?done=stored"))
 }
 
 pub(crate) async fn enqueue(visit: Visit, Form(form): Form<enqueue::Fields>) -> Done {
     let again = |failure: Failure| failure.with(enqueue::form(&form));
     let job = form.job().map_err(again)?;
-    let missed = enqueue::missed_limits(&visit, &form.kind, &form.lane).await;
-    if let Some(warning) = missed.as_ref().and_then(|limits| form.warning(limits)) {
-        return Err(warning);
-    }
     let stored = visit.queue().enqueue_raw(job).await.map_err(|error| again(error.into()))?;
     let done = match stored.effect {
-        Effect::Inserted if missed.is_some() => "enqueued_without_lane",
         Effect::Inserted => "enqueued",
         _ => "replaced",
     };

@@ -37,7 +37,7 @@ fn limits_are_set_listed_changed_and_reset() {
 }
 
 #[test]
-fn each_declared_rate_is_listed_and_none_is_replaced_in_silence() {
+fn each_declared_rate_is_listed_and_outlasts_an_override_of_another_limit() {
     let fixture = Fixture::new();
     fixture.value::<String>(
         "INSERT INTO {schema}.limits (kind, declared, kind_starts, kind_period, kind_windows)
@@ -45,8 +45,12 @@ fn each_declared_rate_is_listed_and_none_is_replaced_in_silence() {
     );
     assert!(fixture.venturi(&["limits", "list"]).out.contains("1 starts in all in 2s, 60 starts in all in 120s"));
     assert_eq!(fixture.venturi(&["limits", "list", "--json"]).json()[0]["other_rates_in_all"][0]["starts"], 60);
-    let set = fixture.venturi(&["limits", "set", "sync", "--in-all", "40"]);
-    assert!(set.err.contains("declare 60 starts in all in 120s, which no longer counts"), "{}", set.err);
+    fixture.venturi(&["limits", "set", "sync", "--in-all", "40"]);
+    let listed = fixture.venturi(&["limits", "list", "--json"]).json();
+    assert_eq!(
+        (&listed[0]["other_rates_in_all"][0]["starts"], &listed[0]["overrides"]),
+        (&60.into(), &"40 in all".into())
+    );
 }
 
 #[test]
@@ -127,32 +131,23 @@ fn live_workers_are_listed_and_the_doctor_says_that_their_limits_differ() {
 }
 
 #[test]
-fn the_doctor_names_new_limits_in_the_code_that_older_ones_of_an_operator_hide() {
+fn an_override_changes_only_what_it_names_also_after_a_deployment() {
     let fixture = Fixture::new();
     let deploy = |columns: &str| {
         fixture.run(&format!(
             "UPDATE {{schema}}.declaration SET {columns}; SELECT {{schema}}.apply_declarations('{{sync}}')"
         ));
     };
-    let finding = || {
-        let found = fixture.venturi(&["doctor"]).out;
-        found.contains("limits_hidden").then_some(found)
-    };
+    let set = |arguments: &[&str]| fixture.venturi(&[&["limits", "set", "sync"], arguments].concat()).out;
     fixture.run(
         "INSERT INTO {schema}.worker (name, version, kinds, slots, expires_at) VALUES ('ada', '2', '{sync}', 8, now() + '1 hour'); \
          INSERT INTO {schema}.declaration VALUES ('sync', 'ada', '{sync}')",
     );
     deploy("per_lane = 3");
-    fixture.venturi(&["limits", "set", "sync", "--in-all", "10"]);
-    fixture.venturi(&["limits", "set", "sync", "--lane", "42", "--per-lane", "10"]);
-    deploy("per_lane = 4");
-    assert_eq!(finding(), None);
-    deploy("ordered = true");
-    assert!(finding().unwrap().contains("sync (order)"));
-    fixture.venturi(&["limits", "reset", "sync"]);
-    assert_eq!(finding(), None);
-    deploy("lane_starts = 2, lane_period = 1");
-    assert!(finding().unwrap().contains("lane 42 of sync (rate per lane)"));
-    fixture.venturi(&["limits", "set", "sync", "--lane", "42", "--per-lane", "11"]);
-    assert_eq!(finding(), None);
+    assert_eq!(set(&["--in-all", "10"]), "now: 3 per lane, 10 in all\n");
+    deploy("per_lane = 4, ordered = true, stops = true");
+    assert_eq!(set(&["--in-all", "11"]), "now: 4 per lane, 11 in all, in order\n");
+    assert_eq!(set(&["--on-dead", "go-on"]), "now: 4 per lane, 11 in all, in order, also after a dead job\n");
+    assert_eq!(set(&["--ordered=false"]), "now: 4 per lane, 11 in all\n");
+    assert_eq!(set(&["--replace", "--per-lane", "5"]), "now: 5 per lane, in order\n");
 }

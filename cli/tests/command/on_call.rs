@@ -166,23 +166,8 @@ fn a_customer_gets_a_higher_priority_and_a_job_is_postponed() {
 }
 
 #[test]
-fn a_missing_lane_is_warned_of_where_the_kind_has_rules_for_lanes() {
+fn an_equal_job_coalesces() {
     let fixture = Fixture::new();
-    fixture.run("INSERT INTO {schema}.limits (kind, per_lane, in_all) VALUES ('push', 1, NULL), ('mail', NULL, 5)");
-    let lines = std::env::temp_dir().join(format!("venturi-laneless-{}", std::process::id()));
-    std::fs::write(&lines, "1\n2\n").expect("a file");
-    for (arguments, warnings) in [
-        (["enqueue", "push"].as_slice(), 1),
-        (&["enqueue", "push", "--lines", lines.to_str().expect("a name")], 1),
-        (&["schedules", "set", "hourly", "push", "--every", "1h"], 1),
-        (&["enqueue", "push", "--lane", "git"], 0),
-        (&["enqueue", "mail"], 0),
-    ] {
-        let done = fixture.venturi(arguments);
-        let said = done.out + &done.err;
-        assert_eq!((done.code, said.matches("has rules for lanes (1 per lane)").count()), (0, warnings), "{said}");
-    }
-    std::fs::remove_file(lines).expect("the file");
     let effect = || fixture.venturi(&["enqueue", "feed", "--coalesce", "--json"]).json()["effect"].clone();
     assert_eq!([effect(), effect()], ["inserted", "kept"]);
 }

@@ -38,6 +38,19 @@ tests:
           - exp_labels: { severity: info, kind: import }
             exp_annotations: { summary: "A job of import has been due for over six hours." }
 
+  - name: A stopped lane fires until it goes on
+    interval: 1m
+    input_series:
+      - { series: 'venturi_stopped_lanes{kind="book"}', values: 0 0 1+0x30 0+0x5 }
+    alert_rule_test:
+      - { alertname: VenturiLaneStopped, eval_time: 1m, exp_alerts: [] }
+      - alertname: VenturiLaneStopped
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: critical, kind: book }
+            exp_annotations: { summary: "A dead job has stopped an ordered lane of book." }
+      - { alertname: VenturiLaneStopped, eval_time: 35m, exp_alerts: [] }
+
   - name: The job of a killed worker fires, but not a heartbeat that is late once
     interval: 1m
     input_series:

@@ -45,6 +45,7 @@ const EXPECTED: &[&str] = &[
     r#"venturi_oldest_ready_seconds{kind="resize"} 0"#,
     r#"venturi_waits_for_worker_seconds{kind="resize"} 0"#,
     r#"venturi_abandoned_jobs{kind="resize"} 0"#,
+    r#"venturi_stopped_lanes{kind="resize"} 0"#,
     r#"venturi_kind_paused{kind="resize"} 0"#,
     r#"venturi_runs_settled_total{kind="resize",outcome="cancelled"} 0"#,
     r#"venturi_incidents_total{event="claim_lost"} 0"#,

@@ -168,7 +168,9 @@ BEGIN
   -- A delayed job may be due before its transaction commits, as in visit_lanes.
   RETURN (next_in_order(names, job.lane, stops, oldest)).id IS NOT DISTINCT FROM job.id
     AND (overdue_in_lane(names, job.lane, running_since - interval '10 s', at, most => 1)).id
-      IS NULL;
+      IS NULL
+    -- An old snapshot keeps the entries of all delayed jobs of the kind, so it reads only a few.
+    AND NOT is_behind_missing_lane(names, job.id, due_since => at - interval '1 s');
 END
 $venturi_is_next_in_order$;
 

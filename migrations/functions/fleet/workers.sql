@@ -32,16 +32,20 @@ CREATE OR REPLACE FUNCTION {schema}.store_strictest_limits(all_names text[]) RET
 LANGUAGE plpgsql
 AS $venturi_store_strictest_limits$
 DECLARE
-  r CONSTANT record := strictest_limits(all_names);
+  r     CONSTANT record := strictest_limits(all_names);
+  since CONSTANT timestamptz :=
+    coalesce(CASE WHEN r.stops THEN stopping_since(all_names) END, now());
 BEGIN
   PERFORM set_config('venturi.declaring', 'derived', true);
   IF coalesce(r.per_lane, r.in_all, r.lane_starts, r.kind_starts) IS NULL AND NOT r.ordered THEN
     DELETE FROM limits l WHERE l.kind = ANY (all_names) AND l.lane = '' AND l.declared;
   ELSE
     INSERT INTO limits (kind, declared, per_lane, in_all, lane_starts, lane_period, lane_burst,
-                        kind_starts, kind_period, kind_burst, ordered, stops, lane_windows, kind_windows)
+                        kind_starts, kind_period, kind_burst, ordered, stops,
+                        lane_windows, kind_windows, stops_since)
     SELECT n.name, true, r.per_lane, r.in_all, r.lane_starts, r.lane_period, r.lane_burst,
-           r.kind_starts, r.kind_period, r.kind_burst, r.ordered, r.stops, r.lane_windows, r.kind_windows
+           r.kind_starts, r.kind_period, r.kind_burst, r.ordered, r.stops,
+           r.lane_windows, r.kind_windows, since
     FROM unnest(all_names) n (name)
     WHERE NOT EXISTS (
       SELECT FROM limits l WHERE l.kind = n.name AND l.lane = '' AND l.declared
@@ -53,7 +57,8 @@ BEGIN
     ON CONFLICT (kind, lane, declared) DO UPDATE
     SET per_lane = r.per_lane, in_all = r.in_all, lane_starts = r.lane_starts, lane_period = r.lane_period, lane_burst = r.lane_burst,
         kind_starts = r.kind_starts, kind_period = r.kind_period, kind_burst = r.kind_burst, ordered = r.ordered, stops = r.stops,
-        lane_windows = r.lane_windows, kind_windows = r.kind_windows, changed_at = now();
+        lane_windows = r.lane_windows, kind_windows = r.kind_windows, changed_at = now(),
+        stops_since = since;
   END IF;
   PERFORM set_config('venturi.declaring', '', true);
 END

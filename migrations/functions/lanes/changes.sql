@@ -119,7 +119,7 @@ AS $venturi_rules_changed$
 DECLARE
   -- These columns of `limits` take no lane out of the round, so new values need no check of lanes.
   not_of_lanes CONSTANT text[] :=
-    '{in_all,kind_starts,kind_period,kind_burst,kind_windows,changed_at}';
+    '{in_all,kind_starts,kind_period,kind_burst,kind_windows,changed_at,stops_since}';
 BEGIN
   IF TG_TABLE_SCHEMA <> (current_schemas(false))[2] THEN
     PERFORM refuse_foreign_table();

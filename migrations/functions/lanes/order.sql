@@ -11,20 +11,41 @@
 --     retries, cancels or deletes that job, or resumes the lane.
 --   * Payment 1 was delayed and is due, but no worker has made it ready yet. overdue_in_lane finds
 --     it. A delayed job that is not due holds up nothing.
+--   * Payment 1 was stored without its lane, and has not got it yet (missing_lanes.sql).
 --
 -- While payment 1 runs, the lane's limit of 1 holds the others back (rules_of_lane).
 --
 -- README.md explains the terms and the names that all files of this folder use.
 
--- When an operator has last resumed a lane, under any name of its kind, or else '-infinity'.
--- Only jobs that have died after this time stop the lane.
+-- Since when the code or an operator has asked that dead jobs stop the lanes of a kind. NULL: no
+-- row asks for that. Earlier deaths stop nothing, because their lanes have gone on long ago. A row
+-- that begins to ask takes this time over, so that a lane stays stopped when the other row goes.
+CREATE OR REPLACE FUNCTION {schema}.stopping_since(names text[]) RETURNS timestamptz
+LANGUAGE plpgsql STABLE
+AS $venturi_stopping_since$
+BEGIN
+  RETURN (
+    SELECT min(rule.stops_since)
+    FROM unnest(names) own (kind)
+    CROSS JOIN LATERAL (
+      SELECT rule.stops_since
+      FROM limits rule
+      WHERE rule.kind = own.kind AND rule.lane = ''
+        -- An order that an operator sets stops by default.
+        AND (rule.stops OR rule.ordered AND NOT rule.declared AND NOT rule.goes_on)
+      {hint.keep_subquery}) rule);
+END
+$venturi_stopping_since$;
+
+-- When an operator has last resumed a lane, under any name of its kind, or when the kind has begun
+-- to stop if that is later. Only jobs that have died after this time stop the lane.
 CREATE OR REPLACE FUNCTION {schema}.resumed_at(names text[], lane text) RETURNS timestamptz
 LANGUAGE plpgsql STABLE
 AS $venturi_resumed_at$
 #variable_conflict use_variable
 BEGIN
   RETURN (
-    SELECT coalesce(max(resumed.released_at), '-infinity')
+    SELECT greatest(max(resumed.released_at), stopping_since(names), '-infinity')
     FROM unnest(names) own (kind)
     CROSS JOIN LATERAL (
       SELECT resumed.released_at
@@ -95,6 +116,35 @@ BEGIN
     AND finished_at > resumed_at(names, lane);
 END
 $venturi_stops_lane$;
+
+-- The lanes that dead jobs with this name have stopped, each with the last of these jobs.
+CREATE OR REPLACE FUNCTION {schema}.stopped_lanes(of_kind text)
+RETURNS TABLE (lane text, job bigint)
+LANGUAGE plpgsql STABLE STRICT
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET jit = off
+AS $venturi_stopped_lanes$
+DECLARE
+  names CONSTANT text[] := names_of(of_kind);
+  since CONSTANT timestamptz := stopping_since(names);
+BEGIN
+  IF NOT EXISTS (SELECT FROM limits_of(names, of_lane => '') rule WHERE rule.stops) THEN
+    RETURN;
+  END IF;
+  RETURN QUERY
+  SELECT latest.lane, latest.id
+  FROM (
+    SELECT DISTINCT ON (dead.lane) dead.lane, dead.id, dead.finished_at
+    FROM finished dead
+    WHERE dead.kind = of_kind
+      AND dead.status = {status.dead} AND dead.lane > ''  -- the condition of `finished_stops`
+      AND dead.finished_at > since
+      AND dead.cancel_requested_at IS NULL
+    ORDER BY dead.lane DESC, dead.finished_at DESC) latest
+  WHERE latest.finished_at > resumed_at(names, latest.lane);
+END
+$venturi_stopped_lanes$;
 
 -- The ready job of an ordered lane that is next, or the reason why none is. It is STRICT, so a
 -- caller can skip it by passing a NULL.
@@ -185,3 +235,37 @@ BEGIN
   LIMIT 1;
 END
 $venturi_overdue_in_lane$;
+
+-- Fails if one of the new children of a job could never run. A job that waits for its children
+-- holds up its ordered lane, so none of its descendants may come behind it. Other limits are no
+-- obstacle, because they only count running jobs.
+--   kinds, lanes  the kind and the lane of each child, at the same index
+CREATE OR REPLACE FUNCTION {schema}.refuse_blocked_children(job bigint, kinds text[], lanes text[])
+RETURNS void
+LANGUAGE plpgsql STABLE
+AS $venturi_refuse_blocked_children$
+DECLARE
+  seen     bigint[] := '{}';
+  ancestor record;
+BEGIN
+  -- `job` moves upwards. Parents that were written by hand may form a cycle.
+  WHILE job <> ALL (seen) LOOP
+    seen := seen || job;
+    SELECT own.kind, own.lane, own.parent INTO ancestor FROM live own WHERE own.id = job;
+    EXIT WHEN NOT FOUND;
+
+    IF ancestor.lane = ANY (lanes)
+      AND is_ordered_lane(ancestor.kind, ancestor.lane)
+      AND EXISTS (
+        SELECT FROM unnest(kinds, lanes) child (kind, lane)
+        WHERE child.lane = ancestor.lane AND child.kind = ANY (names_of(ancestor.kind)))
+    THEN
+      RAISE invalid_parameter_value USING MESSAGE = format(
+        'a child could never run in the ordered lane "%s" of %s, because it would be behind '
+        'job %s, which waits for it; give the child another kind or lane, or use a step',
+        ancestor.lane, ancestor.kind, job);
+    END IF;
+    job := ancestor.parent;
+  END LOOP;
+END
+$venturi_refuse_blocked_children$;

@@ -104,6 +104,15 @@ BEGIN
         WHEN (overdue.is_cut OR (overdue.created_at, overdue.id) < (next.created_at, next.id))
           AND overdue.first_due <= (SELECT job.visible_at FROM live job WHERE job.id = next.id)
         THEN '-infinity'
+        -- The same for a job whose lane is not known yet. A cursor means that deleted rows are in
+        -- the way, and that this worker has been making due jobs ready for a while.
+        WHEN is_behind_missing_lane(
+          own.names, next.id,
+          due_since => CASE
+            WHEN reached.changes IS NULL THEN '-infinity'
+            ELSE at - interval '1 s'
+          END)
+        THEN '-infinity'
         ELSE next.created_at
       END,
       -- first_id

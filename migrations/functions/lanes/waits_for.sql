@@ -177,6 +177,8 @@ BEGIN
       -- An ordered lane may be open, but for another job.
       CASE
         WHEN (in_lane.next_at, in_lane.next_id) < (job.created_at, job.id) THEN 'earlier job'
+        WHEN is_behind_missing_lane(names, in_lane.next_id, due_since => '-infinity')
+          THEN 'earlier job'
       END);
     until := in_lane.free_at;
   END IF;

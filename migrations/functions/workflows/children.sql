@@ -46,6 +46,10 @@ BEGIN
     RETURN;
   END IF;
 
+  IF array_remove(lanes, NULL) <> '{}' THEN
+    PERFORM refuse_blocked_children(job, kinds, lanes);
+  END IF;
+
   WITH given AS (
     SELECT nth,
       octet_length(payloads[nth]::text) > 1024 AS is_large,

@@ -128,6 +128,33 @@ BEGIN
 END
 $venturi_refuse_if_replaced$;
 
+-- The `created_at` for the successor of a job with this kind, lane and `created_at`.
+--
+-- In an ordered lane, the successor takes the position of the job. The order is that of
+-- (`created_at`, `id`), and the jobs of one transaction have the same time. So with its higher ID,
+-- the successor has to be a microsecond older than the job.
+CREATE OR REPLACE FUNCTION {schema}.age_of_successor(
+  kind text, lane text, age timestamptz, is_of_schedule boolean) RETURNS timestamptz
+LANGUAGE plpgsql STABLE
+AS $venturi_age_of_successor$
+#variable_conflict use_variable
+BEGIN
+  -- The job of a schedule has the time of its occurrence, which its successors keep.
+  IF coalesce(lane, '') = '' OR NOT is_ordered_lane(kind, lane) THEN
+    RETURN CASE WHEN is_of_schedule THEN age ELSE now() END;
+  END IF;
+
+  -- That time changes only if it must, because another schedule has the same occurrence and lane.
+  IF is_of_schedule
+    AND (next_in_order(names_of(kind), lane, stops => false, since => age)).created_at
+      IS DISTINCT FROM age
+  THEN
+    RETURN age;
+  END IF;
+  RETURN age - interval '1 microsecond';
+END
+$venturi_age_of_successor$;
+
 -- Stores the successor of a job, and returns its ID. NULL means that another row is busy, and that
 -- nothing was changed. The caller has locked the job FOR UPDATE under the fence of its claim, so no
 -- signal is on its way.
@@ -156,8 +183,8 @@ BEGIN
 
   SELECT own.run_count, own.priority, own.trace, own.unique_key, own.origins,
     coalesce(nullif(own.lane, ''), next_lane) AS lane,
-    -- The job of a schedule has the time of its occurrence as `created_at`.
-    CASE WHEN schedules <> '{}' THEN own.created_at ELSE now() END AS created_at
+    age_of_successor(own.kind, own.lane, own.created_at, is_of_schedule => schedules <> '{}')
+      AS created_at
   INTO STRICT ending
   FROM live own
   WHERE own.id = job;

@@ -19,6 +19,7 @@ pub(super) const RUNS: &str = "venturi_runs";
 pub(super) const WORKERS: &str = "venturi_workers";
 pub(super) const JOBS: &str = "venturi_jobs";
 pub(super) const ABANDONED: &str = "venturi_abandoned_jobs";
+pub(super) const STOPPED_LANES: &str = "venturi_stopped_lanes";
 pub(super) const OLDEST: &str = "venturi_oldest_ready_seconds";
 pub(super) const WORKER_WAIT: &str = "venturi_waits_for_worker_seconds";
 pub(super) const PAUSED: &str = "venturi_kind_paused";
@@ -56,6 +57,7 @@ const GAUGES: &[(&str, Unit, &str)] = &[
     (WORKERS, Unit::Count, "Workers that have started and not stopped."),
     (JOBS, Unit::Count, "Jobs in the database that are not completed or cancelled."),
     (ABANDONED, Unit::Count, "Claimed jobs whose workers are no longer live."),
+    (STOPPED_LANES, Unit::Count, "Ordered lanes that a dead job has stopped."),
     (OLDEST, Unit::Seconds, "Time for which the oldest ready job has been due."),
     (
         WORKER_WAIT,

@@ -9,7 +9,6 @@ use crate::features::doctor::queries::history::EstimateHistory;
 use crate::features::doctor::queries::{Diagnose, FirstReady};
 use crate::features::doctor::{self, Finding, Severity};
 use crate::features::fleet::queries::ListLiveWorkers;
-use crate::features::lanes::queries::missing::ListMissingLanes;
 use crate::queue::runner::Runner;
 use crate::schema::inventory::TakeInventory;
 use crate::schema::setup::{Cause, CheckSetup};
@@ -41,7 +40,6 @@ pub(crate) async fn doctor(
             Err(error) => return Err(error),
         }
         findings.extend(queue.run(EstimateHistory).await?.iter().filter_map(doctor::history::of));
-        findings.extend(queue.run(ListMissingLanes).await?.iter().map(|(kind, job)| doctor::lane_missing(kind, *job)));
         findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
         // Workers can't start a job that can't be read.
         for job in queue.run(FirstReady(JOBS_TO_READ)).await? {

@@ -128,13 +128,6 @@ fn unreadable(job: i64, error: &Error) -> Finding {
     found(Severity::Error, "unreadable_job", format!("job {job} is never started: {error}"), remedy)
 }
 
-fn lane_missing(kind: &str, job: i64) -> Finding {
-    let evidence = format!("within the last day, job {job} of the kind {kind} ran without the lane that its task has");
-    let remedy = "Pass `lane =>` wherever SQL enqueues this kind, and likewise for raw jobs and schedules. Otherwise its jobs escape \
-                  the limits and the order of their lanes.";
-    found(Severity::Warning, "lane_missing", evidence, remedy)
-}
-
 fn found(severity: Severity, code: &'static str, evidence: String, remedy: &'static str) -> Finding {
     Finding { severity, code, evidence, remedy }
 }

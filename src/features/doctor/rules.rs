@@ -239,7 +239,7 @@ fn work(facts: &Facts) -> Vec<Finding> {
         )
     });
     let of_jobs = [expired, abandoned(facts), slots_taken(facts), unserved, failing(facts), paused, long_run(facts)];
-    of_jobs.into_iter().chain(schedules(facts)).chain([waiting_lanes(facts), hidden_limits(facts)]).flatten().collect()
+    of_jobs.into_iter().chain(schedules(facts)).chain([stopped_lanes(facts), waiting_lanes(facts)]).flatten().collect()
 }
 
 fn abandoned(facts: &Facts) -> Option<Finding> {
@@ -273,11 +273,11 @@ fn waiting_lanes(facts: &Facts) -> Option<Finding> {
     Some(found(Severity::Warning, "lane_waits", evidence, remedy))
 }
 
-fn hidden_limits(facts: &Facts) -> Option<Finding> {
-    let evidence =
-        format!("older limits of an operator hide those in the code: {}", joined(&facts.hidden_limits, "; ")?);
-    let remedy = "Return to the limits in the code with `venturi limits reset`. To keep yours, set them again.";
-    Some(found(Severity::Warning, "limits_hidden", evidence, remedy))
+fn stopped_lanes(facts: &Facts) -> Option<Finding> {
+    let evidence = format!("dead jobs have stopped these ordered lanes: {}", joined(&facts.stopped_lanes, "; ")?);
+    let remedy = "Retry the job with `venturi jobs retry ID`. To go on without it, cancel it, or run \
+                  `venturi lanes resume KIND LANE`.";
+    Some(found(Severity::Error, "lane_stopped", evidence, remedy))
 }
 
 fn schedules(facts: &Facts) -> [Option<Finding>; 3] {
@@ -352,7 +352,7 @@ mod tests {
             odd_schedules: Vec::new(),
             misleading_schedules: Vec::new(),
             waiting_lanes: Vec::new(),
-            hidden_limits: Vec::new(),
+            stopped_lanes: Vec::new(),
             commits: "on".to_owned(),
             fsync: true,
             encoding: "UTF8".to_owned(),

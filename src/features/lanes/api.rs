@@ -16,9 +16,9 @@ use crate::driver::block_on;
 impl crate::r#async::Queue {
     /// Limits how many jobs of a kind may run or start, or of one of its lanes. Workers follow at once.
     ///
-    /// They count instead of those that [`Task::limits`](crate::Task::limits) declares, until
-    /// [`reset_limits`](Self::reset_limits). Limits of a lane replace [those](Limits::of_one_lane) that the kind gives
-    /// each lane. Runs that have begun continue.
+    /// It overrides only the limits that it names, until [`reset_limits`](Self::reset_limits). The
+    /// others stay as [`Task::limits`](crate::Task::limits) declares them, or as an earlier call
+    /// has set them. A lane has the rest from its kind. Runs that have begun continue.
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when the kind, the lane or the
@@ -37,6 +37,15 @@ impl crate::r#async::Queue {
     /// ```
     pub async fn set_limits(&self, kind: &str, lane: Option<&str>, limits: Limits) -> Result<(), Error> {
         calls::set(&self.handle, kind, lane, limits).await
+    }
+
+    /// As [`set_limits`](Self::set_limits), but it also removes the earlier overrides of this kind
+    /// or lane. The limits in the code still apply where `limits` names none.
+    ///
+    /// # Errors
+    /// As [`set_limits`](Self::set_limits).
+    pub async fn replace_limits(&self, kind: &str, lane: Option<&str>, limits: Limits) -> Result<(), Error> {
+        calls::replace(&self.handle, kind, lane, limits).await
     }
 
     /// Removes limits that were set. Those in the code count again. Returns `false` if none were set.
@@ -92,9 +101,9 @@ impl crate::r#async::Queue {
 impl crate::blocking::Queue {
     /// Limits how many jobs of a kind may run or start, or of one of its lanes. Workers follow at once.
     ///
-    /// They count instead of those that [`Task::limits`](crate::Task::limits) declares, until
-    /// [`reset_limits`](Self::reset_limits). Limits of a lane replace [those](Limits::of_one_lane) that the kind gives
-    /// each lane. Runs that have begun continue.
+    /// It overrides only the limits that it names, until [`reset_limits`](Self::reset_limits). The
+    /// others stay as [`Task::limits`](crate::Task::limits) declares them, or as an earlier call
+    /// has set them. A lane has the rest from its kind. Runs that have begun continue.
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when the kind, the lane or the
@@ -113,6 +122,15 @@ impl crate::blocking::Queue {
     /// ```
     pub fn set_limits(&self, kind: &str, lane: Option<&str>, limits: Limits) -> Result<(), Error> {
         block_on(calls::set(&self.handle, kind, lane, limits))
+    }
+
+    /// As [`set_limits`](Self::set_limits), but it also removes the earlier overrides of this kind
+    /// or lane. The limits in the code still apply where `limits` names none.
+    ///
+    /// # Errors
+    /// As [`set_limits`](Self::set_limits).
+    pub fn replace_limits(&self, kind: &str, lane: Option<&str>, limits: Limits) -> Result<(), Error> {
+        block_on(calls::replace(&self.handle, kind, lane, limits))
     }
 
     /// Removes limits that were set. Those in the code count again. Returns `false` if none were set.

@@ -13,9 +13,17 @@ pub(crate) async fn read(queue: &impl Runner, kind: &str, lane: Option<&str>) ->
 }
 
 pub(crate) async fn set(queue: &impl Runner, kind: &str, lane: Option<&str>, limits: Limits) -> Result<(), Error> {
+    queue.run(setting(kind, lane, limits)?).await
+}
+
+pub(crate) async fn replace(queue: &impl Runner, kind: &str, lane: Option<&str>, limits: Limits) -> Result<(), Error> {
+    queue.run(SetLimits { replaces: true, ..setting(kind, lane, limits)? }).await
+}
+
+fn setting(kind: &str, lane: Option<&str>, limits: Limits) -> Result<SetLimits, Error> {
     let lane = checked(kind, lane)?;
     limits.check(kind, Some(&*lane).filter(|lane| !lane.is_empty()))?;
-    queue.run(SetLimits { kind: kind.to_owned(), lane, limits }).await
+    Ok(SetLimits { kind: kind.to_owned(), lane, limits, replaces: false })
 }
 
 pub(crate) async fn reset(queue: &impl Runner, kind: &str, lane: Option<&str>) -> Result<bool, Error> {

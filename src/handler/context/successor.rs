@@ -16,6 +16,7 @@ impl<C> Context<C> {
     ///
     /// One transaction ends this job and stores its successor. That has the once key, the lane, the priority, the trace, the unread
     /// signals and the unfinished children of this job. If this job has no lane, it gets that of its task.
+    /// In an ordered lane it keeps this job's position, so later jobs wait for the whole chain.
     ///
     /// The successor has an ID of its own. But the ID that `enqueue` has returned means the whole chain: cancels, signals, retries and
     /// callers that wait reach the current job with it.

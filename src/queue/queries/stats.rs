@@ -84,6 +84,7 @@ fn kind_stats(row: &Row) -> Result<KindStats, ReadError> {
         claimed: count(row, "claimed")?,
         abandoned: count(row, "abandoned")?,
         dead: count(row, "dead")?,
+        stopped_lanes: count(row, "stopped_lanes")?,
         finished_last_minute: count(row, "finished")?,
         // A bounded count reads only a sample, which may miss the job that the search through the lanes has found.
         oldest_ready: get::<Option<f64>>(row, "waits")?.map(time::seconds).max(waits_for_worker),

@@ -3,6 +3,7 @@
 --   finished bigint       ended within the last minute, with any outcome
 --   waits float8          seconds for which the longest waiting ready job has been claimable (NULL: none is ready)
 --   waits_for_worker float8   the same among the jobs that nothing else holds back
+--   stopped_lanes bigint  ordered lanes that a dead job has stopped
 --   paused bool
 --   at timestamptz        the instant
 --   One more row has the kind '', which no job has. So there is an instant even when there is no job.
@@ -17,6 +18,9 @@ SELECT s.kind, sum(s.ready)::bigint AS ready, sum(s.scheduled)::bigint AS schedu
   (extract(epoch FROM now()) - min(extract(epoch FROM s.ready_since)))::float8 AS waits, bool_or(s.paused) AS paused,
   (extract(epoch FROM now()) - extract(epoch FROM {schema}.needs_worker_since(s.kind, min(s.ready_since))))::float8 AS waits_for_worker,
   coalesce((SELECT c.abandoned FROM claims c WHERE c.kind = s.kind), 0)::bigint AS abandoned,
+  -- The function is STRICT, so a kind without dead jobs skips it.
+  (SELECT count(*) FROM {schema}.stopped_lanes(CASE WHEN sum(s.dead) > 0 THEN s.kind END))
+    AS stopped_lanes,
   now() AS at
 FROM (
   SELECT r.kind, count(*) AS ready, 0 AS scheduled, 0 AS claimed, 0 AS dead, 0 AS finished,

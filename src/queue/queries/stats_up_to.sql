@@ -24,6 +24,9 @@ SELECT s.kind, least(sum(s.ready), $1::int)::bigint AS ready, least(sum(s.schedu
   (extract(epoch FROM now()) - min(extract(epoch FROM s.ready_since)))::float8 AS waits, bool_or(s.paused) AS paused,
   (extract(epoch FROM now()) - extract(epoch FROM {schema}.needs_worker_since(s.kind, min(s.ready_since))))::float8 AS waits_for_worker,
   coalesce((SELECT c.abandoned FROM claims c WHERE c.kind = s.kind), 0)::bigint AS abandoned,
+  -- The function is STRICT, so a kind without dead jobs skips it.
+  (SELECT count(*) FROM {schema}.stopped_lanes(CASE WHEN sum(s.dead) > 0 THEN s.kind END))
+    AS stopped_lanes,
   now() AS at
 FROM (
   SELECT k.kind, c.jobs AS ready, 0 AS scheduled, 0 AS claimed, 0 AS dead, 0 AS finished, c.since AS ready_since, false AS paused

@@ -17,7 +17,7 @@ pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("journal", 50),
     ("once", 48),
     ("output", 41),
-    ("limits", 46),
+    ("limits", 51),
     ("lane", 46),
     ("turn", 30),
     ("shared_rule", 35),

@@ -42,6 +42,7 @@ const WRITES: [&str; 31] = [
     "UPDATE \"",
     "DELETE FROM ",
     "enqueue_keyed(",
+    ".set_limits(",
     "reset_limits(",
     "lift_cooldown(",
     "pg_try_advisory_xact_lock(",

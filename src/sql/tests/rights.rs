@@ -89,7 +89,6 @@ fn read(db: &mut Db, id: i64) {
     db.ask(follow(id, Default::default()));
     db.ask(RecentOutput { job: id, most: 10 });
     db.ask(JobOfKey { kinds: vec!["a".into()], key: "k".into(), with_former: true });
-    db.ask(ListMissingLanes);
     db.rows("SELECT * FROM {schema}.output_items");
     db.ask(WatchJobs);
     db.ask(CountJobsUpTo(10));
@@ -190,7 +189,8 @@ fn a_worker_needs_no_more_than_the_page_says() {
     db.ask(Cancellations { worker: ME.into(), runs: runs.clone() });
     db.ask(Checkpoint { worker: ME.into(), id: runs[0], carry: json("1") });
     db.ask(output(ME, runs[0], 1, &["1"]));
-    db.ask(NoteMissingLane { kind: "a", job: 1 });
+    db.ask(MarkNoLane { worker: ME.into(), runs: runs.clone() });
+    db.ask(FindStops(vec![runs[0].job]));
     db.ask(History { job: runs[0].job, most: 10 });
     let endings = [JournalEvent::Retried, JournalEvent::Paused, JournalEvent::Released, JournalEvent::Dead];
     let rows = runs.iter().zip(endings).map(|(run, ending)| bare(*run, ending)).collect();

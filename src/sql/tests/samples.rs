@@ -39,7 +39,7 @@ pub(crate) use crate::features::erasure::queries::*;
 pub(crate) use crate::features::fleet::queries::*;
 pub(crate) use crate::features::inspection::queries::*;
 pub(crate) use crate::features::keys::queries::*;
-pub(crate) use crate::features::lanes::queries::missing::*;
+pub(crate) use crate::features::lanes::queries::order::*;
 pub(crate) use crate::features::lanes::queries::*;
 pub(crate) use crate::features::output::queries::*;
 pub(crate) use crate::features::retention::queries::*;
@@ -227,7 +227,7 @@ fn inquiries() -> Vec<AnyStatement> {
         heartbeat(ME).into(),
         ListLiveWorkers.into(),
         Leave(ME.into()).into(),
-        SetLimits { kind: "a".into(), lane: "x".into(), limits: Limits::none().per_lane(1) }.into(),
+        SetLimits { kind: "a".into(), lane: "x".into(), limits: Limits::none().per_lane(1), replaces: false }.into(),
         ResetLimits { kind: "a".into(), lane: String::new() }.into(),
         ListLimits.into(),
         LimitsFor { kind: "a".into(), lane: "x".into() }.into(),
@@ -340,8 +340,8 @@ fn workflows() -> Vec<AnyStatement> {
         follow(1, ItemPosition::default()).into(),
         RecentOutput { job: 1, most: 9 }.into(),
         JobOfKey { kinds: vec!["a".into()], key: "k".into(), with_former: true }.into(),
-        NoteMissingLane { kind: "a", job: 1 }.into(),
-        ListMissingLanes.into(),
+        MarkNoLane { worker: "w".into(), runs: vec![RunId { job: 1, run: 1 }] }.into(),
+        FindStops(vec![1]).into(),
         StoreSteps {
             worker: ME.into(),
             steps: vec![StepResult { began_at: Some(UNIX_EPOCH), last_step: Some("s".into()), ..step_result(id, "s") }],
@@ -548,6 +548,7 @@ pub(crate) fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
         suspect: false,
         waits: Vec::new(),
         successor: None,
+        lane: None,
         slot_wait: 0.0,
     }
 }

@@ -111,7 +111,12 @@ fn check(gather_statistics: impl Fn(&mut Db), grows: bool) {
     }
     let mut costly = BTreeMap::new();
     for (name, cost) in sessions.iter_mut().skip(usize::from(!grows)).flat_map(|session| session.costs(&db)) {
-        let (buffers, rows) = if WIDE_READS.contains(&name) { (40_000, 40_000) } else { (1_500, 1_000) };
+        let (buffers, rows) = match name {
+            _ if WIDE_READS.contains(&name) => (40_000, 40_000),
+            // For each of 100 dead jobs, it asks whether that job stops its lane.
+            "estimate_history" => (2_000, 1_000),
+            _ => (1_500, 1_000),
+        };
         if cost.buffers > buffers || cost.rows.0 > rows {
             costly.insert((name, cost.rows.1.clone()), format!("{name}: {cost:?}\n"));
         }

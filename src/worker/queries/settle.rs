@@ -68,6 +68,8 @@ pub(crate) struct Settlement {
     pub(crate) retry: RetryTerms,
     /// The job as which a completed one continues.
     pub(crate) successor: Option<Box<Successor>>,
+    /// The lane that a released job gets, because it was stored without the lane of its task.
+    pub(crate) lane: Option<Box<str>>,
     /// Seconds from the claim to the start, if the job was fetched ahead. The stored run counts from there.
     pub(crate) slot_wait: f64,
 }
@@ -88,6 +90,11 @@ pub(crate) struct RetryTerms {
 impl Settlement {
     pub(crate) fn ends_job(&self) -> bool {
         matches!(self.outcome, JournalEvent::Completed | JournalEvent::Dead | JournalEvent::Cancelled)
+    }
+
+    /// The lane of the job that goes on: the successor, or this one.
+    fn next_lane(&self) -> Option<&str> {
+        self.successor.as_ref().map_or(self.lane.as_deref(), |it| it.lane.as_deref())
     }
 
     /// True if the run has failed, or waits for the next attempt of a step.
@@ -164,7 +171,7 @@ impl Settle {
             params.push(column(&rows, |row| row.retry.resets));
             params.push(column(&rows, |row| row.successor.as_ref().map(|it| it.kind)));
             params.push(column(&rows, |row| row.successor.as_ref().map(|it| AsJson(&*it.payload))));
-            params.push(column(&rows, |row| row.successor.as_ref().and_then(|it| it.lane.as_deref())));
+            params.push(column(&rows, |row| row.next_lane()));
         }
         if !self.brief || !self.discard {
             params.push(param(slot_waits));

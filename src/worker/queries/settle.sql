@@ -12,7 +12,7 @@
 --   $15 spared bool[]       the retry does not count as a failure
 --   $16 resets bool[]       the earlier failures no longer count (6, 7, 8)
 --   $17 next_kinds text[]  $18 next_payloads json[]  $19 next_lanes text[]   the successor of a completed job (NULL: none).
---     None of its children may be in the input.
+--     None of its children may be in the input. A released job gets its entry of $19 as its lane.
 --   $20 slot_waits float8[] seconds from the claim to the start, from which the stored run counts.
 --     NULL: no job was fetched ahead
 --   $21 failed_steps text[] the step whose error has ended the run (4, 6; NULL: none)
@@ -80,7 +80,10 @@ entries AS (
   WHERE $9::bool AND e.job_id = ANY (ARRAY(SELECT g.id FROM gone g WHERE g.status = {status.completed} AND NOT g.continues))),
 back AS (
   UPDATE {schema}.live j SET
-    state            = CASE WHEN h.event < {event.released} AND h.delay > 0 THEN {state.scheduled} ELSE {ready} END,
+    state            = CASE WHEN h.event < {event.released} AND h.delay > 0 THEN {state.scheduled}
+                            WHEN h.next_lane IS NOT NULL THEN {state.ready_in_lane}
+                            ELSE {ready} END,
+    lane             = coalesce({schema}.give_keys_lane(j.id, h.next_lane), j.lane),
     visible_at       = clock_timestamp() + make_interval(secs => CASE WHEN h.event < {event.released} THEN h.delay ELSE 0 END),
     failure_count    = CASE WHEN h.resets THEN 0 ELSE greatest(least(j.failure_count, j.run_count - h.failed), 0) END + h.failed,
     carry            = CASE WHEN h.event < {event.released} THEN coalesce(h.carry, j.carry) ELSE j.carry END,

@@ -168,6 +168,9 @@ fn recovered(cx: &WorkerContext, Recovered { id, kind, status, delay, vacated, p
     if status == JobStatus::Pending {
         cx.announce(&kind, delay);
     }
+    if status == JobStatus::Dead && vacated.is_some() {
+        cx.out.notice(Notice::RecoveredAsDead(id.job));
+    }
     if let Some(kind) = vacated {
         cx.announce(&kind, 0.0);
     }

@@ -98,7 +98,7 @@ impl Duty for Requests {
             | HandlerRequest::CoolDown(_)
             | HandlerRequest::Output(_)
             | HandlerRequest::FlushOutput(_)
-            | HandlerRequest::LacksLane { .. } => {
+            | HandlerRequest::HasNoLane => {
                 return Some(request);
             }
             HandlerRequest::StoreStep(step) => {

@@ -17,6 +17,9 @@ use crate::worker::queries::claim_reply::Malformed;
 use crate::worker::queries::settle::{RetryTerms, Settlement};
 use crate::worker::settings::{DecodePolicy, PanicPolicy};
 
+/// The reason for giving a job back with the lane of its task.
+const LACKS_LANE: &str = "moved_to_lane";
+
 /// The end of a claim, as it is to be stored.
 #[derive(Debug)]
 pub(crate) struct RunResult {
@@ -90,6 +93,7 @@ impl RunResult {
             }
             RunEnd::NotStarted if !is_forced => CountsAs::Released("not_started"),
             RunEnd::Aborted if !is_forced && run.batch.is_some() => CountsAs::Released("batch_aborted"),
+            RunEnd::LacksLane(_) => CountsAs::Released(LACKS_LANE),
             RunEnd::BatchWaits => CountsAs::Released("batch_waits"),
             RunEnd::BatchPanicked(_) => CountsAs::Released("batch_panicked"),
             RunEnd::Aborted | RunEnd::NotStarted => CountsAs::Released("shutdown_timeout"),
@@ -109,6 +113,12 @@ impl RunResult {
     pub(crate) fn failed_handover(rules: &Rules, id: RunId, run: &Run, why: &str) -> Box<Self> {
         let note = text::note(&format!("continue_as: the server has not stored the successor: {why}"));
         Box::new(Self::of_run(rules, run, of_failure(rules, id, run, None, Some(note)), CountsAs::Settled))
+    }
+
+    /// The server has not taken the lane of this job, which must not run without it.
+    pub(crate) fn refused_lane(rules: &Rules, id: RunId, run: &Run, why: &str) -> Box<Self> {
+        let note = text::note(&format!("the server has not stored the lane of this task: {why}"));
+        Box::new(Self::of_run(rules, run, failed(id, None, Some(note)), CountsAs::Settled))
     }
 
     fn of_run(rules: &Rules, run: &Run, mut settlement: Settlement, counts_as: CountsAs) -> Self {
@@ -169,6 +179,10 @@ fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settleme
             let text = format!("its handler was dropped {:?} after the cancel", rules.config.shutdown_timeout);
             Settlement { note: Some(text), ..bare(id, JournalEvent::Released) }
         }
+        RunEnd::LacksLane(lane) => {
+            let note = Some(LACKS_LANE.to_owned());
+            Settlement { lane: Some(lane), note, unstarted: true, ..bare(id, JournalEvent::Released) }
+        }
         RunEnd::NotStarted => Settlement { unstarted: true, ..bare(id, JournalEvent::Released) },
         RunEnd::Aborted | RunEnd::Discarded | RunEnd::BatchWaits => bare(id, JournalEvent::Released),
     }
@@ -216,6 +230,7 @@ fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
         waits: Vec::new(),
         retry: RetryTerms::default(),
         successor: None,
+        lane: None,
         slot_wait: 0.0,
     }
 }

@@ -32,6 +32,7 @@ pub(crate) struct Run {
     pub(super) suspect: bool,
     /// The job that waits for the end of this one.
     pub(crate) parent: Option<i64>,
+    pub(crate) has_lane: bool,
     /// The job has children, which are deleted with it.
     pub(crate) has_children: bool,
     pub(crate) handler: HandlerState,
@@ -119,6 +120,7 @@ impl Run {
             has_reset_failures: false,
             suspect: job.suspect,
             parent: job.parent,
+            has_lane: job.has_lane(),
             has_children: false,
             handler: HandlerState::Running,
             row: RowState::Claimed,

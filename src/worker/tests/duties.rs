@@ -248,18 +248,3 @@ fn a_cooldown_that_is_stored_late_keeps_its_end() {
         world.server.cooldowns
     );
 }
-
-#[test]
-fn jobs_that_lack_their_lane_cause_one_warning_in_ten_minutes() {
-    let mut world = World::new(1);
-    world.add(config(1), vec![kind("a")]);
-    for minute in 1..=15 {
-        world.run_until(S(60 * minute));
-        world.tell(0, Input::Asked(RunId { job: 9, run: 1 }, HandlerRequest::LacksLane { kind: "a" }));
-    }
-    assert_eq!(
-        world.nodes[0].events(|it| matches!(it, Event::Degraded { what, .. } if what.contains("lacks the lane"))),
-        2
-    );
-    assert_eq!(world.nodes[0].sent("note_missing_lane"), 2);
-}

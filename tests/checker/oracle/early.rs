@@ -5,6 +5,8 @@ use std::time::Duration;
 use venturi::JournalEvent;
 
 use super::history::{History, Run, Time, group};
+use super::task::Origin;
+use super::views::Snapshot;
 use super::workload::{Action, Verb, ms};
 use super::{Breach, Check, lost};
 
@@ -20,6 +22,18 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
             keeps_order(history, of_name, |_| true, found);
         }
         stops_at_dead_job(history, &lane, found);
+        found.extend(lane.iter().filter_map(|run| keeps_place_of_predecessor(history, &lane, run)));
+    }
+}
+
+/// A child in the ordered lane of its parent would wait for ever, so it must not have been stored.
+pub(super) fn judge_snapshot(history: &History, snapshot: &Snapshot, found: &mut Vec<Breach>) {
+    for child in snapshot.unfinished().filter(|job| job.lane.is_some()) {
+        let parent = child.parent.and_then(|id| snapshot.job(id));
+        let is_behind = parent.is_some_and(|it| (it.kind, it.name, &it.lane) == (child.kind, child.name, &child.lane));
+        if is_behind && history.policies[child.kind].ever(&child.lane).iter().all(|caps| caps.ordered) {
+            found.push(Check::Starts.of(child.id, "it was stored behind its parent in an ordered lane"));
+        }
     }
 }
 
@@ -71,6 +85,21 @@ fn keeps_order(history: &History, lane: &[&Run], is_judged: impl Fn(&Run) -> boo
     }
 }
 
+/// No later job of an ordered lane starts between a job and its successor.
+fn keeps_place_of_predecessor(history: &History, lane: &[&Run], run: &Run) -> Option<Breach> {
+    let Origin::Successor { job, life, .. } = run.origin else { return None };
+    let before = history.last_run(job, life)?;
+    let policies = history.policies[run.kind].between(before.claim.at, run.began);
+    let stays_ordered = policies.flat_map(|it| it.caps(&run.claim.lane)).all(|caps| caps.ordered);
+    if run.number > 1 || !stays_ordered || history.was_called(Verb::Cancel, run.kind, run.job) {
+        return None;
+    }
+    let is_between = |other: &Run| before.began < other.claim.at && other.began < run.claim.at;
+    let is_later = |other: &Run| other.created > before.created && history.had_to_count(other, run);
+    let other = lane.iter().find(|other| is_between(other) && is_later(other))?;
+    Some(Check::LaneOrder.of(other.job, format!("it began between job {job} and its successor")))
+}
+
 /// From this time on, a cancel of the dead job may have freed its lane.
 fn earliest_cancel(history: &History, dead: &Run) -> Option<Time> {
     let earliest = if dead.origin.parent().is_some() {
@@ -82,11 +111,11 @@ fn earliest_cancel(history: &History, dead: &Run) -> Option<Time> {
     history.seen_dead.get(&dead.job).copied().max(Some(earliest))
 }
 
-/// Retention keeps a dead job only while it stops its lane. Other limits may have applied between
-/// its death and this run.
-fn may_be_deleted(history: &History, dead: &Run, run: &Run) -> bool {
+/// True if other limits may have applied between the death and this run. The lane has then gone on,
+/// and retention may have deleted the dead job.
+fn may_have_gone_on(history: &History, dead: &Run, run: &Run) -> bool {
     let policies = history.policies[dead.kind].between(dead.began, run.began);
-    history.has_retention() && policies.flat_map(|it| it.caps(&dead.claim.lane)).any(|caps| !caps.stops)
+    policies.flat_map(|it| it.caps(&dead.claim.lane)).any(|caps| !caps.stops)
 }
 
 fn stops_at_dead_job(history: &History, lane: &[&Run], found: &mut Vec<Breach>) {
@@ -98,7 +127,7 @@ fn stops_at_dead_job(history: &History, lane: &[&Run], found: &mut Vec<Breach>) 
             let erased = history.erasures.iter().find(|log| log.jobs.contains(&dead.job)).map(|log| log.time.start);
             let freed = erased.into_iter().chain(earliest_cancel(history, dead)).min();
             let is_stopped = |run: &Run| run.claim.at > dead.began && freed.is_none_or(|it| run.began < it);
-            let had_to_stop = |run: &Run| history.had_to_count(run, dead) && !may_be_deleted(history, dead, run);
+            let had_to_stop = |run: &Run| history.had_to_count(run, dead) && !may_have_gone_on(history, dead, run);
             let next = under_stop.iter().find(|run| is_stopped(run) && had_to_stop(run));
             found.extend(
                 next.map(|run| Check::StoppedLane.of(dead.job, format!("it is dead, and job {} began", run.job))),

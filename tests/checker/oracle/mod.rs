@@ -65,7 +65,7 @@ rules! {
         Handover Bystander RunTime;
     "Nothing is repeated": OneOwner StepOnce EffectOnce SameValue OneJob;
     "Nothing is early": DueTime RetryAfter Cooldown Debounce Deadline FullWait FirstWins ChildrenEndFirst LaneOrder StoppedLane PriorityOrder;
-    "Nothing exceeds a limit": Width Rate Slots BatchSize Paused Overlap;
+    "Nothing exceeds a limit": Width OwnLane Rate Slots BatchSize Paused Overlap;
     "Nothing waits without a reason": Starts Wakes Fires WaitsFor Turn Share;
     "Nothing outlives its cancellation": NoStep NoRun RunIsTold Family StaysCancelled Erased;
     "Nothing costs more than its work": Runs Statements Rows Buffers Idle;
@@ -118,6 +118,7 @@ pub(super) fn judge(history: &History) -> Vec<Breach> {
 pub(super) fn judge_snapshot(history: &History, snapshot: &Snapshot) -> Vec<Breach> {
     let mut found = Vec::new();
     repeated::judge_snapshot(history, snapshot, &mut found);
+    early::judge_snapshot(history, snapshot, &mut found);
     keys::judge_snapshot(history, snapshot, &mut found);
     limits::judge_snapshot(history, snapshot, &mut found);
     handovers::judge_snapshot(history, snapshot, &mut found);

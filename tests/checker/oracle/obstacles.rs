@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::cooldowns;
-use super::history::{History, group};
+use super::history::{History, Time, group};
 use super::names::Names;
 use super::views::{JobRow, Snapshot};
 use super::workload::{Action, Caps, Kind, Rate, SOON, Status, is_shared, ms};
@@ -113,7 +113,13 @@ impl<'a> Obstacles<'a> {
     }
 
     fn earlier(&self, job: &JobRow) -> Holds {
-        let mut holds = Holds::No;
+        // An older job without a lane may still get this one, until a worker has read its task.
+        let is_unread = |other: &JobRow| {
+            (other.kind, &other.lane) == (job.kind, &None)
+                && (other.created, other.id) < (job.created, job.id)
+                && (other.runs > 0 || self.delay(other) == Holds::No)
+        };
+        let mut holds = if self.snapshot.unfinished().any(is_unread) { Holds::Perhaps } else { Holds::No };
         for other in self.lane_of(job).filter(|it| it.status == Status::Pending && it.id != job.id) {
             let (is_older, is_due) =
                 ((other.created, other.id) < (job.created, job.id), self.delay(other) == Holds::No);
@@ -139,12 +145,19 @@ impl<'a> Obstacles<'a> {
         if dead().all(|it| settled(it).is_some() && settled(it) < resumed) {
             Holds::No
         } else if self.history.has_since(died, resumes)
+            || !self.has_stopped_since(job, died)
             || self.lane_of(job).any(|it| self.is_same_kind(job, it) < Holds::Yes)
         {
             Holds::Perhaps
         } else {
             Holds::Yes
         }
+    }
+
+    /// A job that has died before its kind began to stop at dead jobs stops nothing.
+    fn has_stopped_since(&self, job: &JobRow, died: Time) -> bool {
+        let policies = self.history.policies[job.kind].between(died, self.snapshot.at);
+        policies.flat_map(|it| it.caps(&job.lane)).all(|caps| caps.stops)
     }
 
     fn lane_of<'b>(&'b self, job: &'b JobRow) -> impl Iterator<Item = &'b JobRow> {

@@ -56,7 +56,7 @@ fn each_limit_names_the_abandoned_job_that_fills_it() {
             assert_eq!(is_named(site), [true; 3]);
 
             // Freeing the job would not help.
-            site.queue.set_limits("import", None, none().per_lane(0)).unwrap();
+            site.queue.replace_limits("import", None, none().per_lane(0)).unwrap();
             assert_eq!(reason(), WaitsFor::FullLane);
         });
     }

@@ -184,8 +184,8 @@ fn write_reports(fixture: &Fixture) {
 }
 
 #[test]
-fn a_successor_without_a_lane_takes_that_of_its_task() {
-    for (lane, expected) in [("NULL", "{NULL,acme,acme}"), ("'own'", "{own,own,own}")] {
+fn a_chain_has_the_lane_of_its_first_job_or_else_that_of_its_task() {
+    for (lane, expected) in [("NULL", "{acme,acme,acme}"), ("'own'", "{own,own,own}")] {
         let fixture = Fixture::new(Front::Threads);
         fixture.value(&format!("SELECT enqueue('report', '1', lane => {lane})"));
         write_reports(&fixture);

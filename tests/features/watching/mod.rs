@@ -138,19 +138,6 @@ fn a_result_that_is_too_large_ends_its_job_at_once_and_the_parent_names_it() {
 }
 
 #[test]
-fn the_doctor_names_a_job_that_has_run_without_the_lane_of_its_task() {
-    on_both(|site| {
-        let finding = || ask!(site, doctor()).unwrap().into_iter().find(|it| it.code == "lane_missing");
-        ask!(site, call(Report::Returns(1), TIMEOUT)).unwrap();
-        assert_eq!(finding(), None);
-        let job = site.queue.enqueue_raw(RawJob::new("report", r#"{"Returns": 1}"#).unwrap()).unwrap().id;
-        assert_eq!(ask!(site, wait::<Report>(job, TIMEOUT)).unwrap(), Ended::Completed("x".to_owned()));
-        let found = (0..20).find_map(|_| finding()).unwrap();
-        assert!(found.evidence.contains(&format!("job {job} of the kind report")), "{found:?}");
-    });
-}
-
-#[test]
 fn a_handler_that_holds_the_only_connection_of_a_pooler_loses_no_item() {
     test_support::not_on_citus!("its pooler leads to another server");
     let cluster = Cluster::start().unwrap();

@@ -66,7 +66,8 @@ pub(crate) async fn send_email(email: SendEmail) -> Result<(), TaskError> {
 
 /// Each partner has a lane, so one that is down holds up no other.
 #[derive(Serialize, Deserialize, Task)]
-#[task(kind = "notify_partner", attempts = 12, backoff = "2s".."10m", lane = self.partner, per_lane = 2)]
+#[task(kind = "notify_partner", attempts = 12, backoff = "2s".."10m", per_lane = 2)]
+#[task(lane = format!("partner-{}", self.partner))]
 pub(crate) struct NotifyPartner {
     pub(crate) partner: String,
     pub(crate) order: u64,

@@ -7,7 +7,7 @@ use crate::services;
 
 /// The lists of one supplier are read one at a time, and in order.
 #[derive(Serialize, Deserialize, Task)]
-#[task(kind = "sync_stock", lane = self.supplier, ordered)]
+#[task(kind = "sync_stock", lane = format!("supplier-{}", self.supplier), ordered)]
 pub(crate) struct SyncStock {
     pub(crate) supplier: String,
     pub(crate) pages: u64,

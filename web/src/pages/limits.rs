@@ -54,7 +54,7 @@ fn list(access: &Access, all: &[LimitsInfo]) -> Markup {
                     th scope="row" { (it.kind) }
                     td data-label="Lane" { @if lane.is_empty() { (none()) } @else { (lane) } }
                     td { (it.limits) }
-                    td data-label="From" { (if it.declared { "code" } else { "an operator" }) }
+                    td data-label="From" { @if it.declared { "code" } @else { "an operator: " (it.overrides) } }
                     td data-label="Since" { (when(it.changed_at)) }
                     td {
                         @if access.user().is_some() {
@@ -99,7 +99,7 @@ pub(crate) struct Fields {
     rate_per_lane: String,
     rate_in_all: String,
     ordered: Option<String>,
-    stops: Option<String>,
+    goes_on: Option<String>,
     /// The other fields before the user changed them, as a query string.
     shown: String,
 }
@@ -123,28 +123,30 @@ impl Fields {
             rate_per_lane: text(now.rate_per_lane),
             rate_in_all: text(now.rate_in_all),
             ordered: yes(now.ordered),
-            stops: yes(now.on_dead == OnDead::Stop),
+            goes_on: yes(now.on_dead == OnDead::GoOn),
         };
         Self { shown: serde_urlencoded::to_string(&fields).unwrap_or_default(), ..fields }
     }
 
-    /// The current limits with the user's changes. So a limit is removed only if the form has shown it.
-    pub(crate) fn applied_to(&self, all: &[LimitsInfo]) -> Result<Limits, Failure> {
-        fn change<T: PartialEq + Copy>(limit: &mut T, shown: T, typed: T) {
-            if typed != shown {
-                *limit = typed;
-            }
-        }
+    /// The current overrides with the user's changes, so a field that was left alone overrides
+    /// nothing. `None` means that no override is left.
+    pub(crate) fn applied_to(&self, all: &[LimitsInfo]) -> Result<Option<Limits>, Failure> {
         let shown = serde_urlencoded::from_str::<Self>(&self.shown).ok();
         let shown = shown.filter(|it| it.kind == self.kind && it.lane == self.lane).unwrap_or_default().limits()?;
-        let (typed, mut limits) = (self.limits()?, current(all, &self.kind, &self.lane));
-        change(&mut limits.per_lane, shown.per_lane, typed.per_lane);
-        change(&mut limits.in_all, shown.in_all, typed.in_all);
-        change(&mut limits.rate_per_lane, shown.rate_per_lane, typed.rate_per_lane);
-        change(&mut limits.rate_in_all, shown.rate_in_all, typed.rate_in_all);
-        change(&mut limits.ordered, shown.ordered, typed.ordered);
-        change(&mut limits.on_dead, shown.on_dead, typed.on_dead);
-        Ok(limits)
+        let typed = self.limits()?;
+        let mut limits = find(all, &self.kind, &self.lane).map(|it| it.overrides.clone()).unwrap_or_default();
+        let now = current(all, &self.kind, &self.lane);
+        change(&mut limits.per_lane, [now.per_lane, shown.per_lane, typed.per_lane])?;
+        change(&mut limits.in_all, [now.in_all, shown.in_all, typed.in_all])?;
+        change(&mut limits.rate_per_lane, [now.rate_per_lane, shown.rate_per_lane, typed.rate_per_lane])?;
+        change(&mut limits.rate_in_all, [now.rate_in_all, shown.rate_in_all, typed.rate_in_all])?;
+        if typed.ordered != shown.ordered {
+            limits = if typed.ordered { limits.ordered() } else { limits.unordered() };
+        }
+        if typed.on_dead != shown.on_dead {
+            limits = limits.on_dead(typed.on_dead);
+        }
+        Ok(Some(limits).filter(|it| !it.names_nothing()))
     }
 
     fn limits(&self) -> Result<Limits, Failure> {
@@ -162,15 +164,34 @@ impl Fields {
         limits.rate_per_lane = rate(&self.rate_per_lane)?;
         limits.rate_in_all = rate(&self.rate_in_all)?;
         limits.ordered = self.ordered.is_some();
-        limits.on_dead = if self.stops.is_some() { OnDead::Stop } else { OnDead::GoOn };
+        limits.on_dead = if self.goes_on.is_some() { OnDead::GoOn } else { OnDead::Stop };
         Ok(limits)
     }
 }
 
+/// Applies one field to its override. An empty field removes the override, but never the limit
+/// behind it.
+fn change<T: PartialEq>(set: &mut Option<T>, [now, shown, typed]: [Option<T>; 3]) -> Result<(), Failure> {
+    if typed == shown {
+        return Ok(());
+    }
+    if typed.is_none() && set.is_none() && now.is_some() {
+        let message = "The limit that you have cleared comes from the code, or from the kind of this lane, so it would \
+                       still apply. To raise it, type a larger one.";
+        return Err(Failure::of_input(message.to_owned()));
+    }
+    *set = typed;
+    Ok(())
+}
+
+fn find<'a>(all: &'a [LimitsInfo], kind: &str, lane: &str) -> Option<&'a LimitsInfo> {
+    all.iter().find(|it| it.kind == kind && it.lane.as_deref().unwrap_or_default() == lane)
+}
+
 /// A lane without limits of its own has those that its kind gives each lane.
 fn current(all: &[LimitsInfo], kind: &str, lane: &str) -> Limits {
-    let find = |lane| all.iter().find(|it| it.kind == kind && it.lane.as_deref().unwrap_or_default() == lane);
-    find(lane).map(|it| it.limits.clone()).or_else(|| find("").map(|it| it.limits.of_one_lane())).unwrap_or_default()
+    let of_kind = || find(all, kind, "").map(|it| it.limits.of_one_lane());
+    find(all, kind, lane).map(|it| it.limits.clone()).or_else(of_kind).unwrap_or_default()
 }
 
 pub(crate) fn form(it: &Fields) -> Markup {
@@ -188,17 +209,17 @@ pub(crate) fn form(it: &Fields) -> Markup {
                 label { "Rate per lane" input name="rate_per_lane" placeholder="100/1m" value=(it.rate_per_lane); }
                 label { "Rate in all" input name="rate_in_all" placeholder="1000/1h burst 10" value=(it.rate_in_all); }
                 label.check { input name="ordered" type="checkbox" value="yes" checked[it.ordered.is_some()]; "Each lane in order" }
-                label.check { input name="stops" type="checkbox" value="yes" checked[it.stops.is_some()]; "A dead job stops its lane" }
+                label.check { input name="goes_on" type="checkbox" value="yes" checked[it.goes_on.is_some()]; "An ordered lane goes on after a dead job" }
                 button.strong { "Set" }
             }
-            p.small { "Other limits stay as they are. To remove one, open its row in the table and clear its field." }
+            p.small { "Other limits stay as they are. To return to the limit of the code or the kind, open the row in the table and clear its field." }
         }
     }
 }
 
 fn largest(access: &Access, lanes: &[LaneStats], all: &[LimitsInfo]) -> Markup {
     // Only such a lane can need it.
-    let may_stop = |kind: &str| all.iter().any(|it| it.kind == kind && it.limits.on_dead == OnDead::Stop);
+    let may_stop = |kind: &str| all.iter().any(|it| it.kind == kind && it.limits.stops_at_dead_job());
     html! {
         @let columns = [Text("Kind"), Text("Lane"), Number("Due"), Number("Running"), Number("Retrying"), Text("Oldest due"), Text("")];
         (cards(None, columns, html! {

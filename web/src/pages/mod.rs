@@ -86,8 +86,6 @@ pub(crate) fn duration(text: &str) -> Result<Option<Duration>, Failure> {
 const REFUSALS: &[&str] = &[
     "has_begun",
     "leases_locked",
-    "stored_without_lane",
-    "enqueued_without_lane",
     "not_needed",
     "takes_none",
     "not_unread",
@@ -135,10 +133,6 @@ pub(crate) fn notice(done: Option<&str>) -> Markup {
         "leases_ended" => "The leases have ended. A running worker recovers the jobs in a moment.",
         "leases_locked" => {
             "Some jobs still count as running, because an open transaction locks them. End that session, and try again."
-        }
-        "enqueued_without_lane" => "The job is stored without a lane, so its kind's rules for lanes don't hold for it.",
-        "stored_without_lane" => {
-            "The schedule is stored. But it has no lane, so its kind's rules for lanes don't hold for its jobs."
         }
         "enqueued" => "The job is stored.",
         "replaced" => "This pending job had the same dedup key, so it has got the new payload.",

@@ -446,6 +446,27 @@ async fn the_form_for_limits_keeps_what_it_did_not_show() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_cleared_field_returns_to_the_limit_of_the_kind_or_the_code_and_lifts_none() {
+    let fixture = Fixture::new();
+    fixture.execute(
+        "INSERT INTO {schema}.limits (kind, declared, per_lane)
+         SELECT 'sync', true, 2 FROM set_config('venturi.declaring', 'derived', true);
+         INSERT INTO {schema}.limits (kind, lane, per_lane) VALUES ('sync', 'acme', 10)",
+    );
+    let clear = async |lane: &str| {
+        let form = fixture.get("ada", &format!("limits?kind=sync&lane={lane}")).await.text;
+        let shown = hidden(&form, "shown").replace("&amp;", "&");
+        fixture.post("ada", "limits", &[("what", "set"), ("kind", "sync"), ("lane", lane), ("shown", &shown)]).await
+    };
+    assert_eq!(clear("acme").await.to, "limits?done=changed");
+    for lane in ["acme", ""] {
+        assert!(clear(lane).await.text.contains("would still apply"), "{lane}");
+    }
+    let all = fixture.queue.limits().await.expect("a list");
+    assert!(matches!(&all[..], [only] if only.declared && only.limits.per_lane == Some(2)), "{all:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_form_for_a_new_job_replaces_a_pending_one_only_in_a_kind_that_replaces() {
     let fixture = Fixture::new();
     let new = |payload| [("kind", "pay"), ("payload", payload), ("key", "k")];

@@ -145,18 +145,3 @@ async fn each_page_names_an_abandoned_job_and_only_an_operator_frees_it() {
     assert_eq!(fixture.post("ada", "workers", &[("worker", "<w>")]).await.status, StatusCode::SEE_OTHER);
     assert_eq!(fixture.queue.recover_stale().await.expect("it is recovered").repended, 1);
 }
-
-#[tokio::test(flavor = "multi_thread")]
-async fn the_form_asks_once_for_a_missing_lane_and_a_script_is_not_held_up() {
-    let fixture = Fixture::new();
-    fixture.execute("INSERT INTO {schema}.limits (kind, ordered) VALUES ('push', true)");
-    let form = |lane, warned_of| [("kind", "push"), ("payload", "1"), ("lane", lane), ("warned_of", warned_of)];
-    assert_eq!(hidden(&fixture.get("ada", "enqueue").await.text, "warned_of"), "");
-    let warning = fixture.post("ada", "enqueue", &form("", "")).await.text;
-    has_in_order(&warning, &["Nothing is stored yet", "has rules for lanes"]);
-    assert_eq!((hidden(&warning, "warned_of").as_str(), jobs(&fixture).await), ("push", 0));
-    for fields in [form("", "push").as_slice(), &form("git", ""), &form("", "")[..3]] {
-        assert_eq!(fixture.post("ada", "enqueue", fields).await.status, StatusCode::SEE_OTHER);
-    }
-    assert_eq!(jobs(&fixture).await, 3);
-}

@@ -31,10 +31,10 @@ fn retention_keeps_a_cooldown_and_afterwards_leaves_only_the_mark_of_limits() {
     assert_eq!(after_cleanup(&mut db), "0 0");
 
     db.ask(cool_down(3_600));
-    db.ask(SetLimits { kind: "a".into(), lane: String::new(), limits: Limits::none().in_all(1) });
+    db.ask(SetLimits { kind: "a".into(), lane: String::new(), limits: Limits::none().in_all(1), replaces: false });
     db.ask(ResetLimits { kind: "a".into(), lane: String::new() });
     assert_eq!(after_cleanup(&mut db), "1 2");
-    db.ask(SetLimits { kind: "a".into(), lane: String::new(), limits: Limits::none().in_all(1) });
+    db.ask(SetLimits { kind: "a".into(), lane: String::new(), limits: Limits::none().in_all(1), replaces: false });
     for lane in [None, Some("x"), Some("/a/b")] {
         assert!(db.ask(LiftCooldown::new("a", lane).unwrap()));
     }

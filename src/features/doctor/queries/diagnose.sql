@@ -70,15 +70,15 @@ SELECT now() AS at,
       UNION ALL
       SELECT k.kind, ' (its limit is 0)' FROM (SELECT kind FROM ready UNION SELECT kind FROM in_lanes UNION SELECT kind FROM scheduled) k
       CROSS JOIN LATERAL (SELECT coalesce((SELECT n.names FROM {schema}.kind_state n WHERE n.kind = k.kind), ARRAY[k.kind])) n (names)
-      CROSS JOIN LATERAL (
-        SELECT l.in_all, l.per_lane FROM {schema}.limits l WHERE l.kind = ANY (n.names) AND l.lane = ''
-        ORDER BY l.declared, CASE WHEN NOT l.declared THEN l.changed_at END DESC, array_position(n.names, l.kind) LIMIT 1) c
+      CROSS JOIN LATERAL {schema}.limits_of_kind(k.kind) c
       WHERE c.in_all = 0 OR c.per_lane = 0 AND EXISTS (
         SELECT FROM (
           SELECT w.lane FROM {schema}.live w WHERE w.state = {state.ready_in_lane} AND w.kind = k.kind
           UNION ALL
           SELECT d.lane FROM {schema}.live d WHERE d.state = {state.scheduled} AND d.kind = k.kind AND d.visible_at < now()) j
-        WHERE j.lane > '' AND NOT EXISTS (SELECT FROM {schema}.limits o WHERE o.kind = ANY (n.names) AND o.lane = j.lane OFFSET 0))) s
+        WHERE j.lane > '' AND NOT EXISTS (
+          SELECT FROM {schema}.limits o
+          WHERE o.kind = ANY (n.names) AND o.lane = j.lane AND o.per_lane IS NOT NULL OFFSET 0))) s
     WHERE s.kind IN (SELECT kind FROM ready UNION ALL SELECT kind FROM in_lanes)
       OR EXISTS (SELECT FROM {schema}.live l WHERE l.state = {state.scheduled} AND l.kind = s.kind AND l.visible_at < now() OFFSET 0)
     ORDER BY s.kind) AS paused,
@@ -143,20 +143,11 @@ SELECT now() AS at,
         WHERE b.state > {state.ready} AND b.run_count > 0 AND b.kind = w.kind AND b.lane = w.lane AND b.claimed_at > now() - interval '10 minutes' OFFSET 0)
       AND NOT EXISTS (SELECT FROM served_lanes s WHERE s.kind = w.kind AND s.lane = w.lane)
     ORDER BY w.since LIMIT 20) AS waiting_lanes,
-  -- Limits of operators that lack something which the code has declared since.
-  ARRAY(SELECT format('%s%s (%s)', 'lane ' || nullif(o.lane, '') || ' of ', d.kind, m.missing)
-    FROM {schema}.limits d
-    CROSS JOIN LATERAL (SELECT l.* FROM {schema}.limits l WHERE l.kind = d.kind ORDER BY l.lane LIMIT 1000) o
-    CROSS JOIN LATERAL concat_ws(', ',
-      CASE WHEN d.ordered AND NOT o.ordered AND o.lane = '' THEN 'order' END,
-      CASE WHEN d.stops AND NOT o.stops AND o.lane = '' THEN 'stop at a dead job' END,
-      CASE WHEN d.in_all IS NOT NULL AND o.in_all IS NULL AND o.lane = '' THEN 'limit in all' END,
-      CASE WHEN d.kind_starts IS NOT NULL AND o.kind_starts IS NULL AND o.lane = '' THEN 'rate in all' END,
-      CASE WHEN d.per_lane IS NOT NULL AND o.per_lane IS NULL THEN 'limit per lane' END,
-      CASE WHEN d.lane_starts IS NOT NULL AND o.lane_starts IS NULL THEN 'rate per lane' END) m (missing)
-    WHERE d.kind = ANY (ARRAY(SELECT DISTINCT c.kind FROM {schema}.declaration c)) AND d.lane = '' AND d.declared
-      AND NOT o.declared AND o.changed_at < d.changed_at AND m.missing <> ''
-    ORDER BY d.kind, o.lane LIMIT 20) AS hidden_limits,
+  -- Ordered lanes that a dead job has stopped. Only a kind with limits can have any.
+  ARRAY(SELECT format('%s of %s (job %s)', stopped.lane, limited.kind, stopped.job)
+    FROM {schema}.kind_state limited, {schema}.stopped_lanes(limited.kind) stopped
+    WHERE limited.needs > {needs.nothing}
+    ORDER BY stopped.job LIMIT 20) AS stopped_lanes,
   current_setting('synchronous_commit') AS commits, current_setting('fsync')::bool AS fsync,
   current_setting('server_encoding') AS encoding,
   (SELECT citus.extversion FROM pg_catalog.pg_extension citus WHERE citus.extname = 'citus') AS citus,

@@ -47,8 +47,8 @@ pub(crate) struct Facts {
     pub(crate) misleading_schedules: Vec<String>,
     /// Lanes that have not started a job for 10 minutes although some are ready, each with the reason.
     pub(crate) waiting_lanes: Vec<String>,
-    /// Kinds and lanes whose operator's limits lack newer ones in the code, each with what is missing.
-    pub(crate) hidden_limits: Vec<String>,
+    /// Ordered lanes that a dead job has stopped, each with that job.
+    pub(crate) stopped_lanes: Vec<String>,
     pub(crate) commits: String,
     pub(crate) fsync: bool,
     /// The encoding of the database.

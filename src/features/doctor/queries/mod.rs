@@ -53,7 +53,7 @@ fn facts(row: &Row) -> Result<Facts, ReadError> {
         odd_schedules: get(row, "odd_schedules")?,
         misleading_schedules: misleading(&get::<Vec<String>>(row, "schedule_times")?),
         waiting_lanes: get(row, "waiting_lanes")?,
-        hidden_limits: get(row, "hidden_limits")?,
+        stopped_lanes: get(row, "stopped_lanes")?,
         commits: get(row, "commits")?,
         fsync: get(row, "fsync")?,
         encoding: get(row, "encoding")?,

@@ -50,7 +50,7 @@ fn unblocked(ids: &[i64]) -> Claim {
 
 impl Db {
     fn limit(&mut self, kind: &str, lane: &str, limits: Limits) {
-        self.ask(SetLimits { kind: kind.to_owned(), lane: lane.to_owned(), limits });
+        self.ask(SetLimits { kind: kind.to_owned(), lane: lane.to_owned(), limits, replaces: true });
     }
 
     /// Claims this many jobs through lanes, and returns their lanes.
@@ -376,7 +376,7 @@ fn what_an_operator_sets_counts_until_it_is_reset() {
     db.limit("a", "", own.clone());
     db.limit("a", "x", own.clone());
     declare(&mut db, code.clone());
-    assert_eq!(stored(&mut db), [(None, own.clone(), false), (Some("x".into()), own, false)]);
+    assert_eq!(stored(&mut db), [(None, code.clone().per_lane(9), false), (Some("x".into()), own, false)]);
     for lane in ["", "x"] {
         db.ask(ResetLimits { kind: "a".into(), lane: lane.into() });
     }

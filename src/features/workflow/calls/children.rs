@@ -77,7 +77,10 @@ pub(super) async fn ends(
         None => {
             let running = admit(step).await?;
             let (tasks, jobs) = tasks(true)?;
-            let range = step.enqueued(name, watch(&running, step.enqueue(name, &tasks, jobs)?).await?)?;
+            let answer = watch(&running, step.enqueue(name, &tasks, jobs)?).await;
+            let answer =
+                answer.map_err(|error| if error.is_refusal() { TaskError::permanent(error) } else { error.into() });
+            let range = step.enqueued(name, answer?)?;
             step.pass(Moment::AfterStore);
             (range, tasks)
         }

@@ -129,7 +129,7 @@ fn a_probe_names_the_kinds_with_a_rate_or_an_order() {
     ];
     for (lane, limits, is_named) in cases {
         let mut db = Db::new();
-        db.ask(SetLimits { kind: "a".into(), lane: lane.into(), limits: limits.clone() });
+        db.ask(SetLimits { kind: "a".into(), lane: lane.into(), limits: limits.clone(), replaces: true });
         let seen = db.claim(Claim { purpose: Purpose::Probe, ..in_lanes(ME) }).lanes.unwrap();
         assert_eq!(seen.with_rate_or_order == ["a"], is_named, "{limits}");
     }

@@ -9,7 +9,7 @@ use crate::features::admin::queries::kinds::{PauseKind, ResumeKind};
 use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::features::cooldown::queries::CoolDown;
 use crate::features::fleet::queries::{Declare, DeclareReply, Heartbeat, HeartbeatReply, Leave};
-use crate::features::lanes::queries::missing::NoteMissingLane;
+use crate::features::lanes::queries::order::{FindStops, MarkNoLane};
 use crate::features::output::queries::StoreOutput;
 use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted};
 use crate::features::retry::outcomes::RequeueOutcome;
@@ -57,8 +57,10 @@ impl Server {
             Reply::new::<CleanupOnce>(self.cleanup_once(batch))
         } else if let Some(output) = inquiry.get() {
             Reply::new::<StoreOutput>(self.store_output(output))
-        } else if inquiry.is::<NoteMissingLane>() {
-            Reply::new::<NoteMissingLane>(())
+        } else if let Some(MarkNoLane { runs, .. }) = inquiry.get() {
+            Reply::new::<MarkNoLane>(runs.clone())
+        } else if inquiry.is::<FindStops>() {
+            Reply::new::<FindStops>(Vec::new())
         } else if let Some(CoolDown { rows, .. }) = inquiry.get() {
             self.cooldowns.extend(rows.iter().map(|(_, it)| self.now + it.time));
             Reply::new::<CoolDown>(rows.iter().map(|_| true).collect())

@@ -9,7 +9,7 @@ struct CloseAccount {
 }
 
 async fn close_account(task: CloseAccount, queue: &Queue) -> Result<Outcome, TaskError> {
-    let erased = queue.erase_lane(task.customer).await?;
+    let erased = queue.erase_lane(format!("customer-{}", task.customer)).await?;
     if let Some(leftover) = erased.left.first() {
         return Err(leftover.to_string().into()); // the retry erases the rest
     }

@@ -329,7 +329,7 @@ fn a_call_during_a_deployment_holds_back_all_names() {
             during(
                 &mut deployments,
                 &["a", "b"],
-                SetLimits { kind: "b".into(), lane: String::new(), limits: Limits::none().in_all(0) },
+                SetLimits { kind: "b".into(), lane: String::new(), limits: Limits::none().in_all(0), replaces: false },
             );
         } else {
             during(

@@ -40,7 +40,7 @@ impl Db {
 fn a_flood_of_changes_hides_no_lane() {
     let mut db = Db::new();
     db.limit("a", "", Limits::none().per_lane(0));
-    db.limit("a", "free", Limits::none());
+    db.limit("a", "free", Limits::none().per_lane(1_000));
     db.start();
     db.enqueue((0..2_000).map(|nth| in_lane(&nth.to_string())).collect());
     db.enqueue(vec![in_lane("free"); 3]);
@@ -57,7 +57,7 @@ fn a_flood_of_changes_hides_no_lane() {
 fn a_lane_starts_although_changes_come_faster_than_claims_take_them() {
     let mut db = Db::new();
     db.limit("a", "", Limits::none().per_lane(0));
-    db.limit("a", "hidden", Limits::none());
+    db.limit("a", "hidden", Limits::none().per_lane(1_000));
     db.start();
     let bulk = |round| (0..400).map(|nth| in_lane(&format!("{round} {nth}"))).collect();
     db.enqueue(bulk(0));
@@ -187,7 +187,7 @@ fn an_old_change_moves_no_lane_before_those_that_waited_at_its_last_turn() {
 fn a_job_in_the_middle_of_a_flood_starts_before_newer_ones_of_its_lane() {
     let mut db = Db::new();
     db.limit("a", "", Limits::none().per_lane(0));
-    db.limit("a", "free", Limits::none());
+    db.limit("a", "free", Limits::none().per_lane(1_000));
     db.start();
     // The lane has a row of its own only after a first job.
     db.enqueue(vec![in_lane("free")]);

@@ -5,7 +5,7 @@ use super::*;
 #[test]
 fn an_ordered_lane_runs_its_jobs_by_age_and_a_retry_keeps_its_position() {
     let mut db = Db::new();
-    db.limit("a", "", Limits::none().ordered());
+    db.limit("a", "", Limits::none().ordered().on_dead(OnDead::GoOn));
     let later = db.enqueue(vec![NewJob { delay: 1_000.0, ..in_lane("x") }])[0];
     let urgent = NewJob { priority: Priority::High, ..in_lane("x") };
     let all = db.enqueue(vec![in_lane("x"), in_lane("x"), urgent, in_lane("y")]);

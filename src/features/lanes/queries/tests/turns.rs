@@ -81,7 +81,7 @@ fn writes_by_hand_unblock_a_lane() {
     for (block, sql) in [
         (&full, "DELETE FROM {schema}.live WHERE state = 2"),
         (&full, "UPDATE {schema}.live SET lane = 'other' WHERE state = -1"),
-        (&full, "INSERT INTO {schema}.limits (kind, lane) VALUES ('a', 'blocked 0')"),
+        (&full, "INSERT INTO {schema}.limits (kind, lane, per_lane) VALUES ('a', 'blocked 0', 2)"),
         (&full, "UPDATE {schema}.limits SET kind = 'b'"),
         (&full, "TRUNCATE {schema}.live; SELECT {schema}.enqueue('a', lane => 'blocked 0')"),
         (&rate, "UPDATE {schema}.limits SET lane_period = 0.0001"),
@@ -116,7 +116,7 @@ fn a_slot_that_a_locked_job_leaves_goes_to_the_next_lane_of_the_round() {
 #[test]
 fn a_free_lane_starts_before_a_long_round_whose_lanes_have_just_been_blocked() {
     let mut db = Db::new();
-    db.limit("a", "free", Limits::none());
+    db.limit("a", "free", Limits::none().per_lane(1_000));
     db.enqueue((0..2_000).map(|nth| in_lane(&nth.to_string())).collect());
     while db.value("SELECT EXISTS (TABLE {schema}.lane_change)") {
         db.lanes(1);
@@ -305,7 +305,7 @@ fn retention_keeps_a_dead_job_for_as_long_as_it_stops_its_lane() {
     assert_eq!(deleted(&mut db), (0, 0, 2));
     db.ask(ResumeLane { kind: "a".into(), lane: "blocked 0".into() });
     assert_eq!(deleted(&mut db), (1, 1, 1));
-    db.limit("a", "", Limits::none().ordered());
+    db.limit("a", "", Limits::none().ordered().on_dead(OnDead::GoOn));
     assert_eq!(deleted(&mut db), (1, 1, 0));
 }
 

@@ -110,7 +110,7 @@ fn another_kind_gets_a_name_only_after_it_has_parted() {
 fn calls_under_a_name_that_waits_for_its_join_name_the_former_one() {
     let mut it = Deployments::large(BEFORE);
     it.play("+a ba b &a &cb");
-    let set = SetLimits { kind: "c".into(), lane: String::new(), limits: Limits::none().in_all(40) };
+    let set = SetLimits { kind: "c".into(), lane: String::new(), limits: Limits::none().in_all(40), replaces: false };
     let refusal = try_ask(&mut it.db.client, &it.db.texts, &set).unwrap_err();
     assert!(refusal.as_db_error().unwrap().message().contains(r#"has not joined "b" yet"#), "{refusal:?}");
     assert_eq!(refusal.code().unwrap().code(), "22023");

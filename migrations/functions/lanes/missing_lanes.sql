@@ -1,0 +1,97 @@
+-- Jobs that were stored without the lane of their task.
+--
+-- Only a worker can compute a lane from a payload. So if SQL enqueues a payment without `lane`, a
+-- worker claims it as a job without a lane, and reads its task. Instead of calling the handler, it
+-- then gives the job back with its lane. The job keeps its age, and so its position in that lane.
+--
+-- Until then, nobody knows the lane of such a job. Say the payments 1 and 2 of one account lack
+-- their lane, and two workers have claimed one each. If payment 2 comes back first, it must not
+-- start. So all ordered lanes of a kind wait for its older jobs whose tasks no worker has read.
+--
+-- A task may have no lane, and its job may run for an hour. Its worker then sets `has_no_lane`, so
+-- that the lanes go on (src/features/lanes/duty/no_lanes.rs).
+--
+-- README.md explains the terms and the names that all files of this folder use.
+
+-- Gives the once keys of a job the lane that the job gets, so that an erasure finds those that
+-- outlast it. Returns that lane. It never waits, because the statement that stores results calls
+-- it. A key that it has to skip is still erased together with its job.
+CREATE OR REPLACE FUNCTION {schema}.give_keys_lane(job bigint, new_lane text) RETURNS text
+LANGUAGE plpgsql VOLATILE STRICT
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+AS $venturi_give_keys_lane$
+BEGIN
+  UPDATE once own
+  SET lane = new_lane
+  WHERE own.ctid = ANY (ARRAY(
+    SELECT unlocked.ctid FROM once unlocked
+    WHERE unlocked.job_id = job
+    FOR NO KEY UPDATE SKIP LOCKED));
+  RETURN new_lane;
+END
+$venturi_give_keys_lane$;
+
+-- True if a job in an ordered lane has to wait, because an older job of its kind may turn out to
+-- have the same lane. It is STRICT, so a caller can skip it by passing a NULL.
+--   due_since  it overlooks delayed jobs that became due before this time, and are not ready yet
+CREATE OR REPLACE FUNCTION {schema}.is_behind_missing_lane(
+  names text[], job bigint, due_since timestamptz) RETURNS boolean
+LANGUAGE plpgsql STABLE STRICT
+AS $venturi_is_behind_missing_lane$
+DECLARE
+  -- The index has the delayed jobs in lanes, too, and very many may be due at once.
+  most_due CONSTANT int := 100;
+BEGIN
+  RETURN EXISTS (
+    SELECT
+    FROM live own, unnest(names) name (kind)
+    CROSS JOIN LATERAL (
+      -- The ready jobs,
+      SELECT ready.*
+      FROM (VALUES (0::smallint), (1::smallint), (2::smallint)) level (priority)
+      CROSS JOIN LATERAL (
+        SELECT other.created_at, other.id
+        FROM live other
+        WHERE other.state = {state.ready}
+          AND other.kind = name.kind AND other.priority = level.priority
+          AND other.created_at <= own.created_at
+          AND other.has_no_lane IS NULL
+        ORDER BY other.created_at, other.id
+        LIMIT 1) ready
+      UNION ALL
+      -- the claimed ones, and those whose worker was lost meanwhile. A job that has failed in any
+      -- other way was read or can't be read. A suspect may end its worker before it is marked.
+      (SELECT other.created_at, other.id
+       FROM live other
+       WHERE other.kind = name.kind
+         -- This selects the index `live_begun`. The subquery hides the states from other indexes.
+         AND other.state > {state.ready} AND other.run_count > 0
+         AND other.state = ANY ((SELECT '{{state.scheduled},{state.claimed}}')::smallint[])
+         AND other.lane = ''
+         AND other.has_no_lane IS NULL
+         AND (other.state {hint.no_index} = {state.claimed}
+           OR other.losses BETWEEN 1 AND {losses.of_suspect} - 1)
+       {hint.keep_subquery})
+      UNION ALL
+      -- and the delayed ones that were due first, although no worker has made them ready yet.
+      SELECT due.created_at, due.id
+      FROM (
+        SELECT other.created_at, other.id, other.lane, other.run_count
+        FROM live other
+        WHERE other.state = {state.scheduled}
+          AND other.kind = name.kind
+          AND other.visible_at BETWEEN due_since AND least(own.visible_at, now())
+        ORDER BY other.visible_at
+        LIMIT most_due) due
+      WHERE due.lane IS NULL AND due.run_count = 0
+      {hint.keep_subquery}) unread
+    WHERE own.id = job
+      AND (unread.created_at, unread.id) < (own.created_at, own.id)
+      -- Only a worker whose code has the order sets `has_no_lane`.
+      AND EXISTS (
+        SELECT FROM limits rule
+        WHERE rule.kind = own.kind AND rule.lane = '' AND rule.declared AND rule.ordered
+        {hint.keep_subquery}));
+END
+$venturi_is_behind_missing_lane$;
