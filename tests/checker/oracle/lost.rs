@@ -130,6 +130,9 @@ fn end_has_cause(history: &History, job: &JobRow) -> Option<Breach> {
             may_be_cancelled(history, job.kind, job.id, job.origin) || handovers::has_cancelled_heir(history, job),
         ),
         (Status::Dead, _) if history.setup.retries.attempts == Some(job.failures) => (Check::EndHasCause, true),
+        (Status::Dead, _) if job.note.contains("a child could never run") => {
+            (Check::EndHasCause, children().any(|batch| has_ordered_lane(history, batch)))
+        }
         (Status::Dead, _) if children().next().is_some() => {
             let is_deleted =
                 |batch: &Batch| history.calls.iter().any(|it| it.verb == Verb::Delete && it.kind == batch.kind);
@@ -146,6 +149,12 @@ fn end_has_cause(history: &History, job: &JobRow) -> Option<Breach> {
         (Status::Dead, op) => (Check::EndHasCause, op == Some(&Op::Die)),
     };
     (!has_cause).then(|| check.of(job.id, format!("it is {:?} in the end: {}", job.status, job.note)))
+}
+
+/// True if one of these children has a lane that has ever been ordered.
+fn has_ordered_lane(history: &History, batch: &Batch) -> bool {
+    let mut all = (0..batch.count).flat_map(|nth| history.policies[batch.kind].ever(&batch.lane(nth)));
+    all.any(|caps| caps.ordered)
 }
 
 /// The view names the parent, and counts the children since the job has last begun.
