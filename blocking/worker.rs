@@ -65,10 +65,13 @@ impl<S: Send + Sync + 'static> Worker<S> {
     /// | [`concurrency`](WorkerBuilder::concurrency) | 16 | half the cores, up to 8 |
     /// | [`lease`](WorkerBuilder::lease) | 1 minute | 15 minutes |
     /// | [`backoff`](WorkerBuilder::backoff) | from 10 seconds, doubling up to an hour | from none up to 2 minutes |
-    /// | [`backstop`](WorkerBuilder::backstop) | 60 attempts, which take one to two days | 20, which take minutes |
+    /// | [`backstop`](WorkerBuilder::backstop) | 60 failures in a row, or one to two days | 20 in all, or minutes |
     ///
     /// So the jobs of a killed worker return soon, and retries outlast an outage of a day. Each setting can still be
     /// changed, and those of a task go first. Finished jobs are kept.
+    ///
+    /// A job that pauses or stores a new step begins its attempts and its backoff anew, as with
+    /// [`attempts_in_a_row`](crate::Task::attempts_in_a_row), unless its task has `attempts`.
     pub fn recommended(state: S) -> WorkerBuilder<S> {
         let mut builder = Self::builder(state);
         builder.config.set_recommended();

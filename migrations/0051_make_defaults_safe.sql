@@ -83,4 +83,7 @@ SET LOCAL venturi.declaring = '';
 
 -- Failures
 
+CREATE INDEX live_follow_ups ON {schema}.live (follows)
+  WHERE follows IS NOT NULL;
+
 -- Follow-ups, locks and output

@@ -349,7 +349,7 @@ pub mod fuzzing;
 /// | `timeout` | [`timeout`](Task::timeout), in the same way | the worker's timeout |
 /// | `formerly` | [`FORMERLY`](Task::FORMERLY) | no former names |
 /// | `attempts` | [`attempts`](Task::attempts) | the worker's backstop |
-/// | `attempts_in_a_row` | [`attempts_in_a_row`](Task::attempts_in_a_row), for workflows and pollers | all failures count |
+/// | `attempts_in_a_row` | [`attempts_in_a_row`](Task::attempts_in_a_row), for workflows and pollers | the worker's |
 /// | `backoff` | [`backoff`](Task::backoff): delays that [double](Backoff::exponential), such as `"10s".."1h"`, a list such as `["10s", "1h"]`, one delay, or a [`Backoff`] | the worker's backoff |
 /// | `on_dead`, `on_dead_or_cancelled` | [`follow_up`](Task::follow_up): a task such as `struct Alert(DeadJob<Self>)` | none |
 /// | `priority` | [`priority`](Task::priority), such as `Priority::High` or `self.priority` | normal |

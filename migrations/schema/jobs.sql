@@ -143,6 +143,10 @@ CREATE INDEX live_lease ON {schema}.live (claim_expires_at)
 CREATE INDEX live_again ON {schema}.live ((failure_count > 0), id)
   WHERE run_count > (state = 2)::int;
 
+-- The follow-ups of a job, which its retry cancels.
+CREATE INDEX live_follow_ups ON {schema}.live (follows)
+  WHERE follows IS NOT NULL;
+
 -- Jobs that have ended. They stay until retention or an erasure deletes them. A retry of a dead job
 -- moves its row back to `live`. The columns without a comment are as in `live`.
 CREATE TABLE {schema}.finished (

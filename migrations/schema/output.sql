@@ -1,4 +1,5 @@
--- The progress and the live output of jobs. Only a job whose handler reports any has rows here.
+-- The progress and the live output of jobs. Only a job whose handler reports any has rows here,
+-- or one that was lost with its worker, because recovery stores a gap.
 
 -- A job has one head row for its progress, with 0 as `run_no` and `last_no`. Each further row has
 -- consecutive items of one run. The oldest ones are deleted when a job has more than about 1 MB.

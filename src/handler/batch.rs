@@ -5,6 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use log::Level;
 use serde::Serialize;
 
 use super::context::{Context, WorkerHandle};
@@ -17,13 +18,18 @@ use super::run::{DecodedJob, conclude, prepare};
 use crate::handler::steps::RunSteps;
 use crate::job::claimed::ClaimedJob;
 use crate::job::ended::Attaches;
+use crate::job::follow_up::is_payload_of_follow_up;
 use crate::job::retry_after::RETRY_LATER;
 use crate::job::task::Task;
-use crate::panic_boundary::{Contained, guarded};
+use crate::panic_boundary::{Contained, guarded, log_safely};
 use crate::sync::Mutex;
 use crate::text::Json;
 
 const NO_OUTCOME: &str = "the batch handler has returned without an outcome for this job; call `end` for each job";
+
+/// Stands for the text of an error that may be about another customer.
+const WITHHELD: &str = "its batch has failed; the worker's log has the error, which may be about a job of another lane";
+const PANIC_WITHHELD: &str = "panicked; the worker's log has the message, which may be about a job of another lane";
 
 /// The runs for one call.
 pub(crate) type BatchRuns = Vec<(ClaimedJob, WorkerHandle)>;
@@ -152,6 +158,8 @@ impl<T: Task> fmt::Debug for BatchJob<T> {
 pub(crate) struct BatchCall<T: Task> {
     pub(crate) jobs: Vec<BatchJob<T>>,
     is_alone: bool,
+    /// The erasure of a lane may delete some of these jobs, and leave others.
+    mixes_lanes: bool,
     /// A job has begun a wait. It is set when the handler has returned.
     has_wait: bool,
     /// The steps of the jobs that have begun any.
@@ -173,6 +181,7 @@ impl<T: Task> BatchCall<T> {
     /// Reports the jobs that can't be decoded, and keeps the others. Their payloads come with the call, for middleware.
     pub(crate) fn new(runs: BatchRuns) -> (Self, Vec<Json>) {
         let mut payloads = Vec::with_capacity(runs.len());
+        let mixes_lanes = mixes_lanes(&runs);
         let shared = Arc::new(Shared {
             unreported: AtomicUsize::new(0),
             no_report: ReportGuard::new(drop),
@@ -191,7 +200,7 @@ impl<T: Task> BatchCall<T> {
             }
         }
         shared.unreported.store(jobs.len(), Ordering::Release);
-        (Self { is_alone: jobs.len() == 1, has_wait: false, jobs, steps }, payloads)
+        (Self { is_alone: jobs.len() == 1, mixes_lanes, has_wait: false, jobs, steps }, payloads)
     }
 
     /// The layers and their view of the call. `None` if `has_layers` finds none for this sort of handler.
@@ -210,11 +219,28 @@ impl<T: Task> BatchCall<T> {
         self.has_wait = self.steps.lock().iter().any(RunSteps::pauses);
     }
 
+    /// The error of the call, as its jobs may store it. Its text may have the data of any job, and
+    /// would outlast that job's erasure in the others. So a call of several lanes only logs it.
+    pub(crate) fn for_its_jobs(&self, returned: Returned) -> Returned {
+        let Some(error) = returned.0.as_ref().filter(|_| self.mixes_lanes && !self.is_alone) else { return returned };
+        let text = error.to_string();
+        if error.is_wait() {
+            return Returned(Some(TaskError::wait()));
+        } else if text == RETRY_LATER || text.contains(CRASHED) {
+            return returned;
+        }
+        let (kind, jobs) = (T::KIND, self.jobs.len());
+        let first = self.jobs.first().map_or(0, |job| job.context.job_id().get());
+        log_safely(Level::Warn, format_args!("the batch of job {first} ({kind}, {jobs} jobs) has failed: {text}"));
+        Returned(Some(error.with_text(if error.is_panic() { PANIC_WITHHELD } else { WITHHELD })))
+    }
+
     /// Takes the next job out, with its result. A job without one has its report already.
     pub(crate) fn next(&mut self, returned: &Returned) -> Option<(Ending<T>, Option<JobResult>)> {
         let BatchJob { task, context, end, .. } = self.jobs.pop()?;
         let report_guard = context.report_guard().clone();
-        let has_shared_error = matches!((&end, &returned.0), (End::Open, Some(_)));
+        // A job that must not be retried has failed by itself, and so takes no part in a bisection.
+        let has_shared_error = matches!((&end, &returned.0), (End::Open, Some(_))) && !context.must_not_retry;
         let result = match (end, &returned.0) {
             (End::Reported, _) => None,
             (End::Kept(mut result), _) => result.0.take(),
@@ -247,6 +273,18 @@ impl<T: Task> BatchCall<T> {
     fn waits_for_another(&self, context: &Context<T::Carry>) -> bool {
         self.has_wait && !context.must_not_retry && !context.steps().is_some_and(RunSteps::pauses)
     }
+}
+
+/// A child also belongs to the lane of its parent, and a follow-up to that of its dead job. A claim
+/// names neither of these lanes, so they count as different.
+fn mixes_lanes(runs: &BatchRuns) -> bool {
+    let [(first, _), others @ ..] = runs.as_slice() else { return false };
+    others.iter().any(|(job, _)| {
+        job.lane.as_deref().unwrap_or_default() != first.lane.as_deref().unwrap_or_default()
+            || job.parent != first.parent
+            || is_payload_of_follow_up(&job.payload)
+            || is_payload_of_follow_up(&first.payload)
+    })
 }
 
 impl<T: Task> Drop for BatchCall<T> {

@@ -215,7 +215,8 @@ impl<C> Context<C> {
         self.facts.id.run_count()
     }
 
-    /// The number of failures before this run. With [`attempts_in_a_row`](crate::Task::attempts_in_a_row), only those since the last new step or pause count.
+    /// The number of failures before this run. If only
+    /// [failures in a row](crate::Task::attempts_in_a_row) count, a new step or a pause resets it.
     #[must_use]
     pub fn failure_count(&self) -> u32 {
         self.facts.failures()
@@ -476,8 +477,9 @@ impl<C> Context<C> {
             let (facts, token, send_request) =
                 (self.facts.clone(), self.token(), Arc::clone(&self.worker.send_request));
             let (worker, crasher, state) = (Arc::clone(&self.worker.info.0.name), self.crasher(), Default::default());
-            let steps =
-                RunSteps::new(SharedSteps { facts, worker, lease: self.lease(), send_request, token, crasher, state });
+            let policy = self.policy();
+            let lease = self.lease();
+            let steps = RunSteps::new(SharedSteps { facts, policy, worker, lease, send_request, token, crasher, state });
             self.steps_of_batch.iter().for_each(|all| all.lock().push(steps.clone()));
             steps
         };

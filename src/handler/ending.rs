@@ -63,6 +63,7 @@ fn store_carried(steps: &RunSteps, result: &Result<Outcome, TaskError>) {
 /// Ends the runs of a batch. Their reports are sent when the guards are dropped.
 pub(crate) async fn end_batch<T: Task>(mut call: BatchCall<T>, returned: Returned) -> Vec<ReportGuard> {
     call.handler_returned();
+    let returned = call.for_its_jobs(returned);
     let mut guards = Vec::with_capacity(call.jobs.len());
     while let Some((job, result)) = call.next(&returned) {
         let judged = result.zip(job.context.0.as_ref()).map(|(result, context)| outcome(context, result));

@@ -110,8 +110,8 @@ pub trait BlockingBatchHandler<S = ()>: Task {
     /// `docs/guides/batches.md` has the details.
     ///
     /// # Errors
-    /// The error is the result of each job that has no outcome. So a permanent one makes all of these dead. After a retryable one they
-    /// return in smaller batches, and only a job that fails alone dies, unless the kind has just one attempt.
+    /// The jobs that have no outcome return in smaller batches, at once if the error is permanent.
+    /// Only a job that fails alone dies, unless the kind has just one attempt.
     fn handle_batch(jobs: &mut [BatchJob<Self>], state: &S) -> Result<(), TaskError>;
 }
 
@@ -149,7 +149,7 @@ pub trait AsyncBatchHandler<S = ()>: Task {
     /// `docs/guides/batches.md` has the details.
     ///
     /// # Errors
-    /// The error is the result of each job that has no outcome. So a permanent one makes all of these dead. After a retryable one they
-    /// return in smaller batches, and only a job that fails alone dies, unless the kind has just one attempt.
+    /// The jobs that have no outcome return in smaller batches, at once if the error is permanent.
+    /// Only a job that fails alone dies, unless the kind has just one attempt.
     fn handle_batch(jobs: &mut [BatchJob<Self>], state: &S) -> impl Future<Output = Result<(), TaskError>> + Send;
 }

@@ -198,6 +198,12 @@ impl TaskError {
         Self(RunError { source: self.to_string().into(), meaning })
     }
 
+    /// An error that ends the job in the same way, and says nothing of this one.
+    pub(crate) fn with_text(&self, text: &str) -> Self {
+        let Meaning { permanent, panicked, retry_after, .. } = self.0.meaning;
+        Self(RunError { source: text.into(), meaning: Meaning { panicked, retry_after, ..Meaning::new(permanent) } })
+    }
+
     /// `true` when the job becomes dead without another try.
     #[must_use]
     pub fn is_permanent(&self) -> bool {

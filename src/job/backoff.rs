@@ -262,8 +262,8 @@ mod tests {
     #[test]
     fn a_recovered_job_never_comes_back_at_once() {
         let policy = crate::job::policy::Policy::default();
-        assert_eq!(policy.cautious_retry_in(0, 7), Some(DEFAULT_BASE));
-        assert!(policy.cautious_retry_in(8, 7) > Some(DEFAULT_BASE));
+        assert_eq!(policy.delay_after_crash(0, 7), DEFAULT_BASE);
+        assert!(policy.delay_after_crash(8, 7) > DEFAULT_BASE);
     }
 
     #[test]

@@ -15,6 +15,7 @@ use crate::text::{self, Json};
 ///
 /// The database stores it in the transaction that ends the job, whatever the cause is. It has the job's priority and trace context.
 /// It has no lane and no dedup key, because the database can't run Rust code.
+/// A retry of the job cancels its follow-up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct FollowUp {
@@ -36,6 +37,11 @@ impl FollowUp {
     pub fn or_cancelled(self) -> Self {
         Self { on_cancel: true, ..self }
     }
+}
+
+/// True for a payload that the function `job_given_up` has made. Serde writes no such spaces.
+pub(crate) fn is_payload_of_follow_up(payload: &Json) -> bool {
+    payload.get().starts_with(r#"{"job" : "#)
 }
 
 /// The payload of a [`FollowUp`]: a job of the task `T` that is dead or cancelled.

@@ -48,7 +48,8 @@ pub enum Update<R> {
     Progress(Progress),
     /// A value that the handler has emitted.
     Item(OutputItem),
-    /// Items are missing here. They were too old to be kept, or could not be stored.
+    /// Items are missing here. They were too old to be kept, or could not be stored. A gap also
+    /// ends each run whose worker was killed, because that worker may have had further items.
     Gap,
     /// The last update. It comes after all items.
     Ended(Ended<R>),
@@ -107,6 +108,9 @@ pub(crate) struct ItemPosition {
     pub(crate) run: i32,
     pub(crate) number: i64,
 }
+
+/// The number of the gap with which recovery ends the output of a lost run. No item reaches it.
+pub(crate) const END_OF_LOST_RUN: i64 = i64::MAX;
 
 impl OutputCursor {
     pub(crate) fn position_in(self, job: i64) -> ItemPosition {

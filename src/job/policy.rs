@@ -56,9 +56,9 @@ impl Policy {
         self.backoff.delay(with_one_more(failures_before), self.jitter, seed)
     }
 
-    /// As [`retry_in`](Self::retry_in), after a crash. It is never at once, because the job would most likely do the same again.
-    pub(crate) fn cautious_retry_in(&self, failures_before: i32, job: i64) -> Option<Duration> {
-        Some(self.retry_in(failures_before, job)?.max(self.backoff.base()))
+    /// As [`delay`](Self::delay), but never zero, because the job would most likely crash again.
+    pub(crate) fn delay_after_crash(&self, failures_before: i32, seed: i64) -> Duration {
+        self.delay(failures_before, seed).max(self.backoff.base())
     }
 }
 

@@ -162,6 +162,7 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
     ///
     /// A run that stores a new step or pauses resets the count and the backoff. Use it for workflows and pollers, which would otherwise
     /// die of failures that they have long got over.
+    /// `Worker::recommended` counts like this for each task that has no `attempts`.
     fn attempts_in_a_row() -> Option<u32> {
         None
     }

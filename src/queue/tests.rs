@@ -556,6 +556,7 @@ fn expired_claims_are_recovered_pass_by_pass_with_their_failures_counted() {
     queue.tell(QueueInput::Call(1, Request::RecoverStale));
     let stale = |failure_count| LostClaim {
         resets: false,
+        was_suspect: false,
         id: RunId { job: 7, run: 1 },
         kind: "a".into(),
         failure_count,

@@ -200,6 +200,8 @@ macro_rules! builder_setters {
         }
 
         /// After this many failures a job is dead, unless the task has its own `attempts`. Default: 20. `None` means never.
+        ///
+        /// With `Worker::recommended`, only failures in a row count.
         #[must_use]
         #[doc(alias = "max attempts")]
         pub fn backstop(mut self, failures: Option<u32>) -> Self {

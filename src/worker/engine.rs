@@ -267,6 +267,7 @@ impl Engine {
                 Directive::AddToWindow(sent_at, jobs) => cx.runs.add_to_window(cx.now, sent_at, jobs),
                 Directive::WindowChecked(sent_at) => cx.runs.window_checked(cx.now, sent_at),
                 Directive::StartRecorded(id) => cx.runs.start_recorded(cx.now, id),
+                Directive::WaitRecorded(id) => cx.runs.wait_recorded(id),
                 Directive::GiveBack(id) => _ = cx.runs.take_back(id),
                 Directive::Cooling(kinds) => cx.runs.set_cooling(cx.now, kinds),
                 Directive::Fill(jobs) => cx.runs.fill_batches(cx.now, jobs),

@@ -290,7 +290,7 @@ impl Entry {
             timeout: policies.timeout.or(config.timeout),
             backoff: policies.backoff.unwrap_or(config.backoff),
             attempts: policies.attempts.or(policies.attempts_in_a_row),
-            in_a_row: policies.attempts_in_a_row.is_some(),
+            in_a_row: policies.attempts_in_a_row.is_some() || policies.attempts.is_none() && config.backstop_in_a_row,
             follow_up: policies.follow_up,
             replaces: policies.replaces,
             cap: if let Share::AtMost(most) = share { Some(most.max(1)) } else { None },

@@ -177,6 +177,8 @@ pub(super) enum Directive {
     WindowChecked(Instant),
     /// The server has stored the start of this job from the window.
     StartRecorded(RunId),
+    /// The server has stored that this job waits until it can run alone.
+    WaitRecorded(RunId),
     /// This job must not begin, unless it has.
     GiveBack(RunId),
     /// As [`Notice::Cooling`].

@@ -97,6 +97,8 @@ pub(crate) struct Config {
     pub(crate) backoff: Backoff,
     pub(crate) jitter: f64,
     pub(crate) backstop: Option<u32>,
+    /// Only failures in a row count for the backstop.
+    pub(crate) backstop_in_a_row: bool,
     pub(crate) panic_policy: PanicPolicy,
     pub(crate) decode_policy: DecodePolicy,
     pub(crate) claimed_by: Option<String>,
@@ -130,6 +132,7 @@ impl Config {
             backoff: Backoff::default(),
             jitter: DEFAULT_JITTER,
             backstop: DEFAULT_BACKSTOP,
+            backstop_in_a_row: false,
             panic_policy: PanicPolicy::default(),
             decode_policy: DecodePolicy::default(),
             claimed_by: None,
@@ -149,6 +152,7 @@ impl Config {
         self.lease = RECOMMENDED_LEASE;
         self.backoff = Backoff::exponential(first, longest);
         self.backstop = Some(RECOMMENDED_ATTEMPTS);
+        self.backstop_in_a_row = true;
     }
 
     /// Zero counts as 1. [`validate`](Self::validate) refuses more than [`MAX_CONCURRENCY`].

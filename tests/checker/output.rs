@@ -26,8 +26,14 @@ pub(super) fn check(stage: &Stage<'_>, jobs: &[JobRow]) -> Outcomes {
     ended.sort_by_key(|job| job.runs);
     for job in ended.into_iter().rev().take(SAMPLES) {
         let updates = follow(stage, job.id.into())?;
+        let lost_runs = stage.views.lost_runs(job.id)?;
         let mut history = stage.history();
-        let wrong = history.runs_of(job.id).find_map(|run| judge(run, &updates));
+        let gaps = updates.iter().filter(|update| matches!(update, Update::Gap)).count();
+        let wrong = history.runs_of(job.id).find_map(|run| judge(run, &updates)).or_else(|| {
+            // The gaps of lost runs that follow each other may come as one.
+            (gaps > lost_runs || lost_runs > 0 && gaps == 0)
+                .then(|| format!("it has {lost_runs} lost runs, and its output {gaps} gaps: {updates:?}"))
+        });
         history.breaches.extend(wrong.map(|what| Check::Answers.of(job.id, what)));
     }
     Ok(())
@@ -50,7 +56,6 @@ fn judge(run: &Run, updates: &Updates) -> Option<String> {
         match update {
             Update::Item(item) if item.run_count == run.number => stored.extend(item.value::<usize>()),
             Update::Progress(latest) => progress = *latest,
-            Update::Gap => return Some(format!("its output has a gap: {updates:?}")),
             _ => {}
         }
     }

@@ -238,6 +238,11 @@ impl Views {
         Ok(self.query("SELECT FROM venturi.jobs WHERE kind = 'ballast'", &[])?.len())
     }
 
+    pub(super) fn lost_runs(&self, job: i64) -> Outcomes<usize> {
+        let lost = "SELECT FROM venturi.journal_entries WHERE job_id = $1 AND event = 'stale-recovered'";
+        Ok(self.query(lost, &[&job])?.len())
+    }
+
     pub(super) fn follow_ups(&self) -> Outcomes<Vec<Obituary>> {
         let rows = self.query("SELECT payload::text FROM venturi.jobs WHERE kind = 'follow-up' ORDER BY id", &[])?;
         rows.iter().map(|row| Ok(serde_json::from_str(row.get(0))?)).collect()

@@ -8,6 +8,7 @@ mod cooldowns;
 mod declared;
 mod derive;
 mod doctor;
+mod follow_ups;
 mod frozen_workers;
 mod functions;
 mod giving_way;

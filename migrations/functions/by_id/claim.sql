@@ -229,7 +229,7 @@ BEGIN
     RETURNING run.id, run.run_count, run.kind, run.priority, run.created_at, run.visible_at,
       run.claimed_at,
       (run.start_by < run.claimed_at) IS TRUE,  -- too_late
-      CASE WHEN run.failure_count > 0 THEN run.batch_limit END,
+      run.batch_limit,
       run.failure_count, run.carry, run.trace, run.lane, run.parent,
       false,  -- suspect
       coalesce(run.payload, (SELECT large.body FROM payload large WHERE large.job_id = run.id)),

@@ -41,12 +41,12 @@ BEGIN
       run_count, failure_count,
       priority, status, outcome,
       claimed_by, carry, note,
-      kind, dedup_key, payload, trace, lane, parent, unique_key, origins)
+      kind, dedup_key, payload, trace, lane, parent, unique_key, origins, follows)
     SELECT id, coalesce(created_at, now()), coalesce(visible_at, now()), statement_timestamp(),
       greatest(run_count, 0), greatest(least(failure_count, run_count), 0),
       greatest(least(priority, 2), 0), {status.cancelled}, {event.cancelled},
       claimed_by, carry, 'by ' || by_user,
-      kind, dedup_key, payload, trace, lane, parent, unique_key, origins
+      kind, dedup_key, payload, trace, lane, parent, unique_key, origins, follows
     FROM gone
     ON CONFLICT DO NOTHING
     RETURNING id),
@@ -371,3 +371,28 @@ BEGIN
       OR child.status {hint.no_index} = {status.cancelled});
 END
 $venturi_cancel_chains$;
+
+-- True if this job is a follow-up, or a descendant of one. A cancel of many jobs passes over those,
+-- because they may be what an earlier cancel has caused, such as refunds.
+CREATE OR REPLACE FUNCTION {schema}.serves_follow_up(job bigint) RETURNS boolean
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+AS $venturi_serves_follow_up$
+DECLARE
+  seen     bigint[] := '{}';
+  followed bigint;
+  elder    bigint;
+BEGIN
+  -- `job` moves upwards, and is NULL at the top. Rows that were written by hand may form a cycle.
+  WHILE job <> ALL (seen) AND followed IS NULL LOOP
+    seen := seen || job;
+    SELECT own.follows, own.parent INTO followed, elder FROM live own WHERE own.id = job;
+    IF NOT FOUND THEN
+      SELECT own.follows, own.parent INTO followed, elder FROM finished own WHERE own.id = job;
+    END IF;
+    job := elder;
+  END LOOP;
+  RETURN followed IS NOT NULL;
+END
+$venturi_serves_follow_up$;

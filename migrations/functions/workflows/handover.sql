@@ -181,7 +181,7 @@ BEGIN
     RETURN NULL;
   END IF;
 
-  SELECT own.run_count, own.priority, own.trace, own.unique_key, own.origins,
+  SELECT own.run_count, own.priority, own.trace, own.unique_key, own.origins, own.follows,
     coalesce(nullif(own.lane, ''), next_lane) AS lane,
     age_of_successor(own.kind, own.lane, own.created_at, is_of_schedule => schedules <> '{}')
       AS created_at
@@ -193,12 +193,12 @@ BEGIN
   END IF;
 
   INSERT INTO live AS new_job (
-    state, lane, kind, priority, payload, trace, unique_key, origins, created_at)
+    state, lane, kind, priority, payload, trace, unique_key, origins, follows, created_at)
   VALUES (
     CASE WHEN ending.lane IS NULL THEN {state.ready} ELSE {state.ready_in_lane} END,
     ending.lane, next_kind, ending.priority,
     CASE WHEN NOT is_large THEN next_payload END,
-    ending.trace, ending.unique_key, ending.origins, ending.created_at)
+    ending.trace, ending.unique_key, ending.origins, ending.follows, ending.created_at)
   RETURNING new_job.id INTO successor;
   PERFORM link_successor(job, successor);
   IF is_large THEN

@@ -72,6 +72,9 @@ impl crate::r#async::Queue {
     /// Cancels all jobs that match, pending, running or dead, as [`cancel`](Self::cancel) does. An empty filter matches
     /// all jobs.
     ///
+    /// It passes over [follow-ups](crate::FollowUp) and their children, unless the filter names a
+    /// kind or a parent. So a second call leaves the refunds that the first one has caused.
+    ///
     /// It cancels the jobs that exist when it begins, newest first, and then their successors. It works in
     /// batches of 500, and each is a transaction. Rows that other sessions hold for over a second are skipped and counted.
     /// The queue's `timeout` bounds each batch, not the call.
@@ -356,6 +359,9 @@ impl crate::blocking::Queue {
 
     /// Cancels all jobs that match, pending, running or dead, as [`cancel`](Self::cancel) does. An empty filter matches
     /// all jobs.
+    ///
+    /// It passes over [follow-ups](crate::FollowUp) and their children, unless the filter names a
+    /// kind or a parent. So a second call leaves the refunds that the first one has caused.
     ///
     /// It cancels the jobs that exist when it begins, newest first, and then their successors. It works in
     /// batches of 500, and each is a transaction. Rows that other sessions hold for over a second are skipped and counted.

@@ -35,8 +35,9 @@ impl RequeueOptions {
 
     /// Forgets this step or wait, and all that were stored after it. **Their effects happen again**, also those of `step_in`.
     ///
-    /// It also forgets the signals that those waits have read, so that an old approval doesn't approve a new draft. Steps within the
-    /// work of this one were stored before it, so they stay. So does a step that began before this one had ended, as in `join!`.
+    /// It also forgets the signals that those waits have read, so that an old approval doesn't
+    /// approve a new draft. The steps and waits within the work of this step are forgotten with
+    /// it. A step that began before this one had ended stays, as in `join!`.
     /// The forgotten entries stay in the journal, under other names.
     pub fn from_step(self, name: impl Into<String>) -> Self {
         Self { step: Some(name.into()), ..self }

@@ -4,27 +4,29 @@ use std::fmt;
 use std::time::Duration;
 
 use crate::handler::outcome::meaning::Meaning;
-use crate::job::backoff::{Backoff, DEFAULT_JITTER};
+use crate::job::backoff::Backoff;
+use crate::job::policy::Policy;
 
 /// How often [`step_with`](crate::blocking::Steps::step_with) tries its work, and how long it waits in between.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct Attempts {
     most: u32,
-    backoff: Backoff,
+    /// `None` means that of the job's kind.
+    backoff: Option<Backoff>,
     pub(crate) timeout: Option<Duration>,
 }
 
 impl Attempts {
     /// The work is tried this often at most, and at least once.
     pub fn at_most(attempts: u32) -> Self {
-        Self { most: attempts, backoff: Backoff::default(), timeout: None }
+        Self { most: attempts, backoff: None, timeout: None }
     }
 
-    /// The delays between attempts. Default: [`Backoff::default`], whose first two retries come at once. To outlast an outage, choose
-    /// [`Backoff::exponential`].
+    /// The delays between attempts. Default: the [backoff](crate::Task::backoff) of the job's task,
+    /// or else that of its worker.
     pub fn backoff(self, backoff: Backoff) -> Self {
-        Self { backoff, ..self }
+        Self { backoff: Some(backoff), ..self }
     }
 
     /// Drops the future of an attempt after this time. That is a failed attempt of the step, and no failure of the job. Default: none.
@@ -38,8 +40,8 @@ impl Attempts {
     }
 
     /// The delay after so many failed attempts. `None` means that none is left.
-    pub(crate) fn delay(self, failed: u32, job: i64) -> Option<Duration> {
-        (failed < self.most).then(|| self.backoff.delay(failed, DEFAULT_JITTER, job))
+    pub(crate) fn delay(self, failed: u32, job: i64, of_kind: Policy) -> Option<Duration> {
+        (failed < self.most).then(|| self.backoff.unwrap_or(of_kind.backoff).delay(failed, of_kind.jitter, job))
     }
 }
 

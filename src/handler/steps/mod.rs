@@ -41,6 +41,7 @@ use crate::handler::steps::attempts::StepFailed;
 use crate::job::claimed::JobFacts;
 use crate::job::crash::Moment;
 use crate::job::decode::decode_value;
+use crate::job::policy::Policy;
 use crate::job::stored;
 use crate::limits::MAX_RESULT;
 use crate::sync::{Mutex, MutexGuard};
@@ -65,6 +66,7 @@ pub(crate) struct RunSteps(Arc<SharedSteps>);
 
 pub(crate) struct SharedSteps {
     pub(crate) facts: JobFacts,
+    pub(crate) policy: Policy,
     pub(crate) worker: Arc<str>,
     /// The lease of the job's kind, in seconds.
     pub(crate) lease: Option<f64>,
@@ -170,6 +172,10 @@ impl Step {
 
     pub(crate) fn lease(&self) -> Option<f64> {
         self.steps.0.lease
+    }
+
+    pub(crate) fn policy(&self) -> Policy {
+        self.steps.0.policy
     }
 
     pub(crate) fn worker(&self) -> Arc<str> {

@@ -64,14 +64,27 @@ impl Record {
         self.0.iter().filter_map(describe).collect()
     }
 
-    /// Removes the step and all later ones from this record, apart from those that have run beside it.
+    /// Removes the step, all that is in its work, and all later steps from this record, apart from
+    /// those that have run beside it.
     pub(crate) fn cut(&mut self, step: &str, keeps_signals: bool) -> Result<Cut, Error> {
+        let past = Past::of(self.0.iter().cloned());
         let names = self.names_of(step);
+        let is_nested = |position: &str| past.positions.around(position).any(|outer| outer == step);
         let is_own = |entry: &StepEntry| positions(entry).iter().any(|position| names.contains(position));
-        let first = self.0.iter().position(is_own).ok_or_else(|| self.unknown(step))?;
-        let beside = self.steps_beside(&names, self.0.iter().filter(|it| is_own(it)).map(|it| it.at).max());
+        let is_in_its_work = |entry: &StepEntry| is_own(entry) || positions(entry).into_iter().any(is_nested);
+        let first = self.0.iter().position(is_in_its_work).ok_or_else(|| self.unknown(step))?;
+        let ended = self.0.iter().filter(|it| is_in_its_work(it)).map(|it| it.at).max();
+        let beside = self.steps_beside(&past, &names, ended);
         let later = self.0.get(first..).unwrap_or_default();
-        let stays = |entry: &StepEntry| step_of(entry).is_some_and(|step| beside.contains(step));
+        // Nested steps are stored before the step itself. Other entries among them are not later.
+        let earlier: BTreeSet<i64> = later
+            .iter()
+            .take(later.iter().position(is_own).unwrap_or(0))
+            .filter(|it| !is_in_its_work(it) && !step_of(it).is_some_and(is_nested))
+            .map(|it| it.id)
+            .collect();
+        let stays =
+            |entry: &StepEntry| earlier.contains(&entry.id) || step_of(entry).is_some_and(|step| beside.contains(step));
         let series: BTreeSet<&str> = self.0.iter().filter_map(series_of).collect();
         let mut cut = Cut::default();
         let mut seen = BTreeSet::new();
@@ -118,8 +131,7 @@ impl Record {
     /// The steps that began before the step with these names had `ended`, with all that is in their work. They can't depend on its result.
     ///
     /// That is not true of a step around it, which began earlier, too.
-    fn steps_beside(&self, names: &BTreeSet<&str>, ended: Option<SystemTime>) -> BTreeSet<String> {
-        let past = Past::of(self.0.iter().cloned());
+    fn steps_beside(&self, past: &Past, names: &BTreeSet<&str>, ended: Option<SystemTime>) -> BTreeSet<String> {
         let around = |step: &str| Vec::from_iter(past.positions.around(step).map(String::as_str));
         let outer: BTreeSet<&str> = names.iter().flat_map(|name| around(name)).collect();
         let is_within =

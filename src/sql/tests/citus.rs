@@ -13,8 +13,9 @@ const OWN_FORMS: [(&str, &str); 3] =
     [("enqueue_one", ".deliver_job("), ("notify", ".deliver_news("), ("peers", ".peers_from_coordinator(")];
 
 /// A statement with one of these changes or locks something. The others also work with the rights of a reader.
-const WRITES: [&str; 31] = [
+const WRITES: &[&str] = &[
     "limit_silence(",
+    "set_config('venturi.locked'",
     "want_recipient(",
     "store_steps(",
     "store_children(",

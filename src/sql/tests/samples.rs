@@ -243,6 +243,7 @@ fn inquiries() -> Vec<AnyStatement> {
         Cancellations { worker: ME.into(), runs: vec![id] }.into(),
         CheckWindow { worker: ME.into(), runs: vec![id], kinds: vec!["a"] }.into(),
         RecordStarts { worker: ME.into(), runs: vec![id] }.into(),
+        RecordWait { worker: ME.into(), id }.into(),
         ListSchedules.into(),
         SetSchedule(schedule("s")).into(),
         ChangeSchedule { given: crate::features::schedule::ScheduleChange::default(), whole: schedule("s") }.into(),

@@ -309,7 +309,7 @@ impl Claimer {
     }
 
     fn takes_jobs(&self, cx: &WorkerContext) -> bool {
-        cx.is_running() && !self.throttle.timer().is_running(cx.now)
+        cx.is_running() && !self.throttle.timer().is_running(cx.now) && !cx.runs.isolates()
     }
 
     /// True if a kind is worth a claim as soon as it has a slot.

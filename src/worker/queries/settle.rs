@@ -81,7 +81,8 @@ pub(crate) struct RetryTerms {
     pub(crate) is_deferred: bool,
     /// The most jobs in its next batch.
     pub(crate) batch_limit: Option<usize>,
-    /// The failure does not count. It would be the job's last one, and another job of its batch may be the cause.
+    /// The failure does not count. It would make the job dead, and another job of its batch may be
+    /// the cause.
     pub(crate) is_spared: bool,
     /// The earlier failures no longer count. This also holds for a job that has paused or was released.
     pub(crate) resets: bool,

@@ -49,3 +49,25 @@ impl Operation for RecordStarts {
         each(rows, run_id)
     }
 }
+
+/// Stores that this job has not begun.
+#[derive(Clone, Debug)]
+pub(crate) struct RecordWait {
+    pub(crate) worker: Arc<str>,
+    pub(crate) id: RunId,
+}
+
+impl Operation for RecordWait {
+    /// False if the claim is lost, or its row is locked.
+    type Output = bool;
+    const TEXT: Text = sql!("record_wait");
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&*self.worker), param(self.id.job), param(self.id.run)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        Ok(!rows.is_empty())
+    }
+}

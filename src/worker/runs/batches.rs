@@ -217,7 +217,7 @@ impl Runs {
         open.capacity = (open.most - open.jobs.len()).min(limits.bytes.saturating_sub(open.bytes) / sizes.expected());
     }
 
-    fn launch(&mut self, now: Instant, kind: usize, jobs: Vec<(ClaimedJob, Instant)>) {
+    pub(super) fn launch(&mut self, now: Instant, kind: usize, jobs: Vec<(ClaimedJob, Instant)>) {
         let mut starts: Vec<Start> = Vec::with_capacity(jobs.len());
         for (job, claimed_at) in jobs {
             self.runs.get_mut(&job.id).into_iter().for_each(|run| run.started_at = now);

@@ -8,6 +8,16 @@ use crate::job::policy::Policy;
 use crate::job::retry_after::RetryAfter;
 use crate::worker::queries::settle::RetryTerms;
 
+/// The terms on which a job goes on after a permanent error. `None` means that it is dead.
+///
+/// The error of a whole call may be about any of its jobs. So they return at once in two halves,
+/// without a failure, until the error comes from a call with one job. As in [`next_attempt`], a
+/// kind with one attempt is exempt.
+pub(super) fn after_permanent_error(policy: Policy, run: &Run) -> Option<RetryTerms> {
+    let call = run.failed_call.filter(|_| !policy.is_last_attempt(0))?;
+    Some(RetryTerms { batch_limit: Some(call.half()), is_spared: true, ..RetryTerms::default() })
+}
+
 /// The delay and the terms of the next attempt. `None` means that the job is dead.
 ///
 /// No job dies of a failure that it shares with others. Its last attempt is repeated in ever smaller batches, until it succeeds or
@@ -32,7 +42,7 @@ pub(super) fn next_attempt(
     };
     let batch_limit = match run.failed_call {
         // A server that names a time wants fewer calls, and has found no fault with the jobs.
-        Some(call) if is_spared || call.is_halved && after.is_none() => Some(call.jobs.div_ceil(2)),
+        Some(call) if is_spared || call.is_halved && after.is_none() => Some(call.half()),
         _ => run.batch_limit,
     };
     Some((delay, RetryTerms { is_deferred: after.is_some(), batch_limit, is_spared, ..RetryTerms::default() }))

@@ -10,6 +10,7 @@ pub(super) mod confirmation;
 mod counts;
 mod failure;
 mod hung;
+mod isolation;
 pub(super) mod result;
 pub(crate) mod run;
 mod splitting;
@@ -34,6 +35,7 @@ use crate::time::later;
 
 use batches::Batches;
 use confirmation::Confirmation;
+use isolation::Isolation;
 use result::{ForcedBy, RunResult};
 use run::{Abort, AbortReason, HandlerState, RowState, Run};
 use window::Window;
@@ -43,6 +45,7 @@ pub(crate) struct Runs {
     runs: BTreeMap<RunId, Box<Run>>,
     batches: Batches,
     window: Window,
+    isolation: Option<Isolation>,
     /// The runs that may have a timer. A worker may hold thousands of others.
     timed: BTreeSet<RunId>,
     /// The slots that are taken.
@@ -75,6 +78,7 @@ impl Runs {
             runs,
             batches: Batches::default(),
             window: Window::default(),
+            isolation: None,
             timed: BTreeSet::new(),
             slots: 0,
             per_kind,
@@ -102,6 +106,9 @@ impl Runs {
 
     /// The free slots after `freed` more. Too many may be taken, if an exchange has claimed but could not settle.
     pub(super) fn free_slots_after(&self, freed: usize) -> usize {
+        if self.isolates() {
+            return 0;
+        }
         (self.rules.config.concurrency + freed).saturating_sub(self.slots)
     }
 
@@ -173,12 +180,19 @@ impl Runs {
     }
 
     pub(super) fn timers(&self) -> impl Iterator<Item = Timer> {
-        self.timed.iter().filter_map(|id| self.get(*id)).flat_map(Run::timers).chain([self.window.timer()])
+        let of_runs = self.timed.iter().filter_map(|id| self.get(*id)).flat_map(Run::timers);
+        of_runs.chain([self.window.timer(), self.isolation_timer()])
     }
 
     /// Starts jobs that were claimed for free slots, by a statement that was sent at that time.
-    pub(super) fn start(&mut self, now: Instant, sent_at: Instant, jobs: Vec<ClaimedJob>) {
+    pub(super) fn start(&mut self, now: Instant, sent_at: Instant, mut jobs: Vec<ClaimedJob>) {
         self.window.size.claimed(&jobs);
+        // It goes first, so that the other jobs of its claim are given back.
+        if let Some(job) = jobs.iter().position(|job| self.needs_isolation(job)).map(|nth| jobs.remove(nth)) {
+            if let Some(kind) = self.admit(now, &job) {
+                self.isolate(now, kind, job);
+            }
+        }
         for job in jobs {
             let Some(kind) = self.admit(now, &job) else { continue };
             if let Some(limits) = self.rules.kind(kind).and_then(|rule| rule.batch) {
@@ -219,6 +233,7 @@ impl Runs {
             }
             Some(kind) if job.expired => RunResult::expired(id, kind, job.parent),
             Some(_) if self.told != Told::Nothing => release("claimed while shutting down"),
+            Some(_) if self.isolates() => release("a suspected poison job has the worker to itself"),
             Some(kind) => return Some(kind),
         };
         self.out.direct(Directive::Settle(result));
@@ -243,12 +258,13 @@ impl Runs {
         is_first
     }
 
-    /// Ends a run that waits in an open batch or in the window. Returns false for any other.
+    /// Ends a run that waits in an open batch, in the window or to be alone. Returns false for any
+    /// other.
     pub(super) fn take_back(&mut self, id: RunId) -> bool {
         let job = if let Some(job) = self.window.remove(id) {
             self.runs.get_mut(&id).into_iter().for_each(|run| run.handler = HandlerState::Stopped);
             job
-        } else if let Some(job) = self.leave_open_batch(id) {
+        } else if let Some(job) = self.leave_open_batch(id).or_else(|| self.leave_isolation(id)) {
             self.stop(id);
             job
         } else {
@@ -262,6 +278,16 @@ impl Runs {
             self.remove(id);
         }
         true
+    }
+
+    /// The run of this job has waited in the worker `since` then, and counts from now.
+    fn end_wait(&mut self, now: Instant, since: Instant, job: &mut ClaimedJob) {
+        job.slot_wait = now.saturating_duration_since(since);
+        // The handler reads the server's time as this, plus the time since its start.
+        job.claimed_at = job.claimed_at.checked_add(job.slot_wait).unwrap_or(job.claimed_at);
+        if let Some(run) = self.runs.get_mut(&job.id) {
+            (run.started_at, run.waited, run.slot_wait) = (now, job.waited(), job.slot_wait);
+        }
     }
 
     fn start_of(&self, kind: usize, job: ClaimedJob) -> Start {
@@ -378,6 +404,7 @@ impl Runs {
         let Some(run) = self.runs.remove(&id) else { return };
         self.timed.remove(&id);
         self.suspects -= usize::from(run.suspect);
+        self.end_isolation_of(id);
         if run.batch.is_none_or(|batch| self.batches.leave(batch, id)) {
             self.per_kind.get_mut(run.kind).into_iter().for_each(|count| *count -= 1);
             if run.has_slot {
@@ -397,6 +424,7 @@ impl Runs {
             self.close_window();
         }
         self.end_cancel_graces(now);
+        self.end_late_isolation(now);
         for &id in &self.timed {
             let Some(run) = self.runs.get_mut(&id) else { continue };
             if run.last_wait.take(now) {
@@ -461,6 +489,7 @@ impl Runs {
     pub(super) fn cancel_all(&mut self) {
         self.told = Told::Cancel;
         self.take_back_open_batches();
+        self.take_back_isolated();
         self.close_window();
         self.running().for_each(|(id, _)| self.out.output(Output::Cancel(id, CancelReason::Shutdown)));
     }

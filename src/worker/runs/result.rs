@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::failure::next_attempt;
+use super::failure::{after_permanent_error, next_attempt};
 use super::run::Run;
 use crate::handler::crash::CRASHED;
 use crate::handler::report::{RunEnd, RunReport};
@@ -153,7 +153,9 @@ fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settleme
             Settlement { delay, waits, attachment, carry, note: note(text), ..bare(id, JournalEvent::Paused) }
         }
         RunEnd::Failed { message, permanent: true } => {
-            Settlement { attachment, failed_step, note: note(Some(message)), ..bare(id, JournalEvent::Dead) }
+            let terms = after_permanent_error(rules.policy_of(Some(run.kind)), run);
+            let failure = failed(id, terms.map(|_| Duration::ZERO), note(Some(message)));
+            Settlement { attachment, failed_step, retry: terms.unwrap_or_default(), ..failure }
         }
         RunEnd::Failed { message, permanent: false } => {
             Settlement { attachment, carry, failed_step, ..retried(message) }

@@ -2,7 +2,8 @@
 //!
 //! The error of a call does not say whether one job has caused it, or an outage. Halving finds a bad job in a few rounds. But in an
 //! outage it would end with one call for each job. So a worker halves only a few batches of a kind, until a job of that kind succeeds.
-//! On its last attempt, a job is always split from the others (`failure.rs`).
+//! On its last attempt, and after a permanent error, a job is always split from the others
+//! (`failure.rs`).
 
 use std::collections::BTreeMap;
 
@@ -20,6 +21,12 @@ pub(super) struct Splitting {
 pub(super) struct FailedCall {
     pub(super) jobs: usize,
     pub(super) is_halved: bool,
+}
+
+impl FailedCall {
+    pub(super) fn half(self) -> usize {
+        self.jobs.div_ceil(2)
+    }
 }
 
 impl Splitting {

@@ -157,6 +157,8 @@ impl Runs {
         let nth = self.window.starting.iter().position(|it| it.job.id == id);
         if let Some(fetched) = nth.and_then(|nth| self.window.starting.remove(nth)) {
             self.start_fetched(now, fetched);
+        } else {
+            self.start_isolated(now, id);
         }
     }
 
@@ -205,12 +207,9 @@ impl Runs {
 
     fn start_fetched(&mut self, now: Instant, Fetched { mut job, kind, fetched_at, .. }: Fetched) {
         self.window.bytes -= job.bytes_with_carry();
-        job.slot_wait = now.saturating_duration_since(fetched_at);
-        // The handler reads the server's time as this, plus the time since its start.
-        job.claimed_at = job.claimed_at.checked_add(job.slot_wait).unwrap_or(job.claimed_at);
+        self.end_wait(now, fetched_at, &mut job);
         if let Some(run) = self.runs.get_mut(&job.id) {
             run.is_fetched_ahead = true;
-            (run.started_at, run.waited, run.slot_wait) = (now, job.waited(), job.slot_wait);
         }
         self.handlers += 1;
         self.observe_start(kind, &job, Duration::ZERO);

@@ -2,12 +2,14 @@
 //!
 //! A claim obeys cancels, pauses, cooldowns and limits, but these may come while its jobs wait. The check needs no
 //! notification, so it also works behind a pooler.
+//!
+//! It also records the wait and the start of a job that has to run alone (`isolation.rs`).
 
 use std::time::Instant;
 
 use crate::worker::notice::Directive;
 use crate::worker::prelude::*;
-use crate::worker::queries::window::{CheckWindow, RecordStarts};
+use crate::worker::queries::window::{CheckWindow, RecordStarts, RecordWait};
 
 #[derive(Default)]
 pub(crate) struct WindowChecks {
@@ -26,7 +28,7 @@ impl Duty for WindowChecks {
     }
 
     fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
-        self.record_starts(cx).or_else(|| self.check(cx))
+        self.record_wait(cx).or_else(|| self.record_starts(cx)).or_else(|| self.check(cx))
     }
 
     fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
@@ -41,8 +43,21 @@ impl Duty for WindowChecks {
 }
 
 impl WindowChecks {
+    fn record_wait(&mut self, cx: &WorkerContext) -> Option<Call<Self>> {
+        let id = cx.runs.wait_to_record().filter(|_| !self.is_recording)?;
+        self.is_recording = true;
+        Some(Call::new(RecordWait { worker: cx.rules.worker.clone(), id }, |it: &mut Self, cx, sent, reply| {
+            it.is_recording = false;
+            // Without the mark, the job must not wait beside others.
+            let is_marked = matches!(reply, Ok(true));
+            cx.out.direct(if is_marked { Directive::WaitRecorded(sent.id) } else { Directive::GiveBack(sent.id) });
+            Ok(reply.map(drop)?)
+        }))
+    }
+
     fn record_starts(&mut self, cx: &WorkerContext) -> Option<Call<Self>> {
-        let runs = cx.runs.starts_to_record();
+        let mut runs = cx.runs.starts_to_record();
+        runs.extend(cx.runs.isolated_start_to_record(cx.now));
         if self.is_recording || runs.is_empty() {
             return None;
         }

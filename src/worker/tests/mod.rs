@@ -17,6 +17,7 @@ mod fetch_ahead;
 mod fleet;
 mod handover;
 mod interest;
+mod isolation;
 mod lanes;
 mod lost_commits;
 mod measuring;

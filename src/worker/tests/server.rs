@@ -40,7 +40,7 @@ use crate::worker::queries::own_claims::OwnClaims;
 use crate::worker::queries::peers::{HoldRank, ListPeers};
 use crate::worker::queries::relay::{OutboxState, RelayNotifications};
 use crate::worker::queries::renew::Renew;
-use crate::worker::queries::window::{CheckWindow, RecordStarts};
+use crate::worker::queries::window::{CheckWindow, RecordStarts, RecordWait};
 use crate::worker::recovery::queries::{Recover, Stale};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -319,6 +319,8 @@ impl Server {
             Reply::new::<CheckWindow>(self.check_window(check))
         } else if let Some(starts) = statement.get::<RecordStarts>() {
             Reply::new::<RecordStarts>(self.record_starts(starts))
+        } else if let Some(wait) = statement.get::<RecordWait>() {
+            Reply::new::<RecordWait>(self.record_wait(wait))
         } else if let Some(checkpoint) = statement.get::<Checkpoint>() {
             Reply::new::<Checkpoint>(self.checkpoint(checkpoint))
         } else if statement.is::<History>() {

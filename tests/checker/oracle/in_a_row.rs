@@ -70,7 +70,10 @@ pub(in super::super) fn may_be_told_last(history: &History, run: (i64, u32), is_
     let Some(run) = history.runs.get(&run) else { return false };
     // A handler learns only later whether the transaction of a step was committed.
     let reset = reset_by(history, run, |line| line.op != Op::StepIn && is_stored(history, run, line));
-    reset.leaves(run.failures).iter().any(|left| is_last == (history.setup.retries.attempts == Some(left + 1)))
+    reset
+        .leaves(run.failures)
+        .iter()
+        .any(|left| is_last == history.setup.retries.attempts.is_some_and(|most| left + 1 >= most))
 }
 
 /// The reset that the worker knows of when it stores the result. A timeout may come before the

@@ -61,7 +61,8 @@ impl<'a> Obstacles<'a> {
         policy.caps(&job.lane).iter().map(reasons).collect()
     }
 
-    /// A worker that has a slot for this job. It runs only one suspect at a time.
+    /// A worker that has a slot for this job. It runs only one suspect at a time, and nothing
+    /// beside a suspect's last attempt.
     pub(super) fn free_worker(&self, job: &JobRow) -> Option<usize> {
         let (kind, for_suspect) = (job.kind, job.is_suspect);
         let slots = |counts: &dyn Fn(usize, Kind) -> bool| {
@@ -69,6 +70,10 @@ impl<'a> Obstacles<'a> {
             self.history.slots(jobs.map(|job| (job.id, job.runs)))
         };
         let shared = slots(&|owner, _| self.history.workers[owner].spec.shares_slots);
+        let attempts = self.history.setup.retries.attempts.filter(|most| *most > 1);
+        let excludes_it = |other: &JobRow| {
+            other.is_suspect && (for_suspect || attempts.is_some_and(|most| other.failures + 1 >= most))
+        };
         self.history.workers.iter().enumerate().position(|(number, worker)| {
             let [first, others] = [true, false].map(|is_first| {
                 let counts = |kind| (kind == worker.spec.kinds[0]) == is_first;
@@ -76,7 +81,7 @@ impl<'a> Obstacles<'a> {
             });
             worker.serves(job)
                 && worker.spec.fits(first, others)
-                && !(for_suspect && self.claimed.iter().any(|job| job.is_suspect && job.worker == Some(number)))
+                && !self.claimed.iter().any(|other| excludes_it(other) && other.worker == Some(number))
                 && (!worker.spec.shares_slots || shared < self.history.setup.shared_slots)
         })
     }

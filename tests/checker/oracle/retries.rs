@@ -13,7 +13,11 @@ use super::{Breach, Check};
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     for run in history.runs.values() {
-        if history.setup.retries.attempts.is_some_and(|most| run.failures >= most) {
+        // If only failures in a row count, a crash on the last attempt is followed by a run alone.
+        let has_crashed = |it: &Run| it.number <= run.number && it.claim.last_end.as_deref() == Some("stale-recovered");
+        let extra =
+            |most| u32::from(history.setup.retries.in_a_row && most > 1 && history.runs_of(run.job).any(has_crashed));
+        if history.setup.retries.attempts.is_some_and(|most| run.failures >= most + extra(most)) {
             found
                 .push(Check::Attempts.of(run.job, format!("run {} began after {} failures", run.number, run.failures)));
         }
@@ -39,7 +43,7 @@ fn is_too_soon(history: &History, run: &Run) -> bool {
 /// A job that was deleted may have lost its last attempts before any handler began.
 pub(super) fn may_be_exhausted(history: &History, last: &Snapshot, job: i64) -> bool {
     let Some(most) = history.setup.retries.attempts else { return false };
-    last.job(job).is_none_or(|it| it.failures == most) || history.runs_of(job).any(|run| run.claim.requeues > 0)
+    last.job(job).is_none_or(|it| it.failures >= most) || history.runs_of(job).any(|run| run.claim.requeues > 0)
 }
 
 pub(in super::super) fn judge_follow_ups(

@@ -9,12 +9,15 @@ use test_support::wait::until;
 use venturi::testing::CrashTest;
 use venturi::{Backoff, Batch, CancellationToken, Database, JobStatus, Submit, blocking};
 
-use super::site::{Api, HOUR, MINUTE, Row, Setup, Site, sites};
+use super::site::{Api, HOUR, MINUTE, Row, SECOND, Setup, Site, sites, sites_for};
 
 const ORDERS: &str = "VENTURI_OUTAGES_CHILD";
 
 /// The job with this number ends its process.
 const POISON: u32 = 666;
+
+/// The job with this number is still running when a poison job ends their process.
+const SLOW: u32 = 555;
 
 /// The worker of [`spawn`].
 #[test]
@@ -24,10 +27,21 @@ fn child_process() {
     let (url, schema, is_async, role): (String, String, bool, String) = serde_json::from_str(&orders).unwrap();
     env_logger::Builder::new().filter_level(log::LevelFilter::Warn).init();
     let api = Api::default();
-    api.answer(|numbers, _| if numbers.contains(&POISON) { std::process::exit(9) } else { Ok(()) });
+    api.answer(|numbers, _| {
+        if numbers.contains(&POISON) {
+            std::process::exit(9);
+        } else if numbers.contains(&SLOW) {
+            std::thread::sleep(SECOND / 2);
+        }
+        Ok(())
+    });
     let setup = match role.as_str() {
         "lingers" => Setup { attempts: 1, ..Setup::batches(Batch::up_to(30).linger(HOUR)) },
         "batches" => Setup { attempts: 2, ..Setup::batches(Batch::up_to(30)) },
+        "three attempts" => Setup::single(),
+        "three attempts in batches" => Setup::batches(Batch::up_to(30)),
+        "recommended" => Setup { is_recommended: true, ..Setup::single() },
+        "recommended in batches" => Setup { is_recommended: true, ..Setup::batches(Batch::up_to(30)) },
         "hasty" => Setup { backoff: Backoff::new(MINUTE, HOUR), ..Setup::single() },
         _ => Setup { attempts: 2, ..Setup::single() },
     };
@@ -91,6 +105,46 @@ fn with_two_attempts_only_the_job_that_ends_its_process_dies() {
             assert_eq!(site.with_status(JobStatus::Dead), ids[..1]);
             assert_eq!(site.with_status(JobStatus::Completed), ids[1..]);
         }
+    }
+}
+
+/// Starts one process after another, until one survives.
+fn work_through_crashes(site: &Site, role: &str) {
+    for _ in 0..20 {
+        let has_survived = spawn(site, role).wait_with_output().unwrap().status.success();
+        recover(site);
+        if has_survived {
+            return;
+        }
+    }
+    panic!("a poison job never dies");
+}
+
+#[test]
+fn a_job_that_crashes_beside_one_poison_job_after_another_completes() {
+    for (site, role) in sites_for(["three attempts", "three attempts in batches"]) {
+        let first = site.enqueue([SLOW, POISON]);
+        // Both have crashed twice together.
+        site.sql("UPDATE {schema}.live SET run_count = 2, failure_count = 2, losses = 2");
+        let later = site.enqueue([POISON]);
+        work_through_crashes(&site, role);
+        assert_eq!(site.with_status(JobStatus::Completed), first[..1]);
+        assert_eq!(site.with_status(JobStatus::Dead), [first[1], later[0]]);
+        assert_eq!([first[1], later[0]].map(|id| site.job(id).failure_count), [3, 3]);
+    }
+}
+
+#[test]
+fn a_job_whose_last_attempt_is_lost_beside_a_poison_job_gets_a_run_alone() {
+    for (site, role) in sites_for(["recommended", "recommended in batches"]) {
+        // A worker has stored the policy by which the jobs are recovered.
+        work_through_crashes(&site, role);
+        let ids = site.enqueue([SLOW, POISON]);
+        // An outage has used up two attempts of each.
+        site.sql("UPDATE {schema}.live SET run_count = 2, failure_count = 2");
+        work_through_crashes(&site, role);
+        assert_eq!(site.with_status(JobStatus::Completed), ids[..1]);
+        assert_eq!((site.job(ids[1]).status, site.job(ids[1]).failure_count), (JobStatus::Dead, 4));
     }
 }
 

@@ -8,6 +8,7 @@ mod failed_calls;
 mod layers;
 mod lingering;
 mod recipes;
+mod recommended;
 mod site;
 mod steps;
 mod throttling;

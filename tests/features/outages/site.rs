@@ -152,6 +152,8 @@ pub(super) struct Setup {
     pub(super) kinds: &'static [&'static str],
     pub(super) batch: Option<Batch>,
     pub(super) attempts: u32,
+    /// It begins as `Worker::recommended`.
+    pub(super) is_recommended: bool,
     pub(super) backoff: Backoff,
     pub(super) jitter: f64,
     pub(super) timeout: Option<Duration>,
@@ -164,6 +166,7 @@ impl Setup {
             kinds: &[Row::KIND],
             batch: None,
             attempts: 3,
+            is_recommended: false,
             backoff: Backoff::delays([HOUR]),
             jitter: 0.0,
             timeout: None,
@@ -178,7 +181,8 @@ impl Setup {
     pub(super) fn work(self, is_async: bool, database: Database, api: Api, stop: Option<CancellationToken>) {
         macro_rules! worker {
             ($front:ident) => {{
-                let worker = $front::Worker::builder(api).database(database).concurrency(4).poll_max(HOUR);
+                let begin = if self.is_recommended { $front::Worker::recommended } else { $front::Worker::builder };
+                let worker = begin(api).database(database).concurrency(4).poll_max(HOUR);
                 let worker = worker.backstop(Some(self.attempts)).backoff(self.backoff).jitter(self.jitter);
                 let worker = if self.kinds.contains(&Single::KIND) { worker.register::<Single>() } else { worker };
                 let worker = match self.batch {

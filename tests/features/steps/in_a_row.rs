@@ -89,7 +89,7 @@ fn a_program_without_the_code_forgives_a_lost_run_that_has_stored_a_step() {
     assert_eq!(fixture.work(), [Completed], "a worker has declared the kind");
     let jobs = [(); 2].map(|()| fixture.start_patient(&[]));
     fixture.value(&format!(
-        "UPDATE live SET state = 2, run_count = 3, failure_count = 2, claimed_by = 'gone', claim_expires_at = now() - interval '1 hour';
+        "UPDATE live SET state = 2, run_count = 3, failure_count = 2, losses = 2, claimed_by = 'gone', claim_expires_at = now() - interval '1 hour';
          INSERT INTO journal (job_id, run_no, event, note, attachment) VALUES ({}, 3, 13, 'new', '1'), ({}, 2, 13, 'old', '1')",
         jobs[0], jobs[1]
     ));

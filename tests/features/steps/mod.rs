@@ -7,6 +7,7 @@ mod bulk_retries;
 mod busy_rows;
 mod cancelled_dead;
 mod chains;
+mod collecting;
 mod cost;
 mod crashing;
 mod failed_step;

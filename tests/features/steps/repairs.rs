@@ -3,7 +3,7 @@
 use venturi::JournalEvent::{Completed, Dead, Paused};
 use venturi::{Error, ErrorKind, RequeueOptions, RequeuedWorkflow};
 
-use super::flow::{Flow, Op, step};
+use super::flow::{Capture, Flow, Op, step};
 use super::*;
 
 fn die() -> Op {
@@ -218,5 +218,52 @@ fn a_replay_frees_a_job_from_a_removed_wait_and_ends_no_sleep_or_backoff() {
         assert_eq!((fixture.work(), fixture.take_notes()), (vec![Paused], vec![]));
         let moved = fixture.job(sleeps).due_at.duration_since(due).unwrap_or_else(|earlier| earlier.duration());
         assert!(moved < DAY / 24, "{moved:?}");
+    });
+}
+
+#[test]
+fn a_requeue_from_a_step_forgets_the_steps_and_waits_in_its_work() {
+    both(|fixture| {
+        let job = fixture.start(&[step("first"), Op::Pay(9, Capture::Sleeps), Op::Nest, die()]);
+        fixture.work();
+        fixture.pass(2 * DAY);
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Dead], vec!["first".to_owned()]));
+        let plan = |step| fixture.repair(job, RequeueOptions::new().from_step(step).dry_run()).expect("a plan");
+        assert_eq!(plan("outer").forgotten_steps, ["inner", "outer"]);
+        assert_eq!(plan("capture").forgotten_steps, ["capture", "pay", "inner", "outer"]);
+        let all = ["hold", "reserve", "capture", "pay", "inner", "outer"];
+        for _ in 0..2 {
+            let done = fixture.repair(job, RequeueOptions::new().from_step("pay")).expect("an answer");
+            assert_eq!(done.forgotten_steps, all);
+            assert_eq!(fixture.work(), [Paused], "the nested sleep begins again");
+            fixture.pass(2 * DAY);
+            assert_eq!((fixture.work(), fixture.take_notes()), (vec![Dead], vec![]));
+        }
+    });
+}
+
+#[test]
+fn a_requeue_from_a_step_that_has_not_ended_forgets_what_it_has_stored_so_far() {
+    both(|fixture| {
+        let job = fixture.start(&[step("first"), Op::Pay(9, Capture::Sleeps)]);
+        fixture.work();
+        fixture.queue.cancel(job).expect("an answer");
+        let done = fixture.repair(job, RequeueOptions::new().from_step("pay")).expect("an answer");
+        assert_eq!(done.forgotten_steps, ["hold", "reserve", "capture"]);
+    });
+}
+
+#[test]
+fn a_requeue_from_a_step_treats_the_signal_of_a_nested_wait_like_any_other() {
+    both(|fixture| {
+        for (options, read) in [(RequeueOptions::new(), "Some(2)"), (RequeueOptions::new().keep_signals(), "Some(1)")] {
+            let job = fixture.start(&[Op::NestedMessage, die()]);
+            for message in [1, 2] {
+                fixture.push(job, "message", message, None);
+            }
+            assert_eq!((fixture.work(), fixture.take_notes()), (vec![Dead], vec!["Some(1)".to_owned()]));
+            fixture.repair(job, options.from_step("line 0")).expect("an answer");
+            assert_eq!((fixture.work(), fixture.take_notes()), (vec![Dead], vec![read.to_owned()]));
+        }
     });
 }

@@ -207,3 +207,49 @@ fn the_output_that_outlives_a_discarded_job_is_not_for_another_kind() {
     assert!(matches!(queue.follow::<Report>(job).next(), Some(Ok(Update::Item(_)))));
     assert_eq!(queue.follow::<Payslip>(job).next().unwrap().unwrap_err().kind(), ErrorKind::Config);
 }
+
+#[test]
+fn a_gap_stands_for_what_a_killed_worker_has_not_stored() {
+    for site in super::site::sites::<()>() {
+        let kill = |job: JobId| {
+            site.sql(&format!(
+                "UPDATE {{schema}}.live SET state = 2, run_count = run_count + 1, claimed_by = 'gone', \
+                 claim_expires_at = now() - interval '1 hour' WHERE id = {job}"
+            ));
+            site.queue.recover_stale().unwrap();
+        };
+        let words = |updates: Vec<Update<_>>| {
+            let word = |update| match update {
+                Update::<serde_json::Value>::Item(item) => Some(item.to_string()),
+                Update::Gap => Some("gap".to_owned()),
+                _ => None,
+            };
+            updates.into_iter().filter_map(word).collect::<Vec<_>>().join(" ")
+        };
+        let follow = |job: JobId, after: &str| {
+            let after = after.parse().unwrap();
+            let updates: Result<_, _> = match &site.futures {
+                Some(queue) => {
+                    futures_lite::stream::block_on(queue.follow_raw(job).after(after).timeout(Duration::ZERO)).collect()
+                }
+                None => site.queue.follow_raw(job).after(after).timeout(Duration::ZERO).collect(),
+            };
+            words(updates.unwrap())
+        };
+        let [partly, wholly] = [(); 2].map(|()| site.queue.enqueue(Report::Repeats(1, "new".to_owned())).unwrap().id);
+        site.sql(&format!(
+            r#"INSERT INTO {{schema}}.output (job_id, run_no, last_no, after_run, after_no, bytes, bytes_so_far, items, steps)
+               VALUES ({partly}, 1, 1, 0, 0, 100, 100, '["old"]', '[null]')"#
+        ));
+        kill(partly);
+        kill(wholly);
+        assert_eq!([partly, wholly].map(|job| follow(job, "0-0")), ["old gap", "gap"]);
+        assert!(ask!(site, recent_output(wholly, 5)).unwrap().is_empty(), "it may never have any output");
+
+        site.schema.advance(30 * TIMEOUT).unwrap();
+        super::site::drain!(site, String::new(), .register::<Report>());
+        assert_eq!([partly, wholly].map(|job| follow(job, "0-0")), ["old gap new", "gap new"]);
+        assert_eq!(["1-1", "2-1"].map(|after| follow(partly, after)), ["gap new", ""]);
+        assert!(matches!(ask!(site, recent_output(wholly, 5)).unwrap()[..], [Update::Gap, Update::Item(_)]));
+    }
+}

@@ -32,7 +32,7 @@ pub(crate) async fn fulfil_order(task: FulfilOrder, context: &mut Context) -> Re
     let parcels = task.articles.iter().map(|article| PackParcel { order, article: article.clone() });
     context.child_results("parcels", Vec::from_iter(parcels)).await?;
 
-    if context.next_signal::<String>("delivery", "delivered", 7 * DAY).await?.is_some() {
+    if context.next_signal_or_close::<String>("delivery", "delivered", 7 * DAY).await?.is_some() {
         context.step("invoice", || services::write_invoice(order)).await?;
         context.sleep("before the review", Duration::from_secs(90)).await?;
         context.step("ask for a review", || services::send_mail(order)).await?;

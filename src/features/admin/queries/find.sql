@@ -22,6 +22,7 @@
 --   $22 from bigint             no job with a smaller id
 --   $23 chains bigint[]         also the current jobs of these chains, even if their ids are smaller than `from`
 --   $24 may_go_on bool          no job fits that was cancelled, unless it may come back with its parent
+--                               Without a kind or a parent, no follow-up or its descendant fits
 -- Locks: none.  Index: live_pkey, or live_again with has_run; finished_pkey, or finished_failed when no completed jobs are wanted;
 --   payload_pkey, journal_run.  With a parent: live_children, finished_children.  With a key: once_pkey, twice for each kind.
 -- A person may have written an id into both tables. Then it is listed once, and as live if that fits.
@@ -58,6 +59,8 @@ look AS MATERIALIZED (
              FROM {schema}.finished p WHERE p.id = f.parent),
             false)
         FROM {schema}.finished f WHERE f.id = j.id) THEN false
+      WHEN $24::bool AND $3::text IS NULL AND $15::bigint IS NULL
+        AND {schema}.serves_follow_up(j.id) THEN false
       WHEN $20::float8 IS NOT NULL AND to_timestamp($20::float8) <= coalesce(j.finished_at, (
         SELECT e.at FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
         WHERE j.run_count > 0 AND e.job_id = j.id AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT 1)) THEN false

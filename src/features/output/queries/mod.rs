@@ -7,7 +7,7 @@ use tokio_postgres::types::Json as AsJson;
 
 use crate::handler::output::buffer::OutputWrite;
 use crate::job::id::RunId;
-use crate::job::output::{ItemPosition, Update, updates};
+use crate::job::output::{END_OF_LOST_RUN, ItemPosition, Update, updates};
 use crate::limits::MAX_OUTPUT;
 use crate::queue::queries::output::stored_items;
 use crate::sql::prelude::*;
@@ -78,6 +78,10 @@ impl Operation for RecentOutput {
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         let mut rows = each(rows, stored_items)?;
+        // Each lost run leaves a gap, also in a job whose handler never writes any output.
+        if rows.iter().all(|row| row.last.number == END_OF_LOST_RUN) {
+            return Ok(Vec::new());
+        }
         rows.reverse();
         let newest_left_out =
             rows.iter().flat_map(|row| &row.items).rev().nth(self.most as usize).map(|item| item.cursor.position);

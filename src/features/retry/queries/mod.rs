@@ -1,5 +1,6 @@
 //! The statements that let a job run again.
 
+mod follow_ups;
 pub(crate) mod requeue;
 pub(crate) mod run_now;
 

@@ -2,6 +2,7 @@
 
 use tokio_postgres::types::Json as AsJson;
 
+use super::follow_ups::{self, Withdrawn};
 use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::features::retry::outcomes::RequeueOutcome;
 use crate::handler::queries::steps::Forgotten;
@@ -33,6 +34,7 @@ pub(crate) struct Requeued {
     pub(crate) answers: Answers,
     /// For each answer, the seconds until its job is due.
     due_in: Vec<Option<f64>>,
+    withdrawn: Vec<Withdrawn>,
 }
 
 impl AsRef<[(i64, Touched<RequeueOutcome>)]> for Requeued {
@@ -44,7 +46,7 @@ impl AsRef<[(i64, Touched<RequeueOutcome>)]> for Requeued {
 #[cfg(test)]
 impl Requeued {
     pub(crate) fn due_now(answers: Answers) -> Self {
-        Self { due_in: vec![None; answers.len()], answers }
+        Self { due_in: vec![None; answers.len()], answers, withdrawn: Vec::new() }
     }
 }
 
@@ -93,11 +95,25 @@ impl Operation for Requeue {
             param(self.mode == Mode::KeepsDelays),
             param(&self.uncancelled),
         ];
-        vec![Command::new(LOCK_KEYS, vec![param(ids), param(is_bulk)]), Command::new(Self::TEXT, params)]
+        vec![
+            Command::new(LOCK_KEYS, vec![param(ids), param(is_bulk)]),
+            follow_ups::lock(),
+            Command::new(Self::TEXT, params),
+            follow_ups::withdraw(if self.mode == Mode::DryRun { &[] } else { ids }, is_bulk),
+        ]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        Ok(Requeued { answers: answers(rows)?, due_in: each(rows, |row| wait(row, "due_in"))? })
+        Ok(Requeued { answers: answers(rows)?, due_in: each(rows, |row| wait(row, "due_in"))?, withdrawn: Vec::new() })
+    }
+
+    fn read_all(&self, results: &[Vec<Row>]) -> Result<Self::Output, ReadError> {
+        let [.., requeued, withdrawn] = results else {
+            return Err(ReadError::new(format!("{} results of requeueing", results.len())));
+        };
+        let mut done = Requeued { withdrawn: each(withdrawn, Withdrawn::read)?, ..self.read(requeued)? };
+        done.withdrawn.iter().for_each(|follow_up| follow_up.correct(&mut done.answers));
+        Ok(done)
     }
 
     fn should_retry(&self, requeued: &Self::Output) -> bool {
@@ -112,6 +128,7 @@ impl Operation for Requeue {
         if self.mode == Mode::DryRun {
             return;
         }
+        requeued.withdrawn.iter().for_each(|follow_up| follow_up.announce(notifications));
         for ((_, answer), due_in) in requeued.answers.iter().zip(&requeued.due_in) {
             if let Touched::Outcome(_, Some(kind)) = answer {
                 notifications.add_job(kind, due_in.unwrap_or(0.0));

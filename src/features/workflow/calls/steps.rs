@@ -65,7 +65,7 @@ where
         Err(error) if error.is_wait() || step.has_to_end() && !error.is_permanent() => return Err(error),
         Err(error) => error,
     };
-    let delay = attempts.delay(attempt, step.job()).filter(|_| !error.is_permanent());
+    let delay = attempts.delay(attempt, step.job(), step.policy()).filter(|_| !error.is_permanent());
     let delay = delay.map(|backoff| error.delay().map_or(backoff, |after| after.delay(backoff)));
     let error = text::note(&error.to_string());
     step.pass(Moment::BeforeStore);

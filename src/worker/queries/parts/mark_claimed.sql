@@ -22,7 +22,7 @@ WHERE job.ctid = ANY (ARRAY(
 RETURNING job.id, job.run_count, job.kind, job.priority,
   job.created_at, job.visible_at, job.claimed_at,
   job.start_by IS NOT NULL AND job.start_by < job.claimed_at AS too_late,
-  CASE WHEN job.failure_count > 0 THEN job.batch_limit END AS batch_limit,
+  job.batch_limit,
   job.failure_count,
   CASE
     WHEN NOT $16::bool OR job.carry IS NULL OR {schema}.is_within_budget(job.id, job.carry)

@@ -3,7 +3,7 @@
 use crate::job::lost_claim::ClaimRecovery;
 use crate::sql::tests::*;
 use crate::worker::queries::claim::Purpose;
-use crate::worker::queries::window::{CheckWindow, RecordStarts};
+use crate::worker::queries::window::{CheckWindow, RecordStarts, RecordWait};
 
 const LANES: [Option<&str>; 2] = [None, Some("acme")];
 
@@ -205,4 +205,16 @@ fn a_task_joins_the_newest_job_of_its_key_even_if_an_older_one_has_come_back() {
         db.settle_one(ME, Settlement { unstarted: true, ..bare(runs[1], JournalEvent::Released) });
         assert_eq!(db.value::<i64>(ENQUEUE), 2);
     }
+}
+
+#[test]
+fn a_job_whose_wait_is_recorded_loses_no_attempt_and_stays_a_suspect() {
+    let mut db = Db::new();
+    let id = db.claimed_one(ME);
+    db.run("UPDATE {schema}.live SET losses = 2");
+    assert!(!db.ask(RecordWait { worker: OTHER.into(), id }));
+    assert!(!db.ask(RecordWait { worker: ME.into(), id: RunId { run: 2, ..id } }));
+    assert!(db.ask(RecordWait { worker: ME.into(), id }));
+    db.lose(id);
+    assert_eq!(db.value::<String>("SELECT concat_ws(' ', failure_count, losses) FROM {schema}.live"), "0 2");
 }

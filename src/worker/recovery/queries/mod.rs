@@ -9,6 +9,7 @@ use crate::job::backoff::Backoff;
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::job::lost_claim::{ClaimRecovery, LostClaim};
+use crate::job::output::END_OF_LOST_RUN;
 use crate::job::policy::Policy;
 use crate::panic_boundary::log_safely;
 use crate::sql::prelude::*;
@@ -50,6 +51,7 @@ fn stale_row(row: &Row) -> Result<LostClaim, ReadError> {
         kind: get(row, "kind")?,
         failure_count: get(row, "failure_count")?,
         resets: get(row, "resets")?,
+        was_suspect: get(row, "was_suspect")?,
         claimed_by: get(row, "claimed_by")?,
         found_at: get(row, "at")?,
         policy: policy(row)?,
@@ -62,6 +64,7 @@ fn policy(row: &Row) -> Result<Policy, ReadError> {
         attempts: get::<Option<i32>>(row, "attempts")?.map(i32::unsigned_abs),
         backoff: Backoff::stored(time::seconds(delay), time::seconds(get(row, "least_delay")?)),
         jitter: get(row, "jitter")?,
+        in_a_row: get(row, "in_a_row")?,
         ..Policy::default()
     })
 }
@@ -103,6 +106,7 @@ impl Operation for Recover {
             column(&rows, |row| seconds(row.delay)),
             column(&rows, |row| row.suspect),
             column(&rows, |row| row.resets),
+            param(END_OF_LOST_RUN),
         ]
     }
 

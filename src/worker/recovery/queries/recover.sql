@@ -4,19 +4,22 @@
 --   $5 delay float8[]      seconds until it may run again (0: ready at once)
 --   $6 suspects bool[]     the job becomes a suspect, even after its first loss
 --   $7 resets bool[]       its earlier failures no longer count
+--   $8 last_item bigint    the highest number that an item of output can have
 -- Rows: the jobs that were still as found, still expired and not locked: id, run_count, kind, delay;
 --   vacated text    the kind for whose limits it counted; '*' in a shared lane, or if it has several names
 --   parent bigint   the job that may go on, because this one has ended. wake.sql has to follow when this is committed.
 --   status smallint  its status now:
 --   0 pending   4 dead   5 cancelled, because someone had asked for that, whatever the caller decided
 -- Locks: FOR UPDATE SKIP LOCKED in the order of the input; never waits.  Index: live_pkey, kind_state_pkey.
--- Writes journal (event 9), or finished (outcome 9); wanted_lock for a locked row.
+-- Writes journal (event 9), or finished (outcome 9); wanted_lock for a locked row; output.
 -- A job that was claimed too late keeps its deadline, because no handler has begun.
 -- One that was fetched ahead may not have begun. Whatever the caller decided, it is ready at once,
 -- without a failure and with its deadline (migrations/functions/fetch_ahead.sql).
 -- least(), greatest() and ON CONFLICT are for rows that were written by hand, as in settle.
 WITH held AS MATERIALIZED (
-  SELECT l.id, l.claimed_by, l.is_ahead, (NOT l.is_ahead)::int AS failed, v.suspect, v.resets,
+  SELECT l.id, l.run_count AS lost_run, l.kind AS output_kind,
+         {schema}.with_origin(l.origins, l.kind, l.lane) AS output_origins,
+         l.claimed_by, l.is_ahead, (NOT l.is_ahead)::int AS failed, v.suspect, v.resets,
          CASE WHEN l.is_ahead THEN 0 ELSE v.delay END AS delay,
          CASE WHEN l.cancel_requested_at IS NOT NULL THEN {status.cancelled}
               WHEN v.dead AND NOT l.is_ahead THEN {status.dead} END AS status,
@@ -56,6 +59,27 @@ noted AS (
   SELECT id, greatest(run_count, 0), {event.stale_recovered}, claimed_by, claimed_at, note FROM back
   UNION ALL
   SELECT id, greatest(run_count, 0), {event.stale_recovered}, claimed_by, claimed_at, note FROM gone WHERE id NOT IN (SELECT id FROM stored)
+  ON CONFLICT DO NOTHING),
+-- Nobody knows what the lost run had in its buffer. So a row without items ends its output, in
+-- which readers find a gap. A job that had stored nothing also needs its head row.
+gaps AS (
+  INSERT INTO {schema}.output (job_id, run_no, last_no, after_run, after_no, bytes, bytes_so_far,
+    items, steps)
+  SELECT held.id, held.lost_run, $8::bigint, held.lost_run, $8::bigint, 0,
+    coalesce((
+      SELECT newest.bytes_so_far
+      FROM {schema}.output newest
+      WHERE newest.job_id = held.id
+      ORDER BY newest.run_no DESC, newest.last_no DESC
+      LIMIT 1), 0),
+    '[]', '[]'
+  FROM held
+  WHERE held.lost_run > 0
+  ON CONFLICT DO NOTHING),
+heads AS (
+  INSERT INTO {schema}.output (job_id, run_no, last_no, check_at, kind, origins)
+  SELECT held.id, 0, 0, now() + interval '10 minutes', held.output_kind, held.output_origins
+  FROM held
   ON CONFLICT DO NOTHING),
 missed AS MATERIALIZED (
   SELECT {schema}.want_job(job.id)

@@ -5,6 +5,8 @@
 -- Rows: id, run_count, kind, failure_count (before this failure), claimed_by, at (now); the longest expired first.
 --   resets   only failures in a row count for its kind, and the lost run has stored a step. Then
 --     failure_count is 0
+--   was_suspect   it was claimed as a suspected poison job
+--   in_a_row      its kind counts only failures in a row
 --   attempts, delay (after this failure), least_delay, jitter   the policy of its kind. Without a
 --     delay, it has the default one
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits. Locked rows do not count, so they hide no
@@ -12,9 +14,10 @@
 --   their senders give way.
 -- Index: live_lease, policy_pkey; journal_step for such kinds.
 SELECT s.id, s.run_count, s.kind, f.failure_count, s.claimed_by, now() AS at, r.resets,
+  s.losses >= {losses.of_suspect} AS was_suspect, p.in_a_row,
   p.attempts, p.delays[least(greatest(f.failure_count, 0), cardinality(p.delays) - 1) + 1] AS delay, p.least_delay, p.jitter
 FROM (
-  SELECT s.id, s.run_count, s.kind, s.failure_count, s.claimed_by
+  SELECT s.id, s.run_count, s.kind, s.failure_count, s.claimed_by, s.losses
   FROM {schema}.live s
   WHERE s.state = {state.claimed} AND s.claim_expires_at < now()
     AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $1::float8), '-infinity') AND s.claimed_by <> $3::text

@@ -207,7 +207,7 @@ impl Server {
             expired: row.is_too_late(),
             needs_record: claim.purpose != Purpose::FreeSlots && (row.start_by.is_some() || row.losses > 0),
             slot_wait: Duration::ZERO,
-            batch_limit: row.batch_limit.filter(|_| row.failures > 0),
+            batch_limit: row.batch_limit,
             parent: None,
             payload: json(&row.payload),
             carry: row.carry.as_deref().map(json),
@@ -238,6 +238,7 @@ impl Server {
         rows.sort_by_key(|(id, _, (expires, _))| (*expires, *id));
         let found = |(id, row, (_, by)): (i64, &Row, (Duration, &str))| LostClaim {
             resets: false,
+            was_suspect: row.losses > 1,
             id: RunId { job: id, run: row.run_count },
             kind: row.kind.to_owned(),
             failure_count: row.failures,

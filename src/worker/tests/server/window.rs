@@ -1,7 +1,7 @@
 //! The statements about jobs that were fetched ahead.
 
 use crate::job::id::RunId;
-use crate::worker::queries::window::{CheckWindow, RecordStarts};
+use crate::worker::queries::window::{CheckWindow, RecordStarts, RecordWait};
 
 use super::Server;
 
@@ -14,6 +14,11 @@ impl Server {
             row.is_none_or(|row| row.cancel_requested || self.paused_kinds.contains(row.kind) || cools_down)
         };
         check.runs.iter().copied().filter(is_held_up).collect()
+    }
+
+    pub(super) fn record_wait(&mut self, RecordWait { worker, id }: &RecordWait) -> bool {
+        let row = self.live.get_mut(&id.job).filter(|row| row.is_of(id.run, worker) && !self.locked.contains(&id.job));
+        row.map(|row| row.ahead_run = Some(id.run)).is_some()
     }
 
     pub(super) fn record_starts(&mut self, starts: &RecordStarts) -> Vec<RunId> {

@@ -26,7 +26,11 @@ impl World {
     }
 
     pub(super) fn audit_start_from_window(&mut self, id: RunId, job: &ClaimedJob) {
-        assert!(job.slot_wait <= ms(250), "no job waits long in a worker: {id} has for {:?}", job.slot_wait);
+        assert!(
+            job.slot_wait <= ms(250) || job.suspect,
+            "no job waits long in a worker: {id} has for {:?}",
+            job.slot_wait
+        );
         if job.slot_wait > Duration::ZERO {
             self.count("jobs that waited for a slot");
         }
