@@ -79,11 +79,7 @@ WHERE rule.stops
 
 SET LOCAL venturi.declaring = '';
 
--- Children and stored values
-
--- Failures
+-- Follow-ups
 
 CREATE INDEX live_follow_ups ON {schema}.live (follows)
   WHERE follows IS NOT NULL;
-
--- Follow-ups, locks and output

@@ -479,7 +479,8 @@ impl<C> Context<C> {
             let (worker, crasher, state) = (Arc::clone(&self.worker.info.0.name), self.crasher(), Default::default());
             let policy = self.policy();
             let lease = self.lease();
-            let steps = RunSteps::new(SharedSteps { facts, policy, worker, lease, send_request, token, crasher, state });
+            let steps =
+                RunSteps::new(SharedSteps { facts, policy, worker, lease, send_request, token, crasher, state });
             self.steps_of_batch.iter().for_each(|all| all.lock().push(steps.clone()));
             steps
         };

@@ -12,11 +12,11 @@ use super::latest;
 /// records of the releases. Schema 4 is not among them, because its steps are not in [`MIGRATIONS`](super::MIGRATIONS).
 pub(crate) const RELEASES: &[(i32, u64)] = &[
     (10, 18098999081781249011),
-    (31, 16832104937877167122),
-    (37, 14867261550925182642),
-    (42, 13494852768184375617),
-    (46, 13528685517988681763),
-    (50, 15321719869888793280),
+    (31, 10751051150649320178),
+    (37, 4217405078707688322),
+    (42, 4068485242388620489),
+    (46, 2438610601237284245),
+    (50, 639316506121277463),
 ];
 
 /// The version of a schema that has none recorded. 0 means that it has no tables.

@@ -495,7 +495,7 @@ async fn of_ticked_dead_jobs_with_one_key_all_come_back_or_only_the_newest() {
              SELECT id, 'pay', 'k', '1', now(), now(), 1, 1, 1, 4, 4, 'w' FROM generate_series(1, 2) id",
         );
         fixture.post("ada", "ticked", &[("id", "1"), ("id", "2"), ("what", "retry")]).await;
-        let jobs = fixture.queue.jobs(venturi::JobFilter::new().status(venturi::JobStatus::Pending)).await;
+        let jobs = fixture.queue.jobs(JobFilter::new().status(venturi::JobStatus::Pending)).await;
         let ids = Vec::from_iter(jobs.expect("jobs").jobs.iter().map(|job| job.id.get()));
         assert_eq!(ids, [2, 1][..pending]);
     }
