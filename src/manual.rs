@@ -80,6 +80,9 @@ mod pages {
     #[doc = include_str!("../docs/guides/workflows.md")]
     struct Workflows;
 
+    #[doc = include_str!("../docs/reference/jobs.md")]
+    struct JobsInDetail;
+
     #[doc = include_str!("../docs/reference/workflows.md")]
     struct WorkflowsInDetail;
 

@@ -65,7 +65,7 @@ fn read_back<V: Serialize + DeserializeOwned>(
 
 /// Nearly each copy has the same JSON, which is cheap to find out. One with a `HashSet` has not.
 fn is_equal<V: Serialize>(value: &V, json: &Json, copy: &V) -> bool {
-    let mut expected = Expected(json.get().as_bytes());
+    let mut expected = Unwritten(json.get().as_bytes());
     if serde_json::to_writer(&mut expected, copy).is_ok() && expected.0.is_empty() {
         return true;
     }
@@ -73,9 +73,9 @@ fn is_equal<V: Serialize>(value: &V, json: &Json, copy: &V) -> bool {
 }
 
 /// The bytes that have to be written next. Writing any others fails.
-struct Expected<'a>(&'a [u8]);
+struct Unwritten<'a>(&'a [u8]);
 
-impl io::Write for Expected<'_> {
+impl io::Write for Unwritten<'_> {
     #[inline]
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.0 = self.0.strip_prefix(bytes).ok_or(io::ErrorKind::InvalidData)?;

@@ -30,6 +30,8 @@ impl Serialize for Padding {
 
 impl Task for Padding {
     const KIND: &'static str = "text";
+    // Without optimisation, it takes seconds to encode so many megabytes a second time.
+    const LOSSY: bool = true;
     type Carry = ();
 }
 

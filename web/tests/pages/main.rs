@@ -338,6 +338,7 @@ async fn nonsense_is_answered_in_plain_words_and_what_was_typed_is_still_there()
     let job = [("kind", "mail"), ("payload", "{not json"), ("delay", "5m")];
     let wrong = fixture.post("ada", "enqueue", &job).await.text;
     assert!(wrong.contains("is not JSON") && wrong.contains("{not json") && wrong.contains("value=\"5m\""), "{wrong}");
+    fixture.execute("SELECT {schema}.enqueue('chat')");
     let half = r#""abc \ud83d""#;
     let (job, signal) = ([("kind", "mail"), ("payload", half)], [("id", "1"), ("name", "paid"), ("value", half)]);
     for wrong in [fixture.post("ada", "enqueue", &job).await, fixture.post("ada", "signal", &signal).await] {
