@@ -28,7 +28,7 @@ struct WithLanes {
 struct SharedLanes(u64);
 
 #[derive(Serialize, Deserialize, Task)]
-#[task(kind = ["none", "one", "two", "three"][N])]
+#[task(kind = if N == 3 { "three" } else { "other" })]
 struct Generic<T, const N: usize>
 where
     T: Clone,

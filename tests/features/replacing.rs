@@ -48,8 +48,11 @@ impl Task for IndexLines {
     }
 }
 
+/// `Ok(None)` lets the run go on.
+type EarlyEnd = Result<Option<Outcome>, TaskError>;
+
 /// What a handler does before it writes its number.
-type Prelude = Arc<dyn Fn(u64) -> Result<Option<Outcome>, TaskError> + Send + Sync>;
+type Prelude = Arc<dyn Fn(u64) -> EarlyEnd + Send + Sync>;
 
 #[derive(Clone)]
 struct Shop {
@@ -88,7 +91,7 @@ impl blocking::Handler<Shop> for IndexLines {
 type Site = site::Site<()>;
 
 impl Site {
-    fn shop(&self, prelude: impl Fn(u64) -> Result<Option<Outcome>, TaskError> + Send + Sync + 'static) -> Vec<u64> {
+    fn shop(&self, prelude: impl Fn(u64) -> EarlyEnd + Send + Sync + 'static) -> Vec<u64> {
         let shop = Shop { prelude: Arc::new(prelude), written: Arc::default() };
         let database = self.schema.database();
         site::work!(
@@ -165,7 +168,7 @@ fn a_later_task_starts_when_the_earlier_run_has_ended() {
 
 #[test]
 fn a_job_that_fails_or_pauses_after_a_later_task_has_come_ends_as_replaced() {
-    let ends: [fn() -> Result<Option<Outcome>, TaskError>; 3] = [
+    let ends: [fn() -> EarlyEnd; 3] = [
         || Err("the API is down".into()),
         || Ok(Some(Outcome::pause_in(HOUR))),
         || Ok(Some(Outcome::pause_in(Duration::ZERO))),

@@ -263,8 +263,6 @@ fn inquiries() -> Vec<AnyStatement> {
         ReadThroughput.into(),
         CountJobsUpTo(1).into(),
         ListLanes.into(),
-        cool_down(0).into(),
-        LiftCooldown::new("a", Some("x")).unwrap().into(),
         ListCooldowns.into(),
     ]
 }
@@ -274,6 +272,8 @@ fn interventions() -> Vec<AnyStatement> {
     vec![
         ChangePending { touch, change: PendingChange::Priority(Priority::High) }.into(),
         EndLeases(OTHER.into()).into(),
+        cool_down(0).into(),
+        LiftCooldown::new("a", Some("x")).unwrap().into(),
     ]
 }
 

@@ -10,7 +10,7 @@ impl Site {
     fn stopped_lanes(&self) -> Option<String> {
         let finding = ask!(self, doctor()).unwrap().into_iter().find(|it| it.code == "lane_stopped");
         let stats = serde_json::to_value(ask!(self, stats()).unwrap().total()).unwrap();
-        assert_eq!(stats["stopped_lanes"], u64::from(finding.is_some()));
+        assert_eq!(stats.get("stopped_lanes"), Some(&u64::from(finding.is_some()).into()));
         finding.map(|it| it.evidence)
     }
 
