@@ -7,7 +7,6 @@
 ALTER TABLE {schema}.live ADD replaces_earlier boolean;
 ALTER TABLE {schema}.declaration ADD replaces boolean;
 ALTER TABLE {schema}.policy ADD replaces boolean;
-ALTER TYPE {schema}.merge_candidate ADD ATTRIBUTE needs_promotion boolean;
 
 DROP INDEX {schema}.live_dedup;
 CREATE INDEX live_dedup ON {schema}.live (kind, dedup_key, created_at)

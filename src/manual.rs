@@ -35,6 +35,9 @@ mod pages {
     #[doc = include_str!("../README.md")]
     struct Readme;
 
+    #[doc = include_str!("../UPGRADING.md")]
+    struct Upgrading;
+
     #[doc = include_str!("../docs/guides/batches.md")]
     struct Batches;
 

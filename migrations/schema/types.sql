@@ -33,8 +33,7 @@ CREATE TYPE {schema}.merge_candidate AS (
   start_by      timestamptz,
   run_count     int,
   failure_count int,
-  is_deferred   boolean,    -- an error has named its due time
-  needs_promotion boolean   -- it may have to wait for an earlier job with its key
+  is_deferred   boolean     -- an error has named its due time
 );
 
 -- What has become of the task.

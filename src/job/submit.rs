@@ -60,6 +60,8 @@ pub(crate) struct NewJobs {
 #[derive(Clone, Debug)]
 pub(crate) struct NewJob {
     pub(crate) kind: Cow<'static, str>,
+    /// The former names of the kind, under which its keys count as well.
+    pub(crate) formerly: &'static [&'static str],
     pub(crate) priority: Priority,
     pub(crate) payload: Json,
     pub(crate) dedup_key: Option<String>,
@@ -86,15 +88,13 @@ pub(crate) struct Once {
     pub(crate) period: f64,
     /// The key also counts until its job has ended.
     pub(crate) until_ended: bool,
-    /// The former names of the kind, under which the key counts as well.
-    pub(crate) formerly: &'static [&'static str],
 }
 
 impl Once {
     /// Without a period, the key counts until the job has ended.
     pub(crate) fn new(key: DedupKey, period: Option<Duration>, kind: &str) -> Result<Self, Error> {
         let (until_ended, period) = (period.is_none(), stored_delay(period.unwrap_or_default()).as_secs_f64());
-        Ok(Self { key: key.checked_as_once(kind)?, period, until_ended, formerly: &[] })
+        Ok(Self { key: key.checked_as_once(kind)?, period, until_ended })
     }
 }
 
@@ -103,6 +103,7 @@ impl NewJob {
     pub(crate) fn new(kind: Cow<'static, str>, priority: Priority, payload: Json) -> Self {
         Self {
             kind,
+            formerly: &[],
             priority,
             payload,
             dedup_key: None,
@@ -455,14 +456,14 @@ impl UncheckedJob {
         let dedup_key = self.dedup_key.map(|key| key.checked(kind)).transpose()?;
         let trace = self.trace.map(|trace| checked_trace(kind, trace)).transpose()?;
         let once = self.once.map(|(key, period)| Once::new(key, period, kind)).transpose()?;
-        let once = once.map(|once| Once { formerly, ..once });
         let lane = self.lane.map(|lane| lane.checked(kind)).transpose()?;
         let start_within = self.start_within.map(|it| it.as_secs_f64());
         let debounce_at_most = self.debounce_at_most.map(|it| it.as_secs_f64());
         let delay = self.delay.as_secs_f64();
         let mut job = NewJob::new(kind.into(), self.priority, payload);
         job.coalesces = self.coalesces && dedup_key.is_none();
-        NewJob { dedup_key, delay, due_at, trace, start_within, once, debounce_at_most, lane, ..job }.checked()
+        NewJob { formerly, dedup_key, delay, due_at, trace, start_within, once, debounce_at_most, lane, ..job }
+            .checked()
     }
 }
 

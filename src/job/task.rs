@@ -250,7 +250,8 @@ pub(crate) fn problem_of_name(name: &str, most: usize) -> Option<String> {
 
 /// The decision of [`Task::merge`].
 ///
-/// In all cases, the pending job keeps its ID, its age, its run count and its dedup key. Its journal gets an entry.
+/// In all cases, the pending job keeps its ID, its position, its run count and its dedup key. Its
+/// journal gets an entry.
 #[derive(Default)]
 #[expect(clippy::exhaustive_enums, reason = "users build it, and a way to merge that they cannot name is none")]
 pub enum Merge<T: Task> {

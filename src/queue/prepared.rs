@@ -99,6 +99,7 @@ impl Prepared {
     pub fn argument(&self) -> Result<String, Error> {
         let NewJob {
             kind,
+            formerly: _,
             priority,
             payload,
             dedup_key,

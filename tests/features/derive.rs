@@ -28,7 +28,7 @@ struct WithLanes {
 struct SharedLanes(u64);
 
 #[derive(Serialize, Deserialize, Task)]
-#[task(kind = if N == 3 { "three" } else { "other" })]
+#[task(kind = match N { 1 => "one", 2 => "two", _ => "three" })]
 struct Generic<T, const N: usize>
 where
     T: Clone,

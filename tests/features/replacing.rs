@@ -233,6 +233,69 @@ fn neither_run_now_nor_a_further_task_starts_a_job_before_the_earlier_run_has_en
 }
 
 #[test]
+fn of_two_delayed_jobs_that_become_due_together_only_the_later_one_runs() {
+    for (site, is_hurried) in site::sites_for::<(), _>([false, true]) {
+        site.sql(
+            "SELECT enqueue('set_price', to_json(n), dedup_key => 'shoe', delay => 3600)
+             FROM generate_series(1, 2) n",
+        );
+        assert_eq!(site.written(), [0; 0]);
+        if is_hurried {
+            ask!(site, run_now_all(JobFilter::new())).unwrap();
+        } else {
+            site.schema.advance(2 * HOUR).unwrap();
+        }
+        assert_eq!(site.written(), [2]);
+    }
+}
+
+#[test]
+fn the_last_task_wins_while_producers_alternate_between_two_names_or_come_before_the_worker() {
+    for (site, is_declared) in site::sites_for::<(), _>([false, true]) {
+        if is_declared {
+            site.written();
+            site.queue.enqueue(SetPrice(1)).unwrap();
+        }
+        site.sql("SELECT enqueue('price', '2', dedup_key => 'shoe', delay => 3600)");
+        ask!(site, enqueue(SetPrice(3))).unwrap();
+        let written = site.written();
+        site.schema.advance(2 * HOUR).unwrap();
+        assert_eq!([written, site.written()].concat(), [3]);
+    }
+}
+
+#[test]
+fn a_task_from_sql_without_its_lane_leaves_a_retrying_job_in_its_position() {
+    for site in sites::<()>() {
+        site.queue.enqueue(Book(1)).unwrap();
+        site.shop(|_| Err("the bank is down".into()));
+        site.queue.enqueue(Submit::new(Book(2)).dedup_key("other")).unwrap();
+        site.sql("SELECT enqueue('book', '1', dedup_key => 'shoe')");
+        assert_eq!(site.written(), [0; 0]);
+        site.schema.advance(2 * HOUR).unwrap();
+        assert_eq!(site.written(), [1, 2]);
+    }
+}
+
+#[test]
+fn each_new_task_of_a_failing_job_has_a_new_idempotency_key_and_the_same_task_keeps_it() {
+    type Keys = Arc<Mutex<Vec<String>>>;
+    for site in sites::<()>() {
+        let keys = Keys::default();
+        for payload in ["1", "2", "1", " 1 "] {
+            site.sql(&format!("SELECT enqueue('set_price', '{payload}', dedup_key => 'shoe')"));
+            site.schema.advance(2 * HOUR).unwrap();
+            drain!(site, keys.clone(), .register_fn(|_: SetPrice, context: &Context, keys: &Keys| {
+                keys.lock().unwrap().push(context.idempotency_key());
+                Err::<(), _>(TaskError::retryable("the call has timed out"))
+            }));
+        }
+        let [on, off, again, same] = <[String; 4]>::try_from(keys.lock().unwrap().clone()).unwrap();
+        assert!(on != off && on != again && again == same, "{on} {off} {again} {same}");
+    }
+}
+
+#[test]
 fn no_retry_brings_back_a_dead_job_after_a_later_task() {
     for site in sites::<()>() {
         let dead = site.dead(SetPrice(100));

@@ -292,7 +292,7 @@ fn a_batch_has_a_span_that_can_be_linked_to_the_traces_of_its_jobs() -> Result<(
             let worker = venturi::r#async::Worker::builder(()).database(schema.database()).middleware(tracing);
             futures_lite::future::block_on(worker.register_batch::<Work>(batch).build()?.drain())?;
         }
-        assert_eq!(Vec::from_iter(traces.try_iter()), ["abc"]);
+        assert_eq!(Vec::from_iter(traces.try_iter()), ["abc", "bc", "c"], "its error splits the batch");
         let spans = seen.spans.lock().expect("whole").clone();
         let error = format!("{tag} in Some(\"batch\")");
         let span = spans.iter().find(|span| span.get("error") == Some(&error)).expect("the span of the batch");

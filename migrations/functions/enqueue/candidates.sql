@@ -47,8 +47,7 @@ BEGIN
     coalesce(job.payload, (SELECT large.body FROM payload large WHERE large.job_id = job.id)),
     job.payload IS NULL,  -- is_large
     job.carry, job.created_at, job.visible_at, job.start_by, job.run_count, job.failure_count,
-    job.deferred_run = job.run_count,  -- is_deferred
-    job.replaces_earlier AND job.state = {state.scheduled}  -- needs_promotion
+    job.deferred_run = job.run_count  -- is_deferred
   INTO pending
   FROM (
     SELECT newest.*, newest.xmin, newest.ctid

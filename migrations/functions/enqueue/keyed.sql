@@ -98,11 +98,11 @@ $venturi_news_of_kind$;
 --   created_at        when the job was meant to be stored, for the job of a schedule. NULL means
 --                     now.
 --   lane              the customer, account or API key that the job belongs to. NULL or empty means
---                     none. 'replace' and 'with' give it to the candidate.
+--                     none. 'replace' and 'with' give it to the candidate, if there is one.
 --   debounce_at_most  NULL means no debounce. Otherwise the candidate is postponed by `delay`, up
 --                     to so many seconds from its first call.
 --   until_ended       the once key also counts for as long as its job has not ended
---   formerly          former names of the kind. The once key also counts under these, and under
+--   formerly          former names of the kind. Its keys also count under these, and under
 --                     those that workers declare.
 --
 -- Returns one row, whose `answer` is one of these:
@@ -192,9 +192,9 @@ BEGIN
   IF decision = 'coalesce' THEN
     stored := coalesce_task(task, at);
   ELSIF dedup_key IS NULL OR decision = 'independent' THEN
-    stored := insert_task(task, at, replaces_earlier => false);
+    stored := insert_task(task, at);
   ELSE
-    stored := store_with_key(task, pending, decision, at);
+    stored := store_with_key(task, pending, decision, formerly, at);
   END IF;
   IF once_key IS NOT NULL THEN
     ignored := store_once_key(

@@ -63,7 +63,8 @@ $venturi_jobs_with_key$;
 
 -- True if a new job with this key has to take it over from another one, which is unfinished or may
 -- be retried. It is one statement, so a job that dies meanwhile is seen in one of the two tables.
-CREATE OR REPLACE FUNCTION {schema}.follows_earlier_task(kind text, dedup_key text, lane text)
+CREATE OR REPLACE FUNCTION {schema}.follows_earlier_task(
+  kind text, names text[], dedup_key text, lane text)
 RETURNS boolean
 LANGUAGE plpgsql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -72,8 +73,6 @@ SET enable_bitmapscan = off
 SET jit = off
 AS $venturi_follows_earlier_task$
 #variable_conflict use_variable
-DECLARE
-  names CONSTANT text[] := with_declared_names(ARRAY[kind]);
 BEGIN
   -- The order of its lane decides instead.
   IF lane IS NOT NULL AND is_ordered_lane(kind, lane) THEN
@@ -155,10 +154,13 @@ BEGIN
 END
 $venturi_earlier_run$;
 
--- Decides about a due job with `replaces_earlier`, which promotion has locked. Returns NULL if it
--- may become ready. Otherwise it returns the job that is in the way, or a later one has replaced it
--- and the result is its own ID.
-CREATE OR REPLACE FUNCTION {schema}.take_over_key(job bigint, OUT obstacle bigint)
+-- Decides about a due job with `replaces_earlier`, which promotion has locked.
+--   obstacle  NULL: it may become ready. Otherwise the job that is in the way, or its own ID if a
+--             later job has replaced it
+--   replaced  the earlier jobs that it has ended. The caller's snapshot still has them, and the
+--             server refuses a statement that writes to one
+CREATE OR REPLACE FUNCTION {schema}.take_over_key(
+  job bigint, OUT obstacle bigint, OUT replaced bigint[])
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
@@ -211,6 +213,7 @@ BEGIN
       obstacle := earlier;
       RETURN;
     END IF;
+    replaced := replaced || earlier;
   END LOOP;
 
   -- Most keys have no job that could be retried, and need no marker.

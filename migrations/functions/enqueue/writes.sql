@@ -29,7 +29,7 @@ $venturi_due_time$;
 --   replaces_earlier   as in replacing.sql. Such a job is never ready at once, so that workers
 --                      hear of a due time, and promotion decides
 CREATE OR REPLACE FUNCTION {schema}.insert_task(
-  task {schema}.new_task, at timestamptz, replaces_earlier boolean)
+  task {schema}.new_task, at timestamptz, replaces_earlier boolean DEFAULT false)
 RETURNS {schema}.stored_task
 LANGUAGE plpgsql VOLATILE
 AS $venturi_insert_task$
@@ -102,12 +102,25 @@ RETURNS {schema}.stored_task
 LANGUAGE plpgsql VOLATILE
 AS $venturi_rewrite_job$
 DECLARE
-  is_large     CONSTANT boolean := octet_length(task.payload::text) > 1024;
+  is_large     boolean;
+  is_new_work  boolean := false;
   due          timestamptz := due_time(task, at, pending.id, keeps => false);
   deadline     timestamptz;
   failures     int := 0;
   is_scheduled boolean;
 BEGIN
+  -- SQL may leave out the lane of a task, and the job must not lose its position in the meantime.
+  task.lane := coalesce(task.lane, nullif(pending.lane, ''));
+
+  -- The idempotency key depends on the text of the payload and on `created_at`. So the same task
+  -- keeps its text. Another one makes the job a microsecond older, so that on, off and on get three
+  -- keys.
+  IF pending.run_count > 0 THEN
+    is_new_work  := NOT is_same_json(task.payload, pending.payload);
+    task.payload := CASE WHEN is_new_work THEN task.payload ELSE pending.payload END;
+  END IF;
+  is_large := octet_length(task.payload::text) > 1024;
+
   -- A job that still has its work keeps its failures and its urgency.
   IF pending.failure_count > 0 OR pending.priority < task.priority THEN
     IF is_of_both OR is_same_json(task.payload, pending.payload) THEN
@@ -123,14 +136,17 @@ BEGIN
     deadline := pending.start_by;
   END IF;
   -- As in insert_task.
-  IF pending.needs_promotion THEN
+  IF pending.state = {state.scheduled} THEN
+    is_scheduled := (SELECT job.replaces_earlier FROM live job WHERE job.id = pending.id);
+  END IF;
+  IF is_scheduled THEN
     due := greatest(due, at + interval '1 ms');
   END IF;
   -- A time that a task names belongs to its payload, so the replaced payload takes its time along.
   IF task.debounce_at_most IS NULL AND (is_of_both OR task.due_at IS NULL) THEN
     due := least(due, pending.visible_at);
   END IF;
-  is_scheduled := due > at OR pending.needs_promotion IS TRUE;
+  is_scheduled := due > at OR is_scheduled IS TRUE;
 
   UPDATE live job
   SET visible_at = due,
@@ -139,6 +155,7 @@ BEGIN
       WHEN task.lane IS NOT NULL THEN {state.ready_in_lane}
       ELSE {state.ready}
     END,
+    created_at = job.created_at - is_new_work::int * interval '1 microsecond',
     lane = task.lane,
     payload = CASE WHEN NOT is_large THEN task.payload END,
     priority = task.priority,
@@ -188,14 +205,35 @@ END
 $venturi_merge_task$;
 
 -- Merges a task into the locked job of its dedup key, or else stores it as a job of its own.
+--   formerly   the former names of the kind in the caller's code
 CREATE OR REPLACE FUNCTION {schema}.store_with_key(
-  task {schema}.new_task, pending {schema}.merge_candidate, decision text, at timestamptz)
+  task {schema}.new_task, pending {schema}.merge_candidate, decision text, formerly text[],
+  at timestamptz)
 RETURNS {schema}.stored_task
 LANGUAGE plpgsql VOLATILE
 AS $venturi_store_with_key$
 DECLARE
   replaces boolean;
+  names    text[];
 BEGIN
+  -- A task is only merged into a job of its own name, and a later job may have another one.
+  IF pending.id IS NOT NULL THEN
+    names := CASE
+      WHEN formerly <> '{}' THEN with_declared_names(task.kind || formerly)
+      ELSE names_of(task.kind)
+    END;
+    IF cardinality(names) > 1 THEN
+      IF EXISTS (
+        SELECT FROM jobs_with_key(array_remove(names, task.kind), task.dedup_key) other
+        WHERE other.id > pending.id)
+        -- The payload of 'with' has the earlier task already.
+        AND decision <> 'with'
+      THEN
+        pending := NULL;
+      END IF;
+    END IF;
+  END IF;
+
   IF decision = 'occurrence' AND pending.id IS NOT NULL THEN
     decision := CASE WHEN is_same_json(task.payload, pending.payload) THEN 'keep' ELSE 'auto' END;
   END IF;
@@ -206,12 +244,15 @@ BEGIN
   replaces := kind_replaces(task.kind);
   IF pending.id IS NOT NULL AND replaces THEN
     RETURN merge_task(task, pending, 'replace', at);
-  -- Before the first worker of a kind, both tasks stay. That worker's promotion then decides.
-  ELSIF replaces OR replaces IS NULL AND pending.id IS NOT NULL THEN
+  -- Before the first worker of a kind or of its new name, both tasks stay. That worker's promotion
+  -- then decides.
+  ELSIF replaces OR replaces IS NULL AND (pending.id IS NOT NULL OR formerly <> '{}') THEN
+    names := with_declared_names(task.kind || formerly);
     RETURN insert_task(
-      task, at, replaces_earlier => follows_earlier_task(task.kind, task.dedup_key, task.lane));
+      task, at,
+      replaces_earlier => follows_earlier_task(task.kind, names, task.dedup_key, task.lane));
   END IF;
-  RETURN insert_task(task, at, replaces_earlier => false);
+  RETURN insert_task(task, at);
 END
 $venturi_store_with_key$;
 

@@ -242,10 +242,13 @@ $venturi_overdue_in_lane$;
 --   kinds, lanes  the kind and the lane of each child, at the same index
 CREATE OR REPLACE FUNCTION {schema}.refuse_blocked_children(job bigint, kinds text[], lanes text[])
 RETURNS void
-LANGUAGE plpgsql STABLE
+LANGUAGE plpgsql VOLATILE
 AS $venturi_refuse_blocked_children$
 DECLARE
   seen     bigint[] := '{}';
+  -- Those of the job and its ancestors that hold up an ordered lane.
+  holders  bigint[];
+  holder   bigint;
   ancestor record;
 BEGIN
   -- `job` moves upwards. Parents that were written by hand may form a cycle.
@@ -254,8 +257,10 @@ BEGIN
     SELECT own.kind, own.lane, own.parent INTO ancestor FROM live own WHERE own.id = job;
     EXIT WHEN NOT FOUND;
 
-    IF ancestor.lane = ANY (lanes)
-      AND is_ordered_lane(ancestor.kind, ancestor.lane)
+    IF ancestor.lane > '' AND is_ordered_lane(ancestor.kind, ancestor.lane) THEN
+      holders := holders || job;
+    END IF;
+    IF job = ANY (holders)
       AND EXISTS (
         SELECT FROM unnest(kinds, lanes) child (kind, lane)
         WHERE child.lane = ancestor.lane AND child.kind = ANY (names_of(ancestor.kind)))
@@ -267,5 +272,45 @@ BEGIN
     END IF;
     job := ancestor.parent;
   END LOOP;
+  IF holders IS NULL THEN
+    RETURN;
+  END IF;
+
+  -- Two transfers in opposite directions would each put a child behind the other one. With the
+  -- lock, the second of them sees the children of the first.
+  PERFORM pg_advisory_xact_lock(key_lock_id('children in ordered lanes'));
+  WITH RECURSIVE needed (id, kind, lane) AS (
+    SELECT NULL::bigint, child.kind COLLATE "C", child.lane COLLATE "C"
+    FROM unnest(kinds, lanes) child (kind, lane)
+    UNION
+    SELECT next.*
+    FROM needed
+    CROSS JOIN LATERAL (
+      -- A job waits for the one that has begun in its ordered lane,
+      (SELECT begun.id, begun.kind, begun.lane
+       FROM unnest(names_of(needed.kind)) known (name)
+       CROSS JOIN LATERAL (
+         SELECT own.id, own.kind, own.lane
+         FROM live own
+         WHERE own.kind = known.name COLLATE "C"
+           -- This selects the index `live_begun`, as in is_behind_missing_lane.
+           AND own.state > {state.ready} AND own.run_count > 0
+           AND own.state = ANY ((SELECT '{{state.scheduled},{state.claimed}}')::smallint[])
+           AND own.lane = needed.lane
+         {hint.keep_subquery}) begun
+       WHERE needed.lane > '' AND is_ordered_lane(needed.kind, needed.lane))
+      UNION ALL
+      -- and for its children.
+      (SELECT child.id, child.kind, child.lane
+       FROM live child, {hint.in_index_order}
+       WHERE child.parent BETWEEN needed.id AND needed.id
+       ORDER BY child.parent, child.id
+       LIMIT {hint.all_rows})) next)
+  SELECT needed.id INTO holder FROM needed WHERE needed.id = ANY (holders) LIMIT 1;
+  IF FOUND THEN
+    RAISE invalid_parameter_value USING MESSAGE = format(
+      'a child could never run, because its ordered lane waits for a job in the lane of job %s, '
+      'which waits for the child; use a step, or a kind without an order', holder);
+  END IF;
 END
 $venturi_refuse_blocked_children$;

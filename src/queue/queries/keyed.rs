@@ -153,7 +153,7 @@ impl EnqueueKeyed {
             param(row.job.debounce_at_most.map(seconds)),
             param(once.map(|once| once.until_ended)),
         ];
-        let formerly = param(once.map(|once| once.formerly.to_vec()).unwrap_or_default());
+        let formerly = param(row.job.formerly.to_vec());
         Some(Command::new(ENQUEUE_KEYED_ONE, asked.into_iter().chain(values(&row.job)).chain([formerly]).collect()))
     }
 
@@ -174,7 +174,7 @@ impl EnqueueKeyed {
         let options = [
             column(&jobs, |job| job.debounce_at_most.map(seconds)),
             column(&jobs, |job| job.once.as_ref().map(|once| once.until_ended)),
-            column(&jobs, |job| job.once.as_ref().map(|once| once.formerly.join("\n"))),
+            column(&jobs, |job| job.formerly.join("\n")),
             param(is_chain),
         ];
         Command::new(Self::TEXT, asked.into_iter().chain(columns(&jobs)).chain(options).collect())

@@ -20,7 +20,7 @@ fn keyed(key: &str, decision: Option<Decision>) -> Request {
 
 /// A call with a once key and no dedup key.
 fn once(key: &str) -> Request {
-    let once = Some(Once { formerly: &[], key: key.into(), until_ended: false, period: 60.0 });
+    let once = Some(Once { key: key.into(), until_ended: false, period: 60.0 });
     let keyed = KeyedJob { job: Arc::new(NewJob { once, ..job("a", 0.0) }), stance: None, skip: Vec::new() };
     Request::Keyed(KeyedRequest { keyed: Arc::new(keyed), followers: Vec::new(), until: None })
 }

@@ -50,7 +50,7 @@ fn produce(db: &mut Db) -> i64 {
     let numbers = db.ask(ReserveIds(1));
     db.ask(CopyJobs { jobs, numbers });
     db.ask(keyed(json("1"), None));
-    let once = Some(Once { formerly: &[], key: "k".into(), period: 60.0, until_ended: true });
+    let once = Some(Once { key: "k".into(), period: 60.0, until_ended: true });
     let repeated = KeyedJob { job: Arc::new(NewJob { once, ..job("a") }), stance: None, skip: Vec::new() };
     db.ask(EnqueueKeyed { rows: vec![Arc::new(repeated)], wait: true, notify: true });
     for payload in [large(), large(), json("2")] {

@@ -30,6 +30,20 @@ fn a_child_may_have_another_lane_but_its_own_child_not_that_of_the_grandparent()
     });
 }
 
+#[test]
+fn of_two_jobs_with_children_in_the_ordered_lane_of_the_other_the_second_is_refused() {
+    on_both(|site| {
+        let of_bolt = |book| Book { account: "bolt".to_owned(), ..book };
+        let there = doing(1, Does::Starts(of_bolt(payment(3)).into()));
+        let back = of_bolt(doing(2, Does::Starts(payment(4).into())));
+        site.queue.enqueue_many([there, back]).unwrap();
+        site.book_all();
+        let dead = site.queue.jobs(JobFilter::new().status(JobStatus::Dead)).unwrap().jobs;
+        let is_refusal = |note: &String| note.contains("could never run");
+        assert!(matches!(&dead[..], [job] if job.note.as_ref().is_some_and(is_refusal)), "{dead:?}");
+    });
+}
+
 #[derive(Serialize, Deserialize, Task)]
 #[task(kind = "split", lane = "acme", per_lane = 1, in_all = 1)]
 struct Split(u32);

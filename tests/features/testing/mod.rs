@@ -332,7 +332,7 @@ fn raw_jobs_are_stored_in_their_order_or_say_how_far_they_came() {
             }
         };
         let plain = |kind: &str| RawJob::new(kind, "1").unwrap();
-        let keyed = || plain("b").dedup_key("k").unwrap();
+        let keyed = || plain("b").dedup_key("k").unwrap().on_duplicate(venturi::OnDuplicate::Replace);
         let stored = enqueue(vec![plain("a"), plain("b"), keyed(), plain("a"), keyed()]).unwrap();
         let ids: Vec<_> = stored.iter().map(|it| it.id).collect();
         assert!(ids[..4].is_sorted_by(|one, next| one < next) && ids[4] == ids[2], "{stored:?}");

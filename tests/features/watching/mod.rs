@@ -103,7 +103,8 @@ fn output_survives_another_encoding_and_a_job_survives_a_table_that_rejects_it()
         site.queue
             .enqueue_raw(RawJob::new("report", r#"{"Repeats": [1, "\u2713"]}"#).unwrap().once("k", TIMEOUT).unwrap())
             .unwrap();
-        assert_eq!(site.items("k", "0-0"), ["1-1 -: \u{2713}", DONE]);
+        // Its first run only gives it the lane of its task.
+        assert_eq!(site.items("k", "0-0"), ["2-1 -: \u{2713}", DONE]);
 
         client.batch_execute("ALTER TABLE venturi.output ADD CHECK (false) NOT VALID").unwrap();
         site.start("rejected", Report::Repeats(1, "x".to_owned()));

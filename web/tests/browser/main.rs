@@ -58,7 +58,7 @@ const STEPS: &[(&str, Fields, &str, &str)] = &[
     ("jobs", &[], "Run now…", "Run these pending jobs now?"),
     ("", &[], "Run them now", "0 ready now"),
     ("enqueue", &[("kind", "sync"), ("priority", "low"), ("lane", "acme")], "Enqueue", "The job is stored."),
-    ("limits", &[("kind", "sync"), ("ordered", "yes"), ("goes_on", "yes")], "Set", "The change holds from now on."),
+    ("limits", &[("kind", "sync"), ("ordered", "yes")], "Set", "The change holds from now on."),
     ("", &[], "Resume after a dead job", "There was nothing to change."),
     ("", &[], "Lift", "It resumes now."),
     ("", &[], "Change…", "Set limits"),

@@ -493,7 +493,8 @@ async fn of_ticked_dead_jobs_with_one_key_all_come_back_or_only_the_newest() {
         fixture.execute(
             "INSERT INTO {schema}.finished (id, kind, dedup_key, payload, created_at, visible_at,
                run_count, failure_count, priority, status, outcome, claimed_by)
-             SELECT id, 'pay', 'k', '1', now(), now(), 1, 1, 1, 4, 4, 'w' FROM generate_series(1, 2) id",
+             SELECT nextval('{schema}.job_id'), 'pay', 'k', '1', now(), now(), 1, 1, 1, 4, 4, 'w'
+             FROM generate_series(1, 2)",
         );
         fixture.post("ada", "ticked", &[("id", "1"), ("id", "2"), ("what", "retry")]).await;
         let jobs = fixture.queue.jobs(JobFilter::new().status(venturi::JobStatus::Pending)).await;

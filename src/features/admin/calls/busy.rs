@@ -105,6 +105,10 @@ impl<O: Operation> Operation for WhileBusy<O> {
         self.operation.read(rows)
     }
 
+    fn read_all(&self, results: &[Vec<Row>]) -> Result<Self::Output, ReadError> {
+        self.operation.read_all(results)
+    }
+
     fn should_retry(&self, output: &Self::Output) -> bool {
         (self.are_all_busy)(output) && self.tries.fetch_add(1, Ordering::Relaxed) < MOST_TRIES
     }

@@ -24,13 +24,16 @@ WITH asked AS MATERIALIZED (
     WHERE p.job_id = i.id AND p.run_no BETWEEN l.run_count AND l.run_count AND p.claimed_by IS NOT NULL ORDER BY p.run_no LIMIT 1) p ON true
   ORDER BY i.id),
 held AS MATERIALIZED (
-  SELECT l.id, l.run_count, a.waits,
-    CASE WHEN l.replaces_earlier THEN {schema}.take_over_key(l.id) END AS obstacle
+  SELECT l.id, l.run_count, a.waits, key.obstacle, key.replaced
   FROM asked a
   CROSS JOIN LATERAL (
     SELECT l.* FROM {schema}.live l
     WHERE l.id = a.id AND a.is_meant AND l.run_count = a.run_count AND l.state + 0 = {state.scheduled}
-    FOR NO KEY UPDATE SKIP LOCKED) l),
+    FOR NO KEY UPDATE SKIP LOCKED) l
+  LEFT JOIN LATERAL (
+    SELECT * FROM {schema}.take_over_key(l.id)
+    WHERE l.replaces_earlier
+    {hint.keep_subquery}) key ON true),
 waits AS MATERIALIZED (
   SELECT h.id, h.run_count, w.wait ->> 'for' AS cause, w.wait ->> 'name' AS name
   FROM held h, jsonb_array_elements(h.waits) w (wait) WHERE NOT $3::bool),
@@ -47,7 +50,10 @@ woken AS (
   SET state = CASE WHEN j.id IN (SELECT h.id FROM held h WHERE h.obstacle IS NULL) THEN {ready}
                    ELSE j.state END,
     visible_at = least(j.visible_at, now())
-  WHERE j.id = ANY (ARRAY(SELECT h.id FROM held h)))
+  WHERE j.id = ANY (ARRAY(
+    SELECT h.id FROM held h
+    WHERE h.obstacle IS DISTINCT FROM h.id
+      AND h.id NOT IN (SELECT unnest(later.replaced) FROM held later))))
 SELECT a.id AS job, l.kind,
   CASE WHEN h.id IS NOT NULL THEN {run_now.ready}
        WHEN l.state < {state.scheduled} THEN {run_now.already_ready}

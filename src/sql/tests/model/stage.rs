@@ -222,6 +222,7 @@ impl Stage<'_> {
             format!("[{:06}{}]", 100_000 + self.payloads, if it.large { " ".repeat(2_000) } else { String::new() });
         let due_at = SystemTime::UNIX_EPOCH + self.model.now + Duration::from_secs(it.delay);
         NewJob {
+            formerly: &[],
             coalesces: false,
             kind: KINDS[usize::from(it.kind) % KINDS.len()].into(),
             priority: Priority::from_code(it.priority.into()).unwrap_or_default(),
@@ -232,7 +233,6 @@ impl Stage<'_> {
             due_at: it.by_instant.then_some(due_at),
             start_within: it.start_within.map(seconds),
             once: it.once.map(|(key, period)| Once {
-                formerly: &[],
                 key: format!("o{key}"),
                 period: seconds(period),
                 until_ended: false,

@@ -22,12 +22,17 @@ WITH due AS MATERIALIZED (
     FOR NO KEY UPDATE OF s SKIP LOCKED) d),
 -- migrations/functions/enqueue/replacing.sql says why such a job may have to wait.
 decided AS MATERIALIZED (
-  SELECT due.id, due.visible_at,
-    CASE WHEN due.replaces_earlier THEN {schema}.take_over_key(due.id) END AS obstacle
-  FROM due),
+  SELECT due.id, due.visible_at, key.obstacle, key.replaced
+  FROM due
+  LEFT JOIN LATERAL (
+    SELECT * FROM {schema}.take_over_key(due.id)
+    WHERE due.replaces_earlier
+    {hint.keep_subquery}) key ON true),
 promoted AS (
   UPDATE {schema}.live j SET state = {ready}
-  WHERE j.id = ANY (ARRAY(SELECT d.id FROM decided d WHERE d.obstacle IS NULL))
+  WHERE j.id = ANY (ARRAY(
+      SELECT d.id FROM decided d
+      WHERE d.obstacle IS NULL AND d.id NOT IN (SELECT unnest(later.replaced) FROM decided later)))
     AND j.state + 0 = {state.scheduled}
   RETURNING j.id, j.kind),
 -- Workers of version 7 make jobs ready without regard to their lanes.

@@ -106,7 +106,7 @@ impl Server {
         row.state = if due > now { State::Scheduled } else { State::Ready };
         row.payload = it.job.payload.get().to_owned();
         row.trace = it.job.trace.clone().or(row.trace.take());
-        row.lane.clone_from(&it.job.lane);
+        row.lane = it.job.lane.clone().or(row.lane.take());
         let effect = if let Decision::With(carry) = decision {
             row.priority = row.priority.min(it.job.priority);
             row.start_by = later(row.start_by, start_by);
