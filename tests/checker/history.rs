@@ -375,6 +375,11 @@ impl History {
         self.actions[first..].iter().any(|(_, action)| wanted(action))
     }
 
+    pub(super) fn deletes_cancelled_jobs(&self) -> bool {
+        self.has(|it| matches!(it, Action::Cleanup(Status::Cancelled)))
+            || self.workers.iter().any(|it| it.spec.retains_nothing)
+    }
+
     /// True if old jobs are deleted without regard to which they are.
     pub(super) fn has_retention(&self) -> bool {
         self.has(|it| matches!(it, Action::Cleanup(_)))
