@@ -15,6 +15,8 @@ mod events;
 mod features;
 #[path = "../src/handler/mod.rs"]
 mod handler;
+#[path = "../src/hash.rs"]
+mod hash;
 #[path = "../src/job/mod.rs"]
 mod job;
 #[path = "../src/limits.rs"]
