@@ -207,7 +207,8 @@ pub(crate) struct Enqueue {
     #[arg(long, allow_hyphen_values = true)]
     pub(crate) key: Option<String>,
     /// How to treat a pending job with this key. The task's own `merge` is not called.
-    #[arg(long, value_enum, default_value = "auto", requires = "key")]
+    /// `independent` also admits a job without a key, if its kind's tasks have one.
+    #[arg(long, value_enum, default_value = "auto", requires_ifs = [("replace", "key"), ("keep", "key")])]
     pub(crate) on_duplicate: Duplicate,
     /// Store nothing if a job with the same payload and lane is pending, as for a task with `coalesce`.
     #[arg(long, conflicts_with = "key")]

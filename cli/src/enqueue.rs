@@ -47,7 +47,7 @@ pub(crate) fn job(it: &Enqueue, payload: &str) -> Result<RawJob, Failure> {
     match &it.key {
         Some(key) => Ok(job.dedup_key(key.as_str())?.on_duplicate(it.on_duplicate.into())),
         None if it.coalesce => Ok(job.on_duplicate(OnDuplicate::Coalesce)),
-        None => Ok(job),
+        None => Ok(job.on_duplicate(it.on_duplicate.into())),
     }
 }
 

@@ -136,6 +136,8 @@ impl Options {
                     key => named(&key, &quote!(::venturi::DedupKey)),
                 };
                 self.methods.push(quote! {
+                    const HAS_DEDUP_KEY: bool = true;
+
                     fn dedup_key(&self) -> ::core::option::Option<::venturi::DedupKey> {
                         ::core::option::Option::Some(#key)
                     }

@@ -52,6 +52,7 @@ CREATE TABLE {schema}.declaration (
   on_cancel   boolean,
   in_a_row    boolean          NOT NULL DEFAULT false,
   replaces    boolean,
+  needs_key   boolean,
   CONSTRAINT declaration_pkey PRIMARY KEY (kind, worker)
 );
 
@@ -80,6 +81,8 @@ CREATE TABLE {schema}.policy (
   in_a_row    boolean            NOT NULL DEFAULT false,
   -- A task makes the earlier ones with its dedup key obsolete. NULL: no worker has said so.
   replaces    boolean,
+  -- It replaces, and its code gives each task a dedup key.
+  needs_key   boolean,
   CONSTRAINT policy_pkey PRIMARY KEY (kind)
 );
 

@@ -1,6 +1,7 @@
 //! A queue's own thread, and the handle through which both front-ends call it.
 
 use std::collections::HashMap;
+use std::slice;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -22,6 +23,7 @@ use crate::queue::call::{CallId, RecoveredStale, Request, Response, WaitForEnd};
 use crate::queue::enqueue_tasks::EnqueueTasks;
 use crate::queue::following::{Followed, JobEvents};
 use crate::queue::in_transaction::EnqueueInTransaction;
+use crate::queue::queries::missing_key::FindMissingKey;
 use crate::queue::raw_job::RawJob;
 use crate::queue::runner::Runner;
 use crate::queue::settings::QueueSettings;
@@ -170,7 +172,15 @@ impl QueueHandle {
 
     pub(crate) async fn enqueue_raw(&self, mut job: RawJob) -> Result<Enqueued, Error> {
         job.set_default_trace(self.trace_hook.current().as_deref());
-        RawJob::stored_one(self.call(job.request(self.settings.max_payload)?).await?)
+        let check = RawJob::key_check(slice::from_ref(&job));
+        let request = job.request(self.settings.max_payload)?;
+        self.check_keys(check).await?;
+        RawJob::stored_one(self.call(request).await?)
+    }
+
+    async fn check_keys(&self, check: Option<FindMissingKey>) -> Result<(), Error> {
+        let Some(check) = check else { return Ok(()) };
+        RawJob::refuse_missing_key(self.run(check).await?)
     }
 
     pub(crate) async fn enqueue_raw_with(
@@ -179,7 +189,8 @@ impl QueueHandle {
         mut job: RawJob,
     ) -> Result<Enqueued, Error> {
         job.set_default_trace(self.trace_hook.current().as_deref());
-        session.enqueue_raw(job.request(self.settings.max_payload)?, self.channel()).await
+        let check = RawJob::key_check(slice::from_ref(&job));
+        session.enqueue_raw(job.request(self.settings.max_payload)?, check, self.channel()).await
     }
 
     pub(crate) async fn enqueue_raw_many(&self, mut jobs: Vec<RawJob>) -> Result<Vec<Enqueued>, Error> {
@@ -188,7 +199,10 @@ impl QueueHandle {
             job.set_default_trace(trace.as_deref());
         }
         let mut enqueued = Vec::with_capacity(jobs.len());
-        for (request, size) in RawJob::requests(jobs, self.settings.max_payload, self.batch_size.get())? {
+        let check = RawJob::key_check(&jobs);
+        let requests = RawJob::requests(jobs, self.settings.max_payload, self.batch_size.get())?;
+        self.check_keys(check).await?;
+        for (request, size) in requests {
             match self.call(request).await.and_then(|response| RawJob::stored(response, size)) {
                 Ok(stored) => enqueued.extend(stored),
                 Err(error) => return Err(RawJob::failed(error, enqueued, size)),

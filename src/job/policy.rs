@@ -19,6 +19,8 @@ pub(crate) struct Policy {
     pub(crate) follow_up: Option<FollowUp>,
     /// It ends as replaced if a later job has its dedup key.
     pub(crate) replaces: bool,
+    /// It replaces, and each of its tasks has a dedup key.
+    pub(crate) needs_key: bool,
 }
 
 impl Default for Policy {
@@ -30,6 +32,7 @@ impl Default for Policy {
             jitter: DEFAULT_JITTER,
             follow_up: None,
             replaces: false,
+            needs_key: false,
         }
     }
 }

@@ -86,6 +86,13 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
     /// Set it if you implement this trait yourself, and write no `merge`.
     const REPLACES: bool = false;
 
+    /// Says that each task of this type has a [dedup key](Self::dedup_key).
+    /// `#[task(dedup_key = …)]` sets it. Default: `false`.
+    ///
+    /// Only your code can compute that key. So if the kind [replaces](Self::REPLACES), SQL, the
+    /// CLI, the dashboard and a [`RawJob`](crate::RawJob) have to pass it, or they are refused.
+    const HAS_DEDUP_KEY: bool = false;
+
     /// Says that the values of this kind are meant to be read back differently. Default: `false`.
     ///
     /// Before venturi stores a task, a carry, a result or the result of a step, it decodes the

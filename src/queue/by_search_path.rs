@@ -1,5 +1,7 @@
 //! Enqueues without a `Queue`. The application's connection says which schema is meant.
 
+use std::slice;
+
 use crate::connection::database::{DEFAULT_SCHEMA, SchemaName};
 use crate::error::{Error, ErrorKind};
 use crate::job::enqueued::Enqueued;
@@ -26,9 +28,10 @@ pub(crate) async fn enqueue<'a, T: Task>(
 }
 
 pub(crate) async fn enqueue_raw(client: impl Client, job: RawJob) -> Result<Enqueued, Error> {
+    let check = RawJob::key_check(slice::from_ref(&job));
     let request = job.request(MAX_PAYLOAD)?;
     let (mut session, channel) = find_schema(client).await?;
-    session.enqueue_raw(request, Some(channel)).await
+    session.enqueue_raw(request, check, Some(channel)).await
 }
 
 /// Also returns the schema's name, on which its workers listen.

@@ -1,5 +1,6 @@
 //! A job that is given by the name of its kind and its payload as JSON text.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
@@ -16,6 +17,7 @@ use crate::queue::call::{KeyedRequest, KeyedResponse, Request, Response};
 use crate::queue::enqueue_tasks::{MAX_BATCH, ROW};
 use crate::queue::merging::first_round;
 use crate::queue::queries::keyed::{Decision, Stance};
+use crate::queue::queries::missing_key::FindMissingKey;
 use crate::text::check_json;
 
 /// A job given by the name of its kind and its payload as JSON text, for tools and gateways that have no [`Task`] type
@@ -48,6 +50,9 @@ pub struct RawJob {
 pub enum OnDuplicate {
     /// `Replace` if the kind's workers have declared that it [replaces](crate::Task::REPLACES).
     /// Otherwise the new job is stored beside the pending one, so that no task is lost.
+    ///
+    /// A job without a dedup key is refused if its kind [needs one](crate::Task::HAS_DEDUP_KEY).
+    /// That check takes a round trip.
     #[default]
     Auto,
     /// The pending job gets the new payload and priority, and its carry is deleted.
@@ -162,7 +167,7 @@ impl RawJob {
         Ok(self)
     }
 
-    /// Says how to treat a pending job with the same kind and dedup key. Without a key, only `Coalesce` has an effect.
+    /// Says how to treat a pending job with the same kind and dedup key.
     /// Default: [`OnDuplicate::Auto`].
     pub fn on_duplicate(mut self, what: OnDuplicate) -> Self {
         self.on_duplicate = what;
@@ -172,6 +177,26 @@ impl RawJob {
 
     pub(crate) fn set_default_trace(&mut self, trace: Option<&str>) {
         self.job.set_default_trace(trace);
+    }
+
+    /// The question whether any of these jobs lacks the dedup key of its task, unless none can.
+    pub(crate) fn key_check(jobs: &[Self]) -> Option<FindMissingKey> {
+        let kinds: BTreeSet<&str> = jobs
+            .iter()
+            .filter(|it| it.job.dedup_key.is_none() && it.on_duplicate == OnDuplicate::Auto)
+            .map(|it| &*it.job.kind)
+            .collect();
+        (!kinds.is_empty()).then(|| FindMissingKey(kinds.into_iter().map(str::to_owned).collect()))
+    }
+
+    /// Fails if the answer to [`key_check`](Self::key_check) names a kind.
+    pub(crate) fn refuse_missing_key(kind: Option<String>) -> Result<(), Error> {
+        let Some(kind) = kind else { return Ok(()) };
+        let what = format!(
+            "each task of the kind {kind} has a dedup key, but this job has none; pass its key, \
+             or ask for an independent job to do without it"
+        );
+        Err(Error::new(ErrorKind::DedupKey, what))
     }
 
     /// The row to insert. The payload may have at most `max_payload` bytes.

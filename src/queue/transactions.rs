@@ -8,6 +8,7 @@ use crate::job::submit::Submit;
 use crate::job::task::Task;
 use crate::queue::call::Request;
 use crate::queue::in_transaction::{EnqueueInTransaction, failed, raw_statement, responses};
+use crate::queue::queries::missing_key::FindMissingKey;
 use crate::queue::raw_job::RawJob;
 use crate::sql::citus::{IS_DISTRIBUTED, TELL};
 use crate::sql::client::{ClientError, Rows, Statement};
@@ -65,7 +66,15 @@ impl<C: Client> Borrowed<C> {
         }
     }
 
-    pub(crate) async fn enqueue_raw(&mut self, request: Request, channel: Option<String>) -> Result<Enqueued, Error> {
+    pub(crate) async fn enqueue_raw(
+        &mut self,
+        request: Request,
+        check: Option<FindMissingKey>,
+        channel: Option<String>,
+    ) -> Result<Enqueued, Error> {
+        if let Some(check) = check {
+            RawJob::refuse_missing_key(self.try_ask(&check).await.map_err(failed)?)?;
+        }
         let statement = raw_statement(request, channel)?;
         let results = self.results(&*statement).await;
         let mut answers = results.and_then(|it| Ok(responses(statement.read(&it)?, false)?)).map_err(failed)?;

@@ -32,6 +32,8 @@ pub(crate) struct KindRule {
     pub(crate) follow_up: Option<FollowUp>,
     /// As `Task::REPLACES`.
     pub(crate) replaces: bool,
+    /// As `Policy::needs_key`.
+    pub(crate) needs_key: bool,
     /// How many jobs of this kind may run at the same time. `None` means no limit besides the worker's slots.
     pub(crate) cap: Option<usize>,
     /// How many slots of the worker other kinds don't use.
@@ -155,6 +157,7 @@ struct Policies {
     attempts_in_a_row: Option<u32>,
     follow_up: Option<FollowUp>,
     replaces: bool,
+    has_dedup_key: bool,
     limits: Limits,
 }
 
@@ -179,6 +182,7 @@ impl<R> Registry<R> {
                 attempts_in_a_row: T::attempts_in_a_row(),
                 follow_up: T::follow_up(),
                 replaces: T::REPLACES,
+                has_dedup_key: T::HAS_DEDUP_KEY,
                 limits: T::limits(),
             },
         });
@@ -293,6 +297,7 @@ impl Entry {
             in_a_row: policies.attempts_in_a_row.is_some() || policies.attempts.is_none() && config.backstop_in_a_row,
             follow_up: policies.follow_up,
             replaces: policies.replaces,
+            needs_key: policies.replaces && policies.has_dedup_key,
             cap: if let Share::AtMost(most) = share { Some(most.max(1)) } else { None },
             reserved: if let Share::AtLeast(slots) = share { slots } else { 0 },
             batch: if let Share::Batches(batch) = share { Some(batch) } else { None },

@@ -8,8 +8,8 @@ use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
 use venturi::{
-    Context, DeadJob, DedupKey, Effect, Ended, JobFilter, JobId, JobStatus, Merge, OnDuplicate, Outcome, Pending,
-    RawJob, RetryOutcome, Schedule, Submit, Task, TaskError, blocking,
+    Context, DeadJob, DedupKey, Effect, Ended, ErrorKind, JobFilter, JobId, JobStatus, Merge, OnDuplicate, Outcome,
+    Pending, RawJob, RetryOutcome, Schedule, Submit, Task, TaskError, blocking,
 };
 
 use super::site::{self, ask, drain, sites};
@@ -400,6 +400,44 @@ fn the_last_task_from_sql_wins_even_before_the_first_worker_of_its_kind() {
              FROM generate_series(1, 3) n",
         );
         assert_eq!((jobs, site.written()), (1, vec![3]));
+    }
+}
+
+#[test]
+fn a_job_without_the_dedup_key_that_its_type_declares_is_refused() {
+    for site in sites::<()>() {
+        site.queue.enqueue(SetPrice(1)).unwrap();
+        assert_eq!(site.written(), [1]);
+        let raw = |kind| RawJob::new(kind, "2").unwrap();
+
+        for kind in ["set_price", "price"] {
+            let mut client = site.client();
+            let from_sql = client.execute("SELECT enqueue($1, '2')", &[&kind]).unwrap_err();
+            assert!(from_sql.as_db_error().unwrap().message().contains("has a dedup key"), "{from_sql:?}");
+
+            let mut transaction = client.transaction().unwrap();
+            let refusals = [
+                ask!(site, enqueue_raw(raw(kind))).unwrap_err(),
+                ask!(site, enqueue_raw(raw(kind).once("event", HOUR).unwrap())).unwrap_err(),
+                ask!(site, enqueue_raw_many([raw("unknown"), raw(kind)])).unwrap_err(),
+                site.queue.enqueue_raw_with(&mut transaction, raw(kind)).unwrap_err(),
+            ];
+            for refusal in refusals {
+                assert_eq!(refusal.kind(), ErrorKind::DedupKey, "{refusal}");
+                assert!(refusal.to_string().contains(kind), "{refusal}");
+            }
+            transaction.execute("SELECT 1", &[]).unwrap();
+            transaction.commit().unwrap();
+        }
+        assert_eq!(site.value::<i64>("SELECT count(*) FROM jobs"), 1);
+
+        // A caller may say that it knows better, and a kind that combines loses nothing.
+        site.sql("SELECT enqueue('set_price', '3', on_duplicate => 'independent')");
+        ask!(site, enqueue_raw(raw("set_price").on_duplicate(OnDuplicate::Independent))).unwrap();
+        site.sql("SELECT enqueue('index', '[4]')");
+        let mut written = site.written();
+        written.sort_unstable();
+        assert_eq!(written, [2, 3, 4]);
     }
 }
 

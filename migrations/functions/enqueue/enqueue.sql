@@ -34,7 +34,8 @@ $venturi_check_new_job$;
 --   on_duplicate      what to do if a job of this kind with this dedup_key is pending. A task's own
 --                     `merge` is Rust, so it does not run here.
 --                       'auto'         'replace' if its workers declare that the kind replaces.
---                                      Otherwise another job, so that no task is lost
+--                                      Otherwise another job, so that no task is lost.
+--                                      It refuses a job without the dedup_key that they declare
 --                       'replace'      its payload and priority. The earlier due time stays,
 --                                      unless there is a due_at
 --                       'keep'         leave it as it is

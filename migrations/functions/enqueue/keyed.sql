@@ -66,7 +66,8 @@ $venturi_news_of_kind$;
 --                       'with'         give it this payload, which was made of both, and this
 --                                      carry; keep the more urgent priority
 --                       'independent'  leave it as it is, and insert this job beside it
---                       'auto'         'replace' if the kind replaces, or else insert this job
+--                       'auto'         'replace' if the kind replaces, or else insert this job.
+--                                      It refuses a job that lacks a key (kind_needs_key)
 --                       'occurrence'   of a schedule: 'keep' for the same payload, or else 'auto'
 --                       'coalesce'     without a dedup key: see coalesce.sql
 --                     'replace' and 'with' keep the earlier due time, but 'replace' takes a
@@ -192,6 +193,14 @@ BEGIN
   IF decision = 'coalesce' THEN
     stored := coalesce_task(task, at);
   ELSIF dedup_key IS NULL OR decision = 'independent' THEN
+    IF decision = 'auto' THEN
+      IF kind_needs_key(kind) THEN
+        RAISE EXCEPTION 'venturi: each task of the kind % has a dedup key, but this job has none',
+          quote_literal(kind)
+          USING ERRCODE = '22023',
+            HINT = 'Pass dedup_key. To do without it, pass on_duplicate => ''independent''.';
+      END IF;
+    END IF;
     stored := insert_task(task, at);
   ELSE
     stored := store_with_key(task, pending, decision, formerly, at);

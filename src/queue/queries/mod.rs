@@ -4,6 +4,7 @@
 
 pub(crate) mod ends;
 pub(crate) mod keyed;
+pub(crate) mod missing_key;
 pub(crate) mod output;
 pub(crate) mod stats;
 

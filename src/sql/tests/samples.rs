@@ -54,6 +54,7 @@ pub(crate) use crate::handler::queries::*;
 pub(crate) use crate::handler::queries::{children::*, claims::*, signals::*, steps::*, wake::*};
 pub(crate) use crate::queue::queries::ends::*;
 pub(crate) use crate::queue::queries::keyed::*;
+pub(crate) use crate::queue::queries::missing_key::*;
 pub(crate) use crate::queue::queries::output::*;
 pub(crate) use crate::queue::queries::stats::*;
 pub(crate) use crate::queue::queries::*;
@@ -202,6 +203,7 @@ fn inquiries() -> Vec<AnyStatement> {
         ReadEnds([1].into()).into(),
         find(JobFilter::new().kind("a").dedup_key("k"), &JobStatus::ALL).into(),
         ReadJournal { job: 1, after: 0, most: 1 }.into(),
+        FindMissingKey(vec!["a".into()]).into(),
         CountJobs.into(),
         WatchJobs.into(),
         UseToken("t".into()).into(),

@@ -109,6 +109,7 @@ pub(super) fn kind(name: &'static str) -> KindRule {
         in_a_row: false,
         follow_up: None,
         replaces: false,
+        needs_key: false,
         cap: None,
         reserved: 0,
         batch: None,

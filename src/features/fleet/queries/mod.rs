@@ -61,6 +61,7 @@ impl Operation for Declare {
             column(&kinds, |it| Some(policy(it)?.follow_up.is_some_and(|it| it.on_cancel))),
             column(&kinds, |it| policy(it).is_some_and(|it| it.in_a_row)),
             column(&kinds, |it| policy(it).is_some_and(|it| it.replaces)),
+            column(&kinds, |it| policy(it).is_some_and(|it| it.needs_key)),
         ]);
         params
     }
