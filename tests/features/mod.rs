@@ -6,6 +6,7 @@ mod cancelled_futures;
 mod coalescing;
 mod cooldowns;
 mod declared;
+mod deployed_schedules;
 mod derive;
 mod doctor;
 mod follow_ups;
