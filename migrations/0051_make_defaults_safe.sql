@@ -82,3 +82,22 @@ SET LOCAL venturi.declaring = '';
 
 CREATE INDEX live_follow_ups ON {schema}.live (follows)
   WHERE follows IS NOT NULL;
+
+-- Schedules
+
+ALTER TABLE {schema}.worker ADD schedules jsonb;
+
+ALTER TABLE {schema}.schedule
+  ADD confirmed_at    timestamptz,
+  ADD declarer_kinds  text[] COLLATE "C",
+  ADD replaced        text,
+  ADD is_made_by_hand boolean NOT NULL DEFAULT false,
+  ADD retired_at      timestamptz,
+  ADD is_passed_over  boolean NOT NULL DEFAULT false,
+  ADD former_times    text,
+  ADD former_from     timestamptz,
+  ADD gap_from        timestamptz,
+  ADD skips_since     timestamptz;
+
+CREATE INDEX schedule_declared ON {schema}.schedule (name)
+  WHERE declared IS NOT NULL;

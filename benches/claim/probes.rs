@@ -90,7 +90,9 @@ impl Probe {
             Self::ClaimFrom { want } => claim_params(kinds, want, marks),
             Self::Stale { look_back } => vec![Box::new(look_back), Box::new(PASS), Box::new(WORKER)],
             Self::Promote { look_back } => vec![Box::new(kinds.to_vec()), Box::new(look_back), Box::new(PASS)],
-            Self::DueSchedules => vec![Box::new(PASS), Box::new(Vec::<String>::new())],
+            Self::DueSchedules => {
+                vec![Box::new(WORKER), Box::new(PASS), Box::new(Vec::<String>::new()), Box::new(Vec::<String>::new())]
+            }
             Self::NextWork => vec![Box::new(kinds.to_vec()), Box::new(WORKER), Box::new(BOUNDED), Box::new(HORIZON)],
         }
     }

@@ -89,6 +89,7 @@ fn change(new: &NewSchedule) -> Result<ScheduleChange, Failure> {
 fn list(schedules: &[ScheduleInfo]) -> Answer {
     let row = |it: &ScheduleInfo| {
         let next = match (&it.problem, it.paused_at) {
+            _ if it.skips_for.is_some() => "skipping".to_owned(),
             (Some(_), _) => "problem".to_owned(),
             (None, Some(_)) => "paused".to_owned(),
             (None, None) => optional(it.next_at),
@@ -114,12 +115,13 @@ fn to_json(it: &ScheduleInfo) -> Json {
         "paused_at": it.paused_at.map(instant), "next_at": it.next_at.map(instant), "last_at": it.last_at.map(instant),
         "last_job": it.last_job.map(venturi::JobId::get), "problem": it.problem, "revision": it.revision,
         "declared_at": it.declared_at.map(instant), "warnings": it.warnings(),
+        "skips_for": it.skips_for.map(venturi::JobId::get),
     });
     Json::from(facts).with("payload", Json::stored(Some(&it.payload)))
 }
 
-/// The next times and the paused schedules, as lines. Nothing if there are none, or if they can't be read, because the rest
-/// is worth seeing anyway.
+/// The next times, and the paused and skipping schedules, as lines. Nothing if there are none, or
+/// if they can't be read, because the rest is worth seeing anyway.
 pub(crate) fn next(queue: &Queue, now: SystemTime) -> String {
     let all = queue.schedules().unwrap_or_default();
     let mut next: Vec<(SystemTime, String)> =
@@ -131,7 +133,9 @@ pub(crate) fn next(queue: &Queue, now: SystemTime) -> String {
     };
     let next: Vec<String> = next.into_iter().take(NEXT).map(|(at, name)| format!("{name} {}", wait(at))).collect();
     let paused: Vec<String> = all.iter().filter(|it| it.paused_at.is_some()).map(|it| plain(&it.name)).collect();
-    let lines = [("next", next), ("paused", paused)].into_iter().filter(|(_, names)| !names.is_empty());
+    let skipping = all.iter().filter_map(|it| Some(format!("{} for job {}", plain(&it.name), it.skips_for?))).collect();
+    let lines =
+        [("next", next), ("paused", paused), ("skipping", skipping)].into_iter().filter(|(_, names)| !names.is_empty());
     let lines: String = lines.map(|(what, names)| format!("\n{what} schedules: {}", names.join(", "))).collect();
     if lines.is_empty() { lines } else { format!("\n{lines}") }
 }

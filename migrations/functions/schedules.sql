@@ -1,9 +1,12 @@
 -- The trigger of the table `schedule`.
 
--- Resets the next time of a schedule that has changed.
--- Each change of a schedule's times, zone or pause counts from now, so that it never makes up for times before it. A worker then
--- calculates the next time. The notification wakes workers when the transaction commits, in the format that they parse.
--- A schedule with a problem starts again after any change of its definition. If only its job was rejected, it keeps its time.
+-- Keeps the next time of a schedule right when its row changes, and notifies the workers when the
+-- transaction commits.
+--
+-- New times or a new zone count from now. The former ones are kept while they have occurrences
+-- without a job. The same goes for a retired schedule that comes back. After a pause, nothing is
+-- made up. A schedule with a problem starts again after any change of its definition. If only its
+-- job was rejected, it keeps its time.
 CREATE OR REPLACE FUNCTION {schema}.schedule_changed() RETURNS trigger
 LANGUAGE plpgsql
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -13,9 +16,21 @@ DECLARE
     (NEW.kind, NEW.payload::text, NEW.priority, NEW.dedup_key, NEW.trace, NEW.start_within, NEW.lane, NEW.missed, NEW.overlap)
     IS DISTINCT FROM
     (OLD.kind, OLD.payload::text, OLD.priority, OLD.dedup_key, OLD.trace, OLD.start_within, OLD.lane, OLD.missed, OLD.overlap);
-  refusal text;
+  has_new_times CONSTANT boolean := (NEW.times, NEW.zone) IS DISTINCT FROM (OLD.times, OLD.zone);
+  -- The `paused_at` of a schedule that is paused only because it is retired.
+  by_retirement CONSTANT timestamptz := 'epoch';
+  changed_at    CONSTANT timestamptz := clock_timestamp();
+  news          CONSTANT text := 'v1;*;3153600000000;schedules';
+  is_back       boolean;
+  refusal       text;
 BEGIN
   IF TG_OP = 'INSERT' AND is_restored(NEW.counts_from) THEN
+    RETURN NEW;
+  END IF;
+
+  -- The row takes over the schedule of another name, with all its times.
+  IF OLD.retired_at IS NOT NULL AND NEW.counts_from <> OLD.counts_from THEN
+    PERFORM pg_notify(TG_TABLE_SCHEMA, news);
     RETURN NEW;
   END IF;
 
@@ -33,18 +48,60 @@ BEGIN
     END IF;
   END IF;
 
-  IF TG_OP = 'INSERT' OR (NEW.times, NEW.zone, NEW.paused_at) IS DISTINCT FROM (OLD.times, OLD.zone, OLD.paused_at)
-    OR is_changed AND OLD.problem IS NOT NULL AND OLD.next_at = 'infinity'
+  -- A worker of schema 50 or older declares it, and knows nothing of retirement. If the schedule
+  -- runs under another name, that worker fires it there.
+  IF NEW.declared_at > OLD.declared_at
+    AND NEW.declared_at IS DISTINCT FROM NEW.confirmed_at
+    AND (isfinite(NEW.retired_at) OR NEW.declared <> OLD.declared)
   THEN
-    NEW.counts_from := clock_timestamp();
-    NEW.next_at     := NULL;
+    NEW.retired_at := NULL;
+  END IF;
+
+  is_back := OLD.retired_at IS NOT NULL AND NEW.retired_at IS NULL;
+  IF NEW.retired_at IS NOT NULL THEN
+    NEW.paused_at := coalesce(NEW.paused_at, by_retirement);
+  ELSIF is_back THEN
+    NEW.paused_at := nullif(NEW.paused_at, by_retirement);
+  END IF;
+
+  IF TG_OP = 'INSERT'
+    OR nullif(NEW.paused_at, by_retirement) IS DISTINCT FROM nullif(OLD.paused_at, by_retirement)
+    OR is_changed AND OLD.problem IS NOT NULL AND OLD.next_at = 'infinity'
+    OR is_back AND NOT isfinite(OLD.retired_at)
+    OR has_new_times AND OLD.next_at > changed_at
+  THEN
+    NEW.counts_from  := changed_at;
+    NEW.next_at      := NULL;
+    NEW.problem      := NULL;
+    NEW.former_times := NULL;
+    PERFORM pg_notify(TG_TABLE_SCHEMA, news);
+  ELSIF has_new_times OR is_back AND coalesce(OLD.next_at <= changed_at, true) THEN
+    -- After several changes, no worker has seen the times in between. So the first ones count.
+    NEW.former_times := coalesce(OLD.former_times, CASE
+      WHEN OLD.times ~ '^[[:space:]]*(CRON_)?TZ=' THEN OLD.times
+      ELSE format('CRON_TZ=%s %s', OLD.zone, OLD.times) END);
+    NEW.former_from := coalesce(OLD.former_from, OLD.counts_from);
+    NEW.gap_from    := coalesce(OLD.gap_from, OLD.retired_at);
+    NEW.counts_from := changed_at;
     NEW.problem     := NULL;
-    PERFORM pg_notify(TG_TABLE_SCHEMA, 'v1;*;3153600000000;schedules');
-  ELSIF is_changed THEN
-    -- A worker may be about to store a problem of the old definition. Its statement does nothing if this column has changed.
+    PERFORM pg_notify(TG_TABLE_SCHEMA, news);
+  ELSIF is_changed OR is_back OR OLD.retired_at IS NULL AND NEW.retired_at IS NOT NULL THEN
+    -- A worker may be about to write what it has decided for the old row. Its statement does
+    -- nothing if this column has changed.
     NEW.counts_from := NEW.counts_from + interval '1 microsecond';
-    NEW.problem     := NULL;
-    PERFORM pg_notify(TG_TABLE_SCHEMA, 'v1;*;3153600000000;schedules');
+    NEW.problem     := CASE WHEN NOT is_changed THEN NEW.problem END;
+    PERFORM pg_notify(TG_TABLE_SCHEMA, news);
+  END IF;
+
+  IF NEW.former_times IS NULL OR NEW.next_at > NEW.counts_from THEN
+    NEW.former_times := NULL;
+    NEW.former_from  := NULL;
+    NEW.gap_from     := NULL;
+  END IF;
+
+  -- A worker of any release has fired it.
+  IF NEW.next_at > coalesce(OLD.next_at, '-infinity') THEN
+    NEW.is_passed_over := false;
   END IF;
 
   IF NEW.next_at IS DISTINCT FROM 'infinity' THEN

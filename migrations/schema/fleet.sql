@@ -20,6 +20,9 @@ CREATE TABLE {schema}.worker (
   -- The end of a grace period, which begins when another worker finds the row expired. So an
   -- outage of the server does not lift the limits of workers that are alive.
   remove_at  timestamptz,
+  -- The schedules in its code, by name: the hash of each definition, its kind and its lane.
+  -- NULL: it has not said. Workers of schema 50 and older never do.
+  schedules  jsonb,
   CONSTRAINT worker_pkey PRIMARY KEY (name)
 ) WITH (fillfactor = 50);
 

@@ -19,7 +19,7 @@ CREATE TABLE {schema}.schedule (
   -- False: there is no job while the last one has not ended.
   overlap      boolean          NOT NULL DEFAULT true,
   paused_at    timestamptz,
-  -- Only later times have jobs.
+  -- Its times apply from then on.
   counts_from  timestamptz      NOT NULL DEFAULT now(),
   -- The next time that has a job. NULL: a worker has to calculate it. Infinity: there is none.
   next_at      timestamptz,
@@ -27,8 +27,8 @@ CREATE TABLE {schema}.schedule (
   last_job     bigint,
   -- Why workers can't use the row, or could not store its job.
   problem      text,
-  -- Of a schedule in the workers' code: its revision, its definition, when it was last declared,
-  -- and when two workers declared it differently with the same revision.
+  -- Of a schedule in the workers' code: its revision, its definition, and when it was last
+  -- declared. Only workers of schema 50 and older set `conflict_at`.
   revision     int,
   declared     text,
   declared_at  timestamptz,
@@ -40,6 +40,26 @@ CREATE TABLE {schema}.schedule (
   -- The next time of a schedule that a worker of schema 10 has stopped, because it could not read
   -- the expression. Newer workers go on from there.
   resume_at    timestamptz,
+  -- As `declared_at`, but workers of schema 50 and older leave it alone.
+  confirmed_at timestamptz,
+  -- The kinds of the worker that has declared it last. They tell its program from other services.
+  declarer_kinds text[]         COLLATE "C",
+  -- What operators had made of the definition before this one, so that a rollback restores it.
+  replaced     text,
+  -- An operator has stored it before code declared it, so it is never retired.
+  is_made_by_hand boolean       NOT NULL DEFAULT false,
+  -- Since when its program runs without it. -infinity: it runs under another name. A retired row
+  -- is also paused, since 1970 unless an operator has paused it, so that all releases ignore it.
+  retired_at   timestamptz,
+  -- It is overdue, and workers run that don't declare it. So it does not help to start just any.
+  is_passed_over boolean        NOT NULL DEFAULT false,
+  -- The times that applied before `counts_from`, with their zone, and since when. They are kept
+  -- until their occurrences have jobs. It was retired from `gap_from` until `counts_from`.
+  former_times text,
+  former_from  timestamptz,
+  gap_from     timestamptz,
+  -- The first occurrence since its last new job for which an earlier job was in the way.
+  skips_since  timestamptz,
   CONSTRAINT schedule_pkey PRIMARY KEY (name),
   CONSTRAINT schedule_valid CHECK (
     octet_length(name) BETWEEN 1 AND 100
@@ -55,6 +75,10 @@ COMMENT ON TABLE {schema}.schedule IS
 -- Finds the schedules that are due.
 CREATE INDEX schedule_due ON {schema}.schedule (coalesce(resume_at, next_at, '-infinity'))
   WHERE num_nonnulls(paused_at) = 0;
+
+-- Finds the schedules that code has declared, among the many that operators may have stored.
+CREATE INDEX schedule_declared ON {schema}.schedule (name)
+  WHERE declared IS NOT NULL;
 
 -- Finds the schedule of a job that hands over, so that its successor counts as an overlap.
 CREATE INDEX schedule_jobs ON {schema}.schedule USING gin ((earlier_jobs || last_job))

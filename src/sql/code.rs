@@ -121,12 +121,11 @@ groups! {
         OTHER_STATUS = 6,
     }
 
-    /// The answers of `declared_schedules.sql`.
+    /// The fates of `end_declared.sql`.
     schedule: i16 {
-        REPLACED = 1,
-        OTHER_KIND = 2,
-        OLDER = 3,
-        NO_WORKER = 4,
+        RETIRED = 1,
+        CONTINUED = 2,
+        PASSED_OVER = 3,
     }
 
     /// The answers of `settle.sql` and `complete.sql`.

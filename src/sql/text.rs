@@ -17,7 +17,7 @@ use crate::connection::database::SchemaName;
 pub(crate) const KNOWN_NEEDS: i32 = 0;
 
 /// Parts that several texts have. A part may contain those below it.
-const PARTS: [(&str, &str); 16] = [
+const PARTS: [(&str, &str); 20] = [
     ("{erased_kinds}", include_str!("parts/erased_kinds.sql")),
     ("{orphaned_output}", include_str!("parts/orphaned_output.sql")),
     ("{listed}", include_str!("parts/listed.sql")),
@@ -34,6 +34,10 @@ const PARTS: [(&str, &str); 16] = [
     ("{claims}", include_str!("parts/claims.sql")),
     ("{pending_kinds}", include_str!("parts/pending_kinds.sql")),
     ("{ready}", include_str!("parts/ready.sql")),
+    ("{fleet_state}", include_str!("parts/fleet_state.sql")),
+    ("{declared_in_lane}", include_str!("parts/declared_in_lane.sql")),
+    ("{is_overdue}", include_str!("parts/is_overdue.sql")),
+    ("{skipped_for}", include_str!("parts/skipped_for.sql")),
 ];
 
 pub(crate) type ColumnNames = &'static [&'static str];

@@ -24,7 +24,22 @@ const TIMES: [(&str, &[&str]); 19] = [
     ("lane", &["next_start", "released_at", "cools_until", "times"]),
     ("rate_state", &["expires_at", "times"]),
     ("worker", &["started_at", "seen_at", "expires_at", "remove_at"]),
-    ("schedule", &["counts_from", "next_at", "last_at", "declared_at", "conflict_at", "resume_at"]),
+    (
+        "schedule",
+        &[
+            "counts_from",
+            "next_at",
+            "last_at",
+            "declared_at",
+            "conflict_at",
+            "resume_at",
+            "confirmed_at",
+            "retired_at",
+            "former_from",
+            "gap_from",
+            "skips_since",
+        ],
+    ),
 ];
 
 /// The statements that let this time pass in a schema, whose name is quoted.

@@ -261,13 +261,12 @@ macro_rules! builder_setters {
             self
         }
 
-        /// Declares a schedule. Its jobs are stored while any worker runs that was built with the feature `schedules`.
+        /// Declares a schedule. Declare it on all workers of your program.
         ///
-        /// The worker stores the schedule when it starts. It replaces the stored one only if this definition has
-        /// changed since a worker declared it last. So what an operator has paused or changed survives restarts. If two
-        /// versions of your program run, the higher [`revision`](crate::ScheduleBuilder::revision) wins.
-        ///
-        /// A schedule stays when you remove it from your code. `remove_schedule` of a `Queue` deletes it.
+        /// The stored schedules follow the running code. When the last worker with the old code has
+        /// stopped, a change applies, and a schedule that you have removed ends. A new name with
+        /// the same kind, payload and times continues the old schedule. What an operator has
+        /// changed stays until the code changes that part.
         ///
         /// `build` rejects a schedule whose task can't be stored, and two with the same name.
         #[cfg(feature = "schedules")]
@@ -284,20 +283,37 @@ macro_rules! builder_setters {
         /// Enqueues `task` at the times of a cron expression, such as `"0 7 * * mon-fri"`. Register its handler, too.
         ///
         /// It is short for [`schedule`](Self::schedule) with [`Schedule::cron`](crate::Schedule::cron). The name
-        /// identifies the schedule in the database. Times are in UTC, unless the expression begins with a zone, as in
-        /// `"CRON_TZ=Europe/Berlin 0 7 * * *"`. `build` rejects an expression that is not valid.
+        /// identifies the schedule in the database. Times are in UTC; [`cron_in`](Self::cron_in)
+        /// takes a time zone. `build` rejects an expression that is not valid, or misleading.
         #[cfg(feature = "schedules")]
         #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
         #[must_use]
         pub fn cron<'a, T: $crate::job::task::Task>(
-            mut self,
+            self,
             name: &str,
             expression: &str,
             task: impl Into<$crate::job::submit::Submit<'a, T>>,
         ) -> Self {
+            self.cron_in(name, expression, "UTC", task)
+        }
+
+        /// As [`cron`](Self::cron), with the times in a zone such as `"Europe/Berlin"`.
+        ///
+        /// `build` rejects a zone that does not exist. See [`zone`](crate::ScheduleBuilder::zone)
+        /// for the nights in which the clocks change.
+        #[cfg(feature = "schedules")]
+        #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
+        #[must_use]
+        pub fn cron_in<'a, T: $crate::job::task::Task>(
+            mut self,
+            name: &str,
+            expression: &str,
+            zone: &str,
+            task: impl Into<$crate::job::submit::Submit<'a, T>>,
+        ) -> Self {
             use $crate::features::registry::Schedule;
 
-            let schedule = Schedule::cron(name, expression).map(|times| times.of(task));
+            let schedule = Schedule::cron(name, expression).and_then(|times| times.zone(zone)).map(|times| times.of(task));
             self.config.features.schedules.given.push(schedule.map_err(|error| error.to_string()));
             self
         }
@@ -307,6 +323,14 @@ macro_rules! builder_setters {
         #[doc(hidden)]
         #[must_use]
         pub fn cron(self, _name: &str, _expression: &str, _task: impl $crate::worker::builder::NeedsSchedules) -> Self {
+            self
+        }
+
+        /// As `cron`.
+        #[cfg(not(feature = "schedules"))]
+        #[doc(hidden)]
+        #[must_use]
+        pub fn cron_in(self, _: &str, _: &str, _: &str, _task: impl $crate::worker::builder::NeedsSchedules) -> Self {
             self
         }
 

@@ -2,13 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use venturi::Schedule;
-
 use super::Outcomes;
 use super::fronts::{Queue, ask};
 use super::history::History;
 use super::names::Names;
 use super::policy::{Policy, combinations};
+use super::schedule_rollouts::ScheduleCode;
 use super::stage::{Stage, until};
 use super::worker::{Code, Worker};
 use super::workload::{Caps, KINDS, Kind, Setup, WorkerSpec};
@@ -17,7 +16,7 @@ pub(super) struct Crew {
     code: Code,
     names: Names,
     /// The schedule that new workers declare.
-    schedule: Option<Schedule>,
+    pub(super) schedule: Option<ScheduleCode>,
     workers: Vec<Worker>,
     /// During a deployment: the workers with the old code.
     old: Vec<Worker>,
@@ -73,7 +72,12 @@ impl Crew {
         self.start_twins(stage)
     }
 
-    fn start_twins(&mut self, stage: &Stage<'_>) -> Outcomes {
+    /// Makes the workers with the new code those that retire.
+    pub(super) fn swap_versions(&mut self) {
+        std::mem::swap(&mut self.workers, &mut self.old);
+    }
+
+    pub(super) fn start_twins(&mut self, stage: &Stage<'_>) -> Outcomes {
         self.old = std::mem::take(&mut self.workers);
         let specs: Vec<_> = self.old.iter().map(|worker| worker.spec.clone()).collect();
         self.start_all(stage, &specs)
@@ -99,19 +103,23 @@ impl Crew {
         self.change(stage, |crew| crew.old.drain(..).try_for_each(Worker::stop))
     }
 
-    pub(super) fn declare(&mut self, stage: &Stage<'_>, schedule: Schedule) -> Outcomes {
+    pub(super) fn declare(&mut self, stage: &Stage<'_>, schedule: ScheduleCode) -> Outcomes {
         self.schedule = Some(schedule);
-        self.replace(stage, 0, Worker::stop)
+        self.restart_each(stage)
     }
 
     /// Takes the schedule out of the code, so that no worker can store it again.
     pub(super) fn undeclare(&mut self, stage: &Stage<'_>) -> Outcomes {
         if self.schedule.take().is_some() {
-            self.retire(stage)?;
-            (0..self.workers.len()).try_for_each(|_| self.replace(stage, 0, Worker::stop))?;
+            self.restart_each(stage)?;
             stage.wait_round()?;
         }
         Ok(())
+    }
+
+    fn restart_each(&mut self, stage: &Stage<'_>) -> Outcomes {
+        self.retire(stage)?;
+        (0..self.workers.len()).try_for_each(|_| self.replace(stage, 0, Worker::stop))
     }
 
     pub(super) fn stop(&mut self) -> Outcomes {
@@ -120,7 +128,8 @@ impl Crew {
 
     fn start(&mut self, stage: &Stage<'_>, spec: &WorkerSpec) -> Outcomes {
         self.codes.push(self.code);
-        self.workers.push(Worker::start(stage, spec, self.code, self.names, self.schedule.as_ref())?);
+        let schedule = self.schedule.as_ref().map(ScheduleCode::schedule).transpose()?;
+        self.workers.push(Worker::start(stage, spec, self.code, self.names, schedule.as_ref())?);
         stage.await_workers()
     }
 

@@ -35,6 +35,7 @@ mod operator;
 mod play;
 mod producer;
 mod rest;
+mod schedule_rollouts;
 mod server;
 mod shared_keys;
 mod signals;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use futures_lite::future::block_on;
 use venturi::{
-    CancelOutcome, ChangeOutcome, Cleanup, ErrorKind, JobFilter, Missed, Overlap, Priority, RequeueOptions,
-    RequeueOutcome, RetryOutcome, RunNowOutcome, Schedule, ScheduleChange,
+    CancelOutcome, ChangeOutcome, Cleanup, ErrorKind, JobFilter, Overlap, Priority, RequeueOptions, RequeueOutcome,
+    RetryOutcome, RunNowOutcome, ScheduleChange,
 };
 
 use super::Outcomes;
@@ -14,11 +14,11 @@ use super::fronts::{Queue, ask};
 use super::history::{Call, Run, Time, now};
 use super::names::Names;
 use super::oracle::{self, CancelSeen, Check, Reach};
+use super::schedule_rollouts::{self, ScheduleCode};
 use super::stage::{Stage, until};
-use super::task::{Origin, with_kind};
+use super::task::Origin;
 use super::workload::{Caps, FORMER, KINDS, Kind, ScheduleCall, Status, Verb, ms};
 
-const SCHEDULE: &str = "each second";
 const PRIORITIES: [Priority; 3] = [Priority::High, Priority::Normal, Priority::Low];
 
 /// Filters and pauses go by the name that a job has.
@@ -281,17 +281,16 @@ pub(super) fn limit(stage: &Stage<'_>, kind: Kind, lane: &Option<String>, caps: 
 pub(super) fn schedule(stage: &Stage<'_>, crew: &mut Crew, call: &ScheduleCall) -> Outcomes {
     // Handlers must not wait for the history during the call.
     let (began, mut log) = (now(), stage.history().schedule.clone());
+    let name = schedule_rollouts::name(log.is_renamed);
     match call {
         ScheduleCall::Set { task, overlaps } | ScheduleCall::Declare { task, overlaps } => {
-            // An operator's definition counts as revision 1.
-            let revision = u32::try_from(log.overlaps.len())? + 2;
-            let times = Schedule::cron(SCHEDULE, "* * * * * *")?.missed(Missed::Each(100)).revision(revision);
-            let times = if *overlaps { times } else { times.overlap(Overlap::Skip) };
-            let schedule = with_kind!(K = task.kind, times.of(task.task::<K>(0, Origin::Schedule(log.overlaps.len()))));
+            let (is_renamed, nth) = (log.is_renamed, log.overlaps.len());
+            let code = ScheduleCode { is_renamed, is_retimed: false, task: task.clone(), overlaps: *overlaps, nth };
+            let revision = code.revision()?;
             if matches!(call, ScheduleCall::Set { .. }) {
-                ask!(stage.queue, set_schedule(&schedule))?;
+                ask!(stage.queue, set_schedule(&code.schedule()?))?;
             } else {
-                crew.declare(stage, schedule)?;
+                crew.declare(stage, code)?;
                 until("the schedule is stored", || {
                     Ok(ask!(stage.queue, schedules())?.iter().any(|it| it.revision == Some(revision)))
                 })?;
@@ -300,22 +299,24 @@ pub(super) fn schedule(stage: &Stage<'_>, crew: &mut Crew, call: &ScheduleCall) 
             log.defined(*overlaps);
         }
         _ if !log.exists => {}
+        ScheduleCall::Deploy(edit, rollout) => return schedule_rollouts::deploy(stage, crew, *edit, *rollout),
+        ScheduleCall::DropForAWhile => return schedule_rollouts::drop_for_a_while(stage, crew),
         ScheduleCall::Change { overlaps } => {
             let payload = serde_json::to_string(&log.task.payload(Origin::Schedule(log.overlaps.len())))?;
             let overlap = if *overlaps { Overlap::Allow } else { Overlap::Skip };
             let rival = ScheduleChange::new().only_new().kind(KINDS[log.task.kind]).cron("@yearly");
-            if !ask!(stage.queue, change_schedule(SCHEDULE, &rival)).is_err_and(|it| it.kind() == ErrorKind::Config) {
+            if !ask!(stage.queue, change_schedule(name, &rival)).is_err_and(|it| it.kind() == ErrorKind::Config) {
                 return Err("a new schedule was not refused, although its name is in use".into());
             }
-            ask!(stage.queue, change_schedule(SCHEDULE, &ScheduleChange::new().payload(&payload).overlap(overlap)))?;
+            ask!(stage.queue, change_schedule(name, &ScheduleChange::new().payload(&payload).overlap(overlap)))?;
             log.defined(*overlaps);
         }
-        ScheduleCall::Pause => log.paused = ask!(stage.queue, pause_schedule(SCHEDULE)).map(|_| true)?,
-        ScheduleCall::Resume => log.paused = ask!(stage.queue, resume_schedule(SCHEDULE)).map(|_| false)?,
-        ScheduleCall::RunNow => _ = log.by_hand.insert(ask!(stage.queue, run_schedule_now(SCHEDULE))?.get()),
+        ScheduleCall::Pause => log.paused = ask!(stage.queue, pause_schedule(name)).map(|_| true)?,
+        ScheduleCall::Resume => log.paused = ask!(stage.queue, resume_schedule(name)).map(|_| false)?,
+        ScheduleCall::RunNow => _ = log.by_hand.insert(ask!(stage.queue, run_schedule_now(name))?.get()),
         ScheduleCall::Remove => {
             crew.undeclare(stage)?;
-            ask!(stage.queue, remove_schedule(SCHEDULE))?;
+            ask!(stage.queue, remove_schedule(name))?;
             (log.exists, log.paused, log.removals) = (false, false, log.removals + 1);
         }
     }

@@ -167,6 +167,19 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 {"Schedule": {"Set": {"task": {}, "overlaps": true}}}, {"Restart": 0}, "Idle", "Idle"]}"#,
     ),
     (
+        "a renamed schedule has one job for each occurrence",
+        r#"{"workers": [{"kinds": [0], "slots": 2}],
+            "actions": [{"Schedule": {"Declare": {"task": {}, "overlaps": true}}}, {"Wait": 1100},
+                {"Schedule": {"Deploy": ["Name", "Withdrawn"]}}, {"Schedule": {"Deploy": ["Name", "Rolling"]}}, "Rest"]}"#,
+    ),
+    (
+        "a schedule makes up for a downtime although its expression is new, but not for its retirement",
+        r#"{"workers": [{"kinds": [0], "slots": 2}],
+            "actions": [{"Schedule": {"Declare": {"task": {}, "overlaps": true}}}, {"Wait": 1100},
+                {"Schedule": {"Deploy": ["Expression", "AfterDowntime"]}}, {"Wait": 1100},
+                {"Schedule": "DropForAWhile"}, "Rest"]}"#,
+    ),
+    (
         "delayed jobs that are enqueued together with ready ones start without a poll",
         r#"{"workers": [{"kinds": [0], "slots": 4}],
             "actions": ["Idle", {"Enqueue": {"count": 2, "via": "Bulk", "delay": 400, "undelayed": 1, "program": ["Gate"]}},

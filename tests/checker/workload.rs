@@ -264,7 +264,7 @@ pub(super) enum ScheduleCall {
         task: Batch,
         overlaps: bool,
     },
-    /// Restarts a worker with this definition in its code. Later workers have it, too.
+    /// Restarts each worker with this definition in its code. Later workers have it, too.
     Declare {
         task: Batch,
         overlaps: bool,
@@ -273,10 +273,29 @@ pub(super) enum ScheduleCall {
     Change {
         overlaps: bool,
     },
+    /// These two do nothing unless the code declares the schedule.
+    Deploy(ScheduleEdit, Rollout),
+    DropForAWhile,
     Pause,
     Resume,
     RunNow,
     Remove,
+}
+
+/// What the new code changes. The occurrences stay the same.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) enum ScheduleEdit {
+    Name,
+    Expression,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) enum Rollout {
+    /// Both versions run for a while, and then the old one stops.
+    Rolling,
+    /// Both versions run for a while, and then the new one stops.
+    Withdrawn,
+    AfterDowntime,
 }
 
 /// Tasks that do the same.

@@ -272,6 +272,8 @@ fn slots_that_a_kind_cannot_have_and_wrong_schedules_are_refused() {
         (plain().reserve::<Form<0>>(17), "17 slots are reserved, but the worker has 16"),
         (plain().cron("nightly", "61 2 * * *", Order), "the schedule \"nightly\""),
         (plain().cron("nightly", "CRON_TZ=Mars @daily", Order), "Mars"),
+        (plain().cron_in("nightly", "@daily", "Mars", Order), "Mars"),
+        (plain().cron("often", "*/90 * * * *", Order), "every 90m"),
         (plain().cron("twice", "@daily", Order).cron("twice", "@hourly", Order), "two with this name"),
     ] {
         let error = builder.build().unwrap_err();
@@ -312,8 +314,8 @@ fn cron_declares_a_schedule_and_warns_once_if_no_worker_has_its_kind() {
                 }
             };
             drain!(site, (), .register_fn(|_: Form<0>| {})
-                .cron("own", "CRON_TZ=Europe/Berlin 0 7 * * mon-fri", Form::<0>("sales".into()))
-                .cron("foreign", "@daily", Order)
+                .cron_in("own", "0 7 * * mon-fri", "Europe/Berlin", Form::<0>("sales".into()))
+                .cron("foreign", "CRON_TZ=Asia/Calcutta @daily", Order)
                 .observer(observer));
             log.sorted()
         };

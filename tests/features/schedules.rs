@@ -302,12 +302,12 @@ macro_rules! front {
             }
 
             #[test]
-            fn a_misleading_expression_is_reported_once_in_the_log_and_by_the_doctor() {
+            fn a_stored_misleading_expression_is_reported_once_in_the_log_and_by_the_doctor() {
                 let schema = schema();
                 let (sender, said) = channel();
-                let schedule = Schedule::cron("s", "*/90 * * * *").expect("an expression").of(Report);
+                sql(&schema, "INSERT INTO schedule (name, kind, times) VALUES ('s', 'report', '*/90 * * * *')");
                 let worker = Worker::builder(channel::<Ran>().0).database(schema.database()).register::<Report>();
-                let worker = worker.schedule(schedule).observer(problems(sender)).build().expect("a worker");
+                let worker = worker.observer(problems(sender)).build().expect("a worker");
                 $wait(worker.drain()).expect("a report");
                 assert_eq!(said.try_iter().filter(|it| it.contains("\"*/90\" is read as \"0\"")).count(), 1);
                 let queue = $wait(Queue::connect(&schema.database())).expect("a queue");

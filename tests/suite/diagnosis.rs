@@ -352,15 +352,15 @@ pub(crate) fn the_doctor_finds_schedules_that_need_a_look(front: &dyn Front) {
                   ('old', 'a', '@daily'), ('odd', 'a', '@daily'), ('both', 'a', '@daily'); \
                   UPDATE schedule SET next_at = now() + interval '1 hour'; \
                   UPDATE schedule SET next_at = now() - interval '10 minutes' WHERE name = 'late'; \
-                  UPDATE schedule SET declared_at = now() - interval '8 days' WHERE name = 'old'; \
-                  UPDATE schedule SET conflict_at = now() WHERE name = 'both'; \
+                  UPDATE schedule SET next_at = 'epoch', declared = 'code' WHERE name = 'old'; \
+                  INSERT INTO worker (name, version, kinds, started_at, expires_at, schedules) \
+                  VALUES ('w', '1', '{a}', 'epoch', now() + '1 hour', '{\"both\": {\"hash\": 1}}'); \
                   UPDATE schedule SET problem = 'nonsense', next_at = 'infinity' WHERE name = 'odd'";
     let (severity, stopped) = planted(&stage, "schedule_stopped", insert);
     assert!(severity == Severity::Error && stopped.contains("no jobs: late: its time has come"), "{stopped}");
-    assert!(stopped.ends_with("; odd: nonsense"), "{stopped}");
-    let (severity, odd) = found(&stage, "schedule_odd").expect("two of them");
-    assert!(severity == Severity::Warning && odd.contains("attention: both: workers declare it"), "{odd}");
-    assert!(odd.ends_with("; old: no program has declared it for a week"), "{odd}");
+    assert!(stopped.ends_with("; odd: nonsense; old: no running worker declares it"), "{stopped}");
+    let (severity, odd) = found(&stage, "schedule_odd").expect("one of them");
+    assert!(severity == Severity::Warning && odd.contains("attention: both: the worker w declares it"), "{odd}");
 }
 
 pub(crate) fn the_doctor_finds_lanes_that_start_no_jobs(front: &dyn Front) {

@@ -41,6 +41,8 @@ fn a_schedule_that_makes_no_sense_is_refused_with_the_reason() {
     for (times, reason) in [
         (["--cron", "0 0 30 2 *"], "never comes"),
         (["--cron", "0 25 * * *"], "\"0 25 * * *\""),
+        (["--cron", "*/90 * * * *"], "every 90m"),
+        (["--cron", "0 0 9 * * 2-6"], "write names instead"),
         (["--every", "10ms"], "whole seconds"),
     ] {
         let failed = fixture.venturi(&["schedules", "set", "bad", "report", times[0], times[1]]);
@@ -58,7 +60,8 @@ fn a_schedule_that_makes_no_sense_is_refused_with_the_reason() {
 fn set_prints_the_next_three_times_and_warnings() {
     let fixture = Fixture::new();
     let run = |arguments: &[&str]| fixture.venturi(&[&["schedules"], arguments].concat());
-    let said = run(&["set", "s", "report", "--cron", "0 */90 * * * * 2100", "--zone", "Europe/Berlin"]).out;
+    fixture.run("INSERT INTO {schema}.schedule (name, kind, times) VALUES ('s', 'a', '0 */90 * * * * 2100')");
+    let said = run(&["set", "s", "--zone", "Europe/Berlin"]).out;
     assert!(said.contains("next: 2099-12-31T23:00:00Z, 2100-01-01T00:00:00Z, 2100-01-01T01:00:00Z\n"), "{said}");
     for said in [said, run(&["list"]).out] {
         assert!(said.contains("warning: its minute \"*/90\" is read as \"0\""), "{said}");
@@ -67,6 +70,21 @@ fn set_prints_the_next_three_times_and_warnings() {
     assert_eq!((&said["next"][2], &said["warnings"]), (&"2100-01-01T00:35:00Z".into(), &serde_json::json!([])));
     run(&["pause", "s"]);
     assert_eq!(run(&["set", "s", "--cron", "@every 1d"]).out, "changed\nnext: none while it is paused\n");
+}
+
+#[test]
+fn a_schedule_that_skips_names_its_job() {
+    let fixture = Fixture::new();
+    let run = |arguments: &[&str]| fixture.venturi(&[&["schedules"], arguments].concat());
+    run(&["set", "sync", "report", "--every", "1h", "--overlap", "skip"]);
+    let job = run(&["run", "sync", "--json"]).json()["id"].clone();
+    fixture.run("UPDATE {schema}.schedule SET skips_since = now()");
+    assert_eq!(run(&["list", "--json"]).json()[0]["skips_for"], job);
+    let says = format!("sync: it skips its occurrences until job {job} has ended");
+    let listed = run(&["list"]).out;
+    assert!(listed.contains("skipping") && listed.contains(&says), "{listed}");
+    assert!(fixture.venturi(&["status"]).out.contains(&format!("skipping schedules: sync for job {job}")));
+    assert!(fixture.venturi(&["doctor", "--json"]).out.contains(&says));
 }
 
 #[test]

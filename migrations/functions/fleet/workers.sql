@@ -133,7 +133,13 @@ DECLARE
   gone    record;
   changed text[];
 BEGIN
-  FOR gone IN SELECT w.name, w.version, w.kinds FROM worker w WHERE w.remove_at <= now() ORDER BY w.name FOR UPDATE SKIP LOCKED LOOP
+  FOR gone IN
+    SELECT w.name, w.version, w.kinds, w.schedules <> '{}' AS has_schedules
+    FROM worker w
+    WHERE w.remove_at <= now()
+    ORDER BY w.name
+    FOR UPDATE SKIP LOCKED
+  LOOP
     IF gone.version <> 'schema 10' THEN
       DELETE FROM declaration d WHERE d.kind = ANY (gone.kinds) AND d.worker = gone.name;
     -- A worker of version 10 makes no claims while its slots are taken.
@@ -144,6 +150,10 @@ BEGIN
     END IF;
     DELETE FROM worker w WHERE w.name = gone.name;
     changed := changed || gone.kinds;
+    -- Other workers may have waited for this one to replace or retire its schedules.
+    IF gone.has_schedules THEN
+      PERFORM pg_notify((current_schemas(false))[2], 'v1;*;3153600000000;schedules');
+    END IF;
   END LOOP;
   PERFORM apply_declarations(changed);
 EXCEPTION WHEN lock_not_available THEN

@@ -280,17 +280,21 @@ fn stopped_lanes(facts: &Facts) -> Option<Finding> {
     Some(found(Severity::Error, "lane_stopped", evidence, remedy))
 }
 
-fn schedules(facts: &Facts) -> [Option<Finding>; 3] {
+fn schedules(facts: &Facts) -> [Option<Finding>; 4] {
     let stopped = joined(&facts.stopped_schedules, "; ").map(|schedules| {
         let evidence = format!("these schedules store no jobs: {schedules}");
-        let remedy = "Correct them with `venturi schedules set`, or start a worker that was built with the feature \
-                      `schedules`.";
+        let remedy = "Correct them with `venturi schedules set`, or start their workers. If their program is gone for \
+                      good, use `venturi schedules remove`.";
         found(Severity::Error, "schedule_stopped", evidence, remedy)
+    });
+    let skipping = joined(&facts.skipping_schedules, "; ").map(|schedules| {
+        let evidence = format!("these schedules wait for an earlier job: {schedules}");
+        let remedy = "See what the job waits for with `venturi jobs show`. Cancel it to let its schedule go on.";
+        found(Severity::Warning, "schedule_skipping", evidence, remedy)
     });
     let odd = joined(&facts.odd_schedules, "; ").map(|schedules| {
         let evidence = format!("the definitions of these schedules need attention: {schedules}");
-        let remedy = "Raise `revision` in the newer code, or choose another name. Remove what is not needed with \
-                      `venturi schedules remove`.";
+        let remedy = "Stop the workers with the old code. If two programs have this name, choose another one.";
         found(Severity::Warning, "schedule_odd", evidence, remedy)
     });
     let misleading = joined(&facts.misleading_schedules, "; ").map(|schedules| {
@@ -298,7 +302,7 @@ fn schedules(facts: &Facts) -> [Option<Finding>; 3] {
         let remedy = "Rewrite them in your code, or with `venturi schedules set`, which prints the next times.";
         found(Severity::Warning, "schedule_misleading", evidence, remedy)
     });
-    [stopped, odd, misleading]
+    [stopped, skipping, odd, misleading]
 }
 
 fn slots_taken(facts: &Facts) -> Option<Finding> {
@@ -349,6 +353,7 @@ mod tests {
             full_workers: Vec::new(),
             failing: Vec::new(),
             stopped_schedules: Vec::new(),
+            skipping_schedules: Vec::new(),
             odd_schedules: Vec::new(),
             misleading_schedules: Vec::new(),
             waiting_lanes: Vec::new(),
@@ -473,8 +478,9 @@ mod tests {
         assert_eq!(codes(&Facts { paused: vec!["a".to_owned()], ..healthy() }), ["kind_paused"]);
         assert_eq!(codes(&Facts { failing: vec!["a (jobs: 3)".to_owned()], ..healthy() }), ["failing"]);
         let said = || vec!["a: b".to_owned()];
-        let schedules = Facts { stopped_schedules: said(), odd_schedules: said(), ..healthy() };
-        assert_eq!(codes(&schedules), ["schedule_stopped", "schedule_odd"]);
+        let schedules =
+            Facts { stopped_schedules: said(), skipping_schedules: said(), odd_schedules: said(), ..healthy() };
+        assert_eq!(codes(&schedules), ["schedule_stopped", "schedule_skipping", "schedule_odd"]);
         let full = Facts { full_workers: vec!["a (4 jobs)".to_owned()], ..healthy() };
         assert_eq!(codes(&full), ["slots_taken"]);
         let unserved = vec!["a".to_owned()];

@@ -62,6 +62,7 @@ pub enum Leftover {
     /// A child of this job is left. Without the job, the next call could not tell whose that child is.
     ParentOfLeftover(JobId),
     /// The schedule with this name is deleted, but a worker's code declares it.
+    /// Each erasure reports it for as long as such a worker runs.
     DeclaredSchedule(String),
     /// New jobs of the lane came as fast as they were erased.
     NewJobs,

@@ -17,9 +17,9 @@ use crate::driver::block_on;
 impl crate::r#async::Queue {
     /// Stores a schedule, or changes the one with this name. Workers follow at once.
     ///
-    /// New times or a new zone count from now, so they never make up for earlier times. Other changes also apply to earlier
-    /// times that no worker has seen yet. A change survives restarts of workers whose code declares the schedule, until that
-    /// code changes.
+    /// New times or a new zone count from now. Occurrences of the old ones that are due still get
+    /// their jobs, to which the other changes apply. If code declares the schedule, each changed
+    /// part stays until the code changes that part.
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when a schedule of this name
@@ -80,7 +80,7 @@ impl crate::r#async::Queue {
         self.handle.run(RemoveSchedule(name.to_owned())).await
     }
 
-    /// All schedules, by name.
+    /// All schedules, by name. Those that the code has dropped are not among them.
     ///
     /// # Errors
     /// As [`job`](Self::job).
@@ -95,9 +95,9 @@ impl crate::r#async::Queue {
 impl crate::blocking::Queue {
     /// Stores a schedule, or changes the one with this name. Workers follow at once.
     ///
-    /// New times or a new zone count from now, so they never make up for earlier times. Other changes also apply to earlier
-    /// times that no worker has seen yet. A change survives restarts of workers whose code declares the schedule, until that
-    /// code changes.
+    /// New times or a new zone count from now. Occurrences of the old ones that are due still get
+    /// their jobs, to which the other changes apply. If code declares the schedule, each changed
+    /// part stays until the code changes that part.
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when a schedule of this name
@@ -158,7 +158,7 @@ impl crate::blocking::Queue {
         block_on(self.handle.run(RemoveSchedule(name.to_owned())))
     }
 
-    /// All schedules, by name.
+    /// All schedules, by name. Those that the code has dropped are not among them.
     ///
     /// # Errors
     /// As [`job`](Self::job).

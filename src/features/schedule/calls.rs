@@ -14,7 +14,7 @@ use crate::queue::runner::Runner;
 use crate::text::quoted;
 
 pub(crate) async fn set(queue: &impl Runner, schedule: &Schedule) -> Result<(), Error> {
-    let new = NewSchedule { revision: None, ..NewSchedule::try_from(schedule.clone())? };
+    let new = NewSchedule::try_from(schedule.clone())?;
     let kind = new.job.kind.clone();
     if queue.run(SetSchedule(new)).await? { Ok(()) } else { Err(other_kind(&schedule.name, &kind)) }
 }

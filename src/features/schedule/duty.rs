@@ -3,16 +3,21 @@
 //! There is no leader. Each worker checks for schedules that are due, calculates their next times, and stores job and next time
 //! in one statement. It names the times that it has read. So if another worker was first, the statement does nothing.
 //!
+//! A worker fires the schedules of its code, and those of operators. Without the feature
+//! `schedules` it fires none, but still retires those that its program has dropped.
+//!
 //! All of this goes over the watch connection, which is free even in a busy worker.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
+use super::following::{CONFIRM_AGAIN, Following};
+use super::occurrences::Occurrences;
 use super::queries::{
-    DeclareSchedules, Declared, DueSchedule, DueSchedules, FindDueSchedules, FireSchedules, FiredJob, Firing,
-    NewSchedule, ScheduleAnswer,
+    ChangeDeclared, DueSchedule, DueSchedules, FindDeclared, FindDueSchedules, FireSchedules, FiredJob, Firing,
 };
+use super::timetable::IS_KNOWN;
 use super::warnings::warnings;
 use super::{Overlap, Rule};
 use crate::connection::fault::{Fault, FaultKind};
@@ -35,25 +40,16 @@ const SOON: Duration = Duration::from_secs(1);
 /// How long to wait after the server has rejected something.
 const REJECTED: Duration = Duration::from_secs(60);
 
-/// How often a worker says that its code still has its schedules. The doctor lists those that no worker has named for a week.
-const DECLARE_AGAIN: Duration = Duration::from_secs(86_400);
-
-/// For how long a failover may lose a commit. After that, a schedule that is missing was removed on purpose.
-const MAY_BE_LOST: Duration = Duration::from_secs(600);
-
 /// Warnings that a worker remembers, so that it logs each only once. They take about 3 MB.
 const WARNINGS: usize = 10_000;
 
 #[derive(Default)]
 pub(crate) struct Scheduler {
-    /// The schedules in the code of this worker that are not stored yet, by statement.
-    unstored: VecDeque<Vec<NewSchedule>>,
-    /// Set while a failover may lose this worker's schedules, so each reconnect stores them again. An outage may last longer
-    /// than the timer, so it is cleared only by a reply that comes after it has expired.
-    in_doubt: Timer,
+    following: Following,
+    /// The server has rejected a step of the last plan.
+    is_step_rejected: bool,
     /// When the last statement is tried again that has failed for a reason that may pass.
     retry: Timer,
-    declare: Timer,
     check: Timer,
     /// Schedules whose jobs will be stored next.
     due: Vec<Arc<[Firing]>>,
@@ -73,13 +69,10 @@ impl Duty for Scheduler {
     fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         if !cx.is_running() {
             None
-        } else if self.declare.take(cx.now) {
-            let store = !self.unstored.is_empty();
-            let schedules = self
-                .unstored
-                .pop_front()
-                .map_or_else(|| Arc::clone(&cx.rules.config.features.schedules.checked), Arc::from);
-            Some(Call::new(DeclareSchedules { schedules, store }, Self::declared))
+        } else if let Some(change) = self.following.next_change() {
+            Some(Call::new(change, Self::changed))
+        } else if let Some(read) = self.following.next_read(cx) {
+            Some(Call::new(read, Self::planned))
         } else if let Some(due) = self.due.pop() {
             Some(Call::new(FireSchedules(due), Self::fired))
         } else if self.check.take(cx.now) {
@@ -87,19 +80,27 @@ impl Duty for Scheduler {
             self.skipped.retain(|(_, timer)| timer.is_running(cx.now));
             self.check.set(cx.soonest(self.skipped.iter().map(|(_, timer)| *timer)));
             let skip = self.skipped.iter().map(|(name, _)| name).chain(&self.passed).cloned().collect();
-            Some(Call::new(FindDueSchedules { most: BATCH, skip }, Self::found))
+            let (worker, most) = (cx.rules.worker.clone(), if IS_KNOWN { BATCH } else { 0 });
+            let served = self.following.served.iter().cloned().collect();
+            Some(Call::new(FindDueSchedules { worker, most, skip, served }, Self::found))
         } else {
             None
         }
     }
 
     fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        cx.soonest([self.declare, self.check, self.retry])
+        cx.soonest([self.following.read, self.check, self.retry])
     }
 
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
-        if matches!(notice, Notice::Connected(ConnectionId::Watch)) && self.in_doubt.is_set() {
-            self.unstored = own_schedules(cx);
+        match notice {
+            Notice::Connected(ConnectionId::Watch) => self.following.reconnected(cx),
+            Notice::Declared(_) if self.following.is_needed() => {
+                self.following.joined(cx);
+                // If it had lost its row, only a check tells.
+                self.check.set(cx.now);
+            }
+            _ => {}
         }
         if let Notice::Connected(ConnectionId::Watch) | Notice::SchedulesChanged | Notice::Rescan = notice {
             self.check.set(cx.now);
@@ -107,15 +108,12 @@ impl Duty for Scheduler {
                 self.skipped.clear();
                 self.has_changed = true;
             }
-            if !self.unstored.is_empty() {
-                self.declare.set(cx.now);
-            }
         }
     }
 
     fn may_find_jobs(&self, cx: &WorkerContext) -> bool {
         self.retry.is_running(cx.now)
-            || self.declare.has_expired(cx.now)
+            || self.following.has_work(cx)
             || !self.due.is_empty()
             || !self.check.is_running(cx.now)
     }
@@ -123,57 +121,48 @@ impl Duty for Scheduler {
 
 impl Scheduler {
     pub(crate) fn new(cx: &WorkerContext) -> Self {
-        Self { unstored: own_schedules(cx), ..Self::default() }
+        Self { following: Following::new(cx), ..Self::default() }
     }
 
-    fn declared(
-        &mut self,
-        cx: &WorkerContext,
-        sent: &DeclareSchedules,
-        reply: Replied<'_, DeclareSchedules>,
-    ) -> Handled {
-        if reply.is_err() && sent.store {
-            self.unstored.extend(halves(&sent.schedules));
-        }
-        for Declared { schedule, answer } in reply.map_err(|fault| self.retry(cx, |it| &mut it.declare, fault))? {
-            let problem = match answer {
-                ScheduleAnswer::Replaced => {
-                    "this worker has replaced another definition with the same revision; raise `revision` when you \
-                     change a schedule, or workers with the old code bring the old one back"
-                        .to_owned()
-                }
-                ScheduleAnswer::OtherKind(kind) => format!(
-                    "it exists with the kind {kind}, so that of this worker is not used; choose another name, or raise \
-                     `revision` to replace it"
-                ),
-                ScheduleAnswer::Older => {
-                    "a definition with a higher revision is stored, so that of this worker is not used".to_owned()
-                }
-                ScheduleAnswer::NoWorker(kind) => {
-                    let problem = format!(
-                        "no running worker has a handler for its kind {kind}, so its jobs would wait; register one"
-                    );
-                    if cx.rules.kind_index(&kind).is_some() || !self.warned.insert((schedule.clone(), problem.clone()))
-                    {
-                        continue;
-                    }
-                    problem
-                }
-            };
-            cx.out.observe(Event::ScheduleProblem { schedule, problem });
-        }
-        if sent.store {
-            self.in_doubt.set_sooner(cx.after(MAY_BE_LOST));
-        }
-        sent.schedules.iter().for_each(|it| self.warn(cx, &it.name, &it.rule));
-        self.declare.set(if self.unstored.is_empty() { cx.after(DECLARE_AGAIN) } else { cx.now });
+    fn planned(&mut self, cx: &WorkerContext, _: &FindDeclared, reply: Replied<'_, FindDeclared>) -> Handled {
+        // The jobs of schedules don't wait for a statement that fails.
         self.check.set(cx.now);
+        let stored = reply.map_err(|fault| self.retry(cx, |it| &mut it.following.read, fault))?;
+        let pause = if std::mem::take(&mut self.is_step_rejected) { REJECTED } else { SOON };
+        for (schedule, problem) in self.following.found(cx, stored, pause) {
+            self.report_once(cx, schedule, problem);
+        }
+        Ok(())
+    }
+
+    fn changed(&mut self, cx: &WorkerContext, sent: &ChangeDeclared, reply: Replied<'_, ChangeDeclared>) -> Handled {
+        match reply {
+            Ok(()) => self.following.changed(cx, &sent.steps),
+            Err(fault) if fault.kind == FaultKind::Statement => {
+                self.is_step_rejected = true;
+                self.following.rejected(cx, &sent.steps);
+                return Err(Resend::In(REJECTED));
+            }
+            Err(fault) => {
+                self.following.interrupted();
+                return Err(self.retry(cx, |it| &mut it.following.read, fault));
+            }
+        }
         Ok(())
     }
 
     fn found(&mut self, cx: &WorkerContext, _: &FindDueSchedules, reply: Replied<'_, FindDueSchedules>) -> Handled {
-        let DueSchedules { due, at, next_in } = reply.map_err(|fault| self.retry(cx, |it| &mut it.check, fault))?;
-        self.in_doubt.take(cx.now);
+        let DueSchedules { due, at, next_in, state } =
+            reply.map_err(|fault| self.retry(cx, |it| &mut it.check, fault))?;
+        if self.following.checked(cx, state) {
+            // What is due may be about to change, so it is checked again afterwards.
+            return Ok(());
+        }
+        if !IS_KNOWN {
+            let wait = if self.following.is_needed() { CHECK_AT_LEAST } else { CONFIRM_AGAIN };
+            self.check.set_sooner(cx.after(wait.max(cx.rules.config.poll_max)));
+            return Ok(());
+        }
         for (name, rule) in due.iter().filter_map(|it| Some((&it.name, it.rule.as_ref().ok()?))) {
             self.warn(cx, name, rule);
         }
@@ -242,13 +231,17 @@ impl Scheduler {
     }
 
     fn warn(&mut self, cx: &WorkerContext, name: &str, rule: &Rule) {
+        for problem in warnings(&rule.times, &rule.zone) {
+            self.report_once(cx, name.to_owned(), problem);
+        }
+    }
+
+    fn report_once(&mut self, cx: &WorkerContext, schedule: String, problem: String) {
         if self.warned.len() > WARNINGS {
             self.warned.clear();
         }
-        for problem in warnings(&rule.times, &rule.zone) {
-            if self.warned.insert((name.to_owned(), problem.clone())) {
-                cx.out.observe(Event::ScheduleProblem { schedule: name.to_owned(), problem });
-            }
+        if self.warned.insert((schedule.clone(), problem.clone())) {
+            cx.out.observe(Event::ScheduleProblem { schedule, problem });
         }
     }
 
@@ -262,30 +255,16 @@ impl Scheduler {
     }
 }
 
-/// All schedules in the code of this worker, for one statement.
-fn own_schedules(cx: &WorkerContext) -> VecDeque<Vec<NewSchedule>> {
-    let own = &cx.rules.config.features.schedules.checked;
-    (!own.is_empty()).then(|| own.to_vec()).into_iter().collect()
-}
-
 /// Decides which times have a job, and which time is the next one.
 fn fire(schedule: DueSchedule, at: SystemTime) -> Firing {
-    let DueSchedule { name, rule, merges, counts_from, next_at } = schedule;
+    let DueSchedule { name, rule, merges, progress } = schedule;
+    let (counts_from, next_at) = (progress.counts_from, progress.next_at);
     let decide = || {
         let rule = rule?;
-        let timetable = rule.timetable()?;
-        let first = next_at.or_else(|| timetable.next(counts_from)).ok_or("it has no more times")?;
-        if first > at {
-            return Ok((Vec::new(), Ok(first)));
-        }
         // Several jobs at once would overlap, or be merged.
         let most = if merges || rule.overlap == Overlap::Skip { 1 } else { rule.missed.most() };
-        let latest = timetable.latest(first, at, most).into_iter().rev().zip(0..);
-        let kept =
-            latest.filter(|(time, later)| rule.missed.keeps(at.duration_since(*time).unwrap_or_default(), *later));
-        let mut times: Vec<SystemTime> = kept.map(|(time, _)| time).collect();
-        times.reverse();
-        Ok((times, timetable.following(first, at).ok_or_else(|| "it has no more times".to_owned())))
+        let Occurrences { due, following } = progress.occurrences(&rule, at, most)?;
+        Ok((due, following.ok_or_else(|| "it has no more times".to_owned())))
     };
     // The expression may be anything, and what reads it is not ours.
     let decided = guarded(decide).unwrap_or_else(Err);

@@ -8,8 +8,12 @@
 mod api;
 pub(crate) mod calls;
 mod change;
+pub(crate) mod definition;
 pub(super) mod duty;
 mod expression;
+mod following;
+pub(crate) mod occurrences;
+mod plan;
 pub(crate) mod queries;
 pub(super) mod settings;
 pub(crate) mod timetable;
@@ -31,13 +35,12 @@ use crate::text::chain;
 use crate::text::quoted;
 
 const MINUTE: Duration = Duration::from_secs(60);
-const DAY: Duration = Duration::from_secs(86_400);
 
 /// A task that is enqueued again and again: at the times of a cron expression, or at an interval.
 ///
-/// Give it to a worker with `schedule`, or store it with `set_schedule` of a `Queue`. Any worker that was built with
-/// the feature `schedules` then stores the job when its time has come, even if it doesn't run jobs of this kind. Each
-/// time makes one job, however many workers there are.
+/// Give it to your workers with `schedule`, and it runs for as long as their code has it. Or store
+/// it with `set_schedule` of a `Queue`. Then it stays until it is removed, and any worker with the
+/// feature `schedules` stores its jobs. Each time makes one job, however many workers there are.
 ///
 /// ```
 /// # fn example(report: impl venturi::Task) -> Result<(), venturi::Error> {
@@ -83,7 +86,7 @@ pub struct ScheduleBuilder {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Missed {
-    /// The job of the latest time stands for all missed ones. There is none if that time was over a day ago.
+    /// The job of the latest time stands for all missed ones, however long ago that time was.
     #[default]
     Once,
     /// Each of this many latest times gets a job. At least 1, and at most 1,000.
@@ -99,7 +102,7 @@ pub enum Overlap {
     /// The next job is stored anyway. So two jobs of the schedule may run at the same time.
     #[default]
     Allow,
-    /// There is no job for this time.
+    /// There is no job for this time. [`ScheduleInfo::skips_for`] names the job that is in the way.
     Skip,
 }
 
@@ -139,8 +142,12 @@ pub struct ScheduleInfo {
     pub last_at: Option<SystemTime>,
     /// That job.
     pub last_job: Option<JobId>,
-    /// Why it has no next time. Any change of the schedule removes the problem, and workers try again.
+    /// Why it has no next time: its row is not valid, the server rejects its job, no running worker
+    /// declares it, or it [skips](Self::skips_for) its occurrences.
     pub problem: Option<String>,
+    /// The job because of which it has skipped its last occurrence, and will skip the next one.
+    /// That happens with [`Overlap::Skip`], and with a dedup key.
+    pub skips_for: Option<JobId>,
     /// The revision of the definition that a worker has declared last. `None` means that no worker has declared it.
     pub revision: Option<u32>,
     /// When a worker declared it last.
@@ -154,7 +161,8 @@ impl ScheduleInfo {
         std::iter::successors(self.next_at, move |at| timetable.as_ref()?.next(*at))
     }
 
-    /// Says how the expression is read where it probably means something else, such as `*/90` for the minute.
+    /// Says how the expression is read where it probably means something else, such as `*/90` for
+    /// the minute. [`Schedule::cron`] refuses such an expression, but a stored one goes on.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
         warnings::warnings(&self.times, &self.zone)
@@ -182,7 +190,8 @@ impl Schedule {
     ///
     /// # Errors
     /// [`ErrorKind::Config`] when the name or the expression is not valid, or when the expression never comes, such as
-    /// on 30 February.
+    /// on 30 February. Also when it would run at other times than it seems to, as `*/90 * * * *`
+    /// would. The error says what to write instead.
     pub fn cron(name: impl Into<String>, expression: &str) -> Result<ScheduleBuilder, Error> {
         ScheduleBuilder::new(name.into(), expression.trim().to_owned())
     }
@@ -216,9 +225,9 @@ impl ScheduleBuilder {
             let problem = format!("it has the zones {} and {}; give only one of them", quoted(own), quoted(zone));
             return Err(refused(&self.name, &problem));
         }
-        match self.rule.timetable() {
-            Ok(_) => Ok(self),
-            Err(problem) => Err(refused(&self.name, &problem)),
+        match self.rule.timetable().err().or_else(|| warnings::warnings(times, zone).into_iter().next()) {
+            None => Ok(self),
+            Some(problem) => Err(refused(&self.name, &problem)),
         }
     }
 
@@ -248,10 +257,11 @@ impl ScheduleBuilder {
         self
     }
 
-    /// Says which definition of the schedule is newer. Default: 1.
+    /// Lets this definition take over at once from one with a lower revision. Default: 1.
     ///
-    /// Raise it when you change a schedule in your code. Then an old version of your program, which may start once more
-    /// during an update, doesn't bring the old definition back.
+    /// An ordinary change needs no new revision: it applies when the last worker with the old code
+    /// has stopped. A higher revision applies as soon as its first worker starts, and it drops all
+    /// changes of operators but a pause. A rollback undoes both.
     pub fn revision(mut self, revision: u32) -> Self {
         self.revision = revision;
         self
@@ -298,7 +308,7 @@ impl Missed {
     pub(crate) fn keeps(self, age: Duration, later: u32) -> bool {
         match self {
             _ if age <= MINUTE => true,
-            Self::Once => later == 0 && age <= DAY,
+            Self::Once => later == 0,
             Self::Each(most) => later < most.max(1),
             Self::Skip => false,
         }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::queries::NewSchedule;
-use super::{Schedule, refused, timetable};
+use super::{Schedule, refused};
 use crate::error::{Error, ErrorKind};
 
 #[derive(Clone, Debug)]
@@ -13,13 +13,13 @@ pub(crate) struct ScheduleSettings {
     pub(crate) given: Vec<Result<Schedule, String>>,
     /// The same, after [`check`](Self::check).
     pub(crate) checked: Arc<[NewSchedule]>,
-    /// Whether this worker stores the jobs of due schedules. Only tests change it.
+    /// Whether this worker looks at schedules. Only tests change it.
     pub(crate) fires: bool,
 }
 
 impl Default for ScheduleSettings {
     fn default() -> Self {
-        Self { given: Vec::new(), checked: Arc::new([]), fires: timetable::IS_KNOWN }
+        Self { given: Vec::new(), checked: Arc::new([]), fires: true }
     }
 }
 

@@ -1,7 +1,7 @@
 //! The times of a schedule.
 //!
 //! They are stored as text: a cron expression with a zone, or `every 15m`. Without the feature `schedules`, no text is
-//! understood, and workers leave schedules alone.
+//! understood, and workers store no jobs of schedules.
 #![cfg_attr(not(feature = "schedules"), allow(dead_code, reason = "only schedules have times"))]
 
 use std::time::SystemTime;
@@ -24,7 +24,7 @@ mod known {
 
     use croner::parser::{CronParser, FixedTimeRule};
     use croner::{Cron, CronError, Direction};
-    use jiff::tz::TimeZone;
+    use jiff::tz::{TimeZone, TimeZoneDatabase};
     use jiff::{SignedDuration, Span, SpanRelativeTo, Timestamp, ZonedDateTime};
 
     use super::*;
@@ -82,7 +82,8 @@ mod known {
             }
             let (own_zone, rest) = expression::split_zone(times);
             let zone = own_zone.unwrap_or(zone);
-            let zone = TimeZone::get(zone).map_err(|_| {
+            // With its default features, jiff reads the system's zones, of which some are missing.
+            let zone = TimeZoneDatabase::bundled().get(zone).map_err(|_| {
                 format!("there is no time zone {}; give a name such as Europe/Berlin or UTC", crate::text::quoted(zone))
             })?;
             if let Some(period) = expression::period(rest) {
@@ -109,6 +110,10 @@ mod known {
                 Some(_) => Ok(this),
                 None => Err(format!("{times:?} never comes; check its day, month and year")),
             }
+        }
+
+        pub(crate) fn is_same_interval(&self, other: &Self) -> bool {
+            matches!((self, other), (Self::Every(own), Self::Every(other)) if own == other)
         }
 
         /// The first time after this one.
@@ -248,6 +253,10 @@ mod unknown {
     impl Timetable {
         pub(crate) fn parse(_: &str, _: &str) -> Result<Self, String> {
             Err("this program was built without the feature `schedules`".to_owned())
+        }
+
+        pub(crate) fn is_same_interval(&self, _: &Self) -> bool {
+            match *self {}
         }
 
         pub(crate) fn next(&self, _: SystemTime) -> Option<SystemTime> {

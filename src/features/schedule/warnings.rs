@@ -1,4 +1,6 @@
 //! Finds valid expressions that probably mean something else, and says how they are read.
+//!
+//! New schedules with such an expression are refused. Stored ones go on, and are reported.
 
 use super::expression::{DAY, Field, WEEKDAY, YEAR, fields, portable, split_zone};
 
@@ -8,11 +10,12 @@ pub(crate) fn warnings(times: &str, zone: &str) -> Vec<String> {
     let (written, times) = (fields(times), portable(times));
     let fields = fields(&times);
     let text = |wanted: Field| fields.iter().find(|(field, _)| **field == wanted).map_or("*", |(_, text)| text);
-    let is_quartz = fields.len() == 7 || fields.len() == 6 && times.contains('?');
+    // Quartz and the crate `cron` have more than five fields, and other rules.
+    let has_seconds = fields.len() > 5;
     let steps = written.iter().flat_map(|(field, text)| text.split(',').filter_map(|item| long_step(field, item)));
     steps
-        .chain(weekday_number(text(WEEKDAY)).filter(|_| is_quartz))
-        .chain(day_or_weekday(text(DAY), text(WEEKDAY)))
+        .chain(weekday_number(text(WEEKDAY)).filter(|_| has_seconds))
+        .chain(day_or_weekday(text(DAY), text(WEEKDAY), has_seconds))
         .chain(odd_zone(own_zone, zone))
         .collect()
 }
@@ -39,27 +42,38 @@ fn long_step(field: &Field, item: &str) -> Option<String> {
     })
 }
 
-/// Quartz counts from Sunday as 1.
+/// Quartz and the crate `cron` count from Sunday as 1. They have no 0, and agree on `1-7`.
 fn weekday_number(weekday: &str) -> Option<String> {
-    let ranges = weekday.split(',').filter_map(|item| item.split(['/', '#', 'L', 'l']).next());
-    let mut numbers = ranges.flat_map(|range| range.split('-')).filter_map(|it| it.parse::<u16>().ok());
-    let number = numbers.find(|it| (1..=7).contains(it))?;
+    let items = weekday.trim_start_matches('+').split(',');
+    let ranges = items.filter_map(|item| item.split(['/', '#', 'L', 'l']).next());
+    let numbers: Vec<u16> = ranges.flat_map(|range| range.split('-')).filter_map(|it| it.parse().ok()).collect();
+    let number = numbers.iter().find(|it| (1..=7).contains(*it))?;
     let (here, quartz) = (WEEKDAY.word(number % 7), WEEKDAY.word(number - 1));
-    Some(format!(
-        "in its weekday {weekday:?}, {number} is read as {here}, but Quartz means {quartz}; write names instead"
-    ))
-}
-
-/// Classic cron wants both to match if one of them begins with a star.
-fn day_or_weekday(day: &str, weekday: &str) -> Option<String> {
-    let is_any = |text: &&str| matches!(text.split(',').next(), Some("*" | "?"));
-    let is_either = !weekday.starts_with('+') && ![day, weekday].iter().any(is_any);
-    (is_either && (day.starts_with('*') || weekday.starts_with('*'))).then(|| {
+    (!numbers.contains(&0) && weekday != "1-7").then(|| {
         format!(
-            "it is read as day {day:?} or weekday {weekday:?}, but classic cron wants both; write \"+{weekday}\" for \
-             both, or a range instead of the star for either"
+            "in its weekday {weekday:?}, {number} is read as {here}, but Quartz means {quartz}, and so does the crate \
+             `cron`; write names instead"
         )
     })
+}
+
+/// Classic cron wants both to match if one of them begins with a star, and the crate `cron` always.
+fn day_or_weekday(day: &str, weekday: &str, has_seconds: bool) -> Option<String> {
+    let is_any = |text: &&str| matches!(text.split(',').next(), Some("*" | "?"));
+    if weekday.starts_with('+') || [day, weekday].iter().any(is_any) {
+        return None;
+    }
+    let (other, for_either) = if has_seconds {
+        ("the crate `cron`", "five fields")
+    } else if day.starts_with('*') || weekday.starts_with('*') {
+        ("classic cron", "a range instead of the star")
+    } else {
+        return None;
+    };
+    Some(format!(
+        "it is read as day {day:?} or weekday {weekday:?}, but {other} wants both; write \"+{weekday}\" for both, or \
+         {for_either} for either"
+    ))
 }
 
 fn odd_zone(own: Option<&str>, stored: &str) -> Option<String> {
@@ -89,6 +103,9 @@ mod tests {
             ("5/90 * * * *", "UTC", "read as \"5\""),
             ("0 */48 * * *", "UTC", "hour \"*/48\" is read as \"0\""),
             ("0 0 9 ? * 2-6 *", "UTC", "2 is read as tue, but Quartz means mon"),
+            ("0 0 9 * * 2-6", "UTC", "2 is read as tue"),
+            ("0 0 9 1-7 * +2", "UTC", "2 is read as tue"),
+            ("0 0 9 1-7 * mon", "UTC", "the crate `cron` wants both"),
             ("0 0 9 ? * 6#3", "UTC", "6 is read as sat"),
             ("0 0 9 ? * 6-2", "UTC", "6 is read as sat"),
             ("0 0 9 ? * 7L", "UTC", "7 is read as sun"),
@@ -107,7 +124,9 @@ mod tests {
         for times in [
             "*/60 */24 */2 */6 *",
             "5/15 9 ? * 1-5",
-            "0 0 9 * * 1-5",
+            "0 0 9 * * mon-fri",
+            "0 0 9 * * 0-4",
+            "0 0 9 * * 1-7",
             "0 0 9 ? * fri#3 *",
             "0 0 9 ? * fri-mon",
             "0 0 */2 * +1",

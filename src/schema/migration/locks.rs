@@ -21,11 +21,11 @@ pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("lane", 46),
     ("turn", 30),
     ("shared_rule", 35),
-    ("worker", 35),
+    ("worker", 51),
     ("declaration", 51),
     ("policy", 51),
     ("requeue_marker", 51),
-    ("schedule", 46),
+    ("schedule", 51),
     ("throughput", 41),
 ];
 

@@ -206,9 +206,9 @@ fn a_worker_needs_no_more_than_the_page_says() {
     assert!(db.ask(Recover { rows: vec![row] }).len() == 1);
     clean(&mut db, JobStatus::Completed);
     clean(&mut db, JobStatus::Dead);
-    let store = true;
-    db.ask(DeclareSchedules { schedules: [schedule("s")].into(), store });
-    db.ask(FindDueSchedules { most: 1, skip: Vec::new() });
+    db.ask(find_declared());
+    db.ask(change_declared());
+    db.ask(FindDueSchedules { worker: ME.into(), most: 1, skip: Vec::new(), served: Vec::new() });
     db.ask(FireSchedules([firing("s")].into()));
     db.ask(throughput(vec![ended("a")]));
     db.ask(throughput(vec![ended("a")]));
@@ -256,7 +256,7 @@ fn an_operator_needs_no_more_than_the_page_says() {
     assert!(db.ask(Delete(dead))[0].1 == Touched::Outcome(DeleteOutcome::Deleted, None));
     assert_eq!(clean(&mut db, JobStatus::Dead).jobs, 0);
     db.ask(CleanupKind(old_of("a")));
-    db.ask(SetSchedule(NewSchedule { revision: None, ..schedule("s") }));
+    db.ask(SetSchedule(schedule("s")));
     assert!(
         db.ask(ChangeSchedule { given: crate::features::schedule::ScheduleChange::default(), whole: schedule("s") })
     );

@@ -255,11 +255,12 @@ fn inquiries() -> Vec<AnyStatement> {
             whole: schedule("s"),
         }
         .into(),
-        DeclareSchedules { schedules: [schedule("s")].into(), store: true }.into(),
+        find_declared().into(),
+        change_declared().into(),
         PauseSchedule { name: "s".into(), pause: true }.into(),
         RunSchedule { name: "s".into(), at: None }.into(),
         RemoveSchedule("s".into()).into(),
-        FindDueSchedules { most: 1, skip: vec!["s".into()] }.into(),
+        FindDueSchedules { worker: ME.into(), most: 1, skip: vec!["s".into()], served: vec!["t".into()] }.into(),
         FireSchedules([firing("s")].into()).into(),
         throughput(vec![ended("a")]).into(),
         ReadThroughput.into(),
@@ -559,7 +560,25 @@ pub(crate) fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
 pub(crate) fn schedule(name: &str) -> NewSchedule {
     let times = "0 7 * * *".to_owned();
     let rule = Rule { times, zone: "UTC".to_owned(), missed: Missed::Once, overlap: Overlap::Allow };
-    NewSchedule { name: name.to_owned(), rule, short_form: None, job: job("a"), revision: Some(1) }
+    NewSchedule { name: name.to_owned(), rule, short_form: None, job: job("a"), revision: 1 }
+}
+
+pub(crate) fn find_declared() -> FindDeclared {
+    FindDeclared { worker: ME.into(), schedules: [(&schedule("s")).into()].into(), announces: true }
+}
+
+/// It has a step of each kind.
+pub(crate) fn change_declared() -> ChangeDeclared {
+    use declared::{Fate, Step, Version};
+
+    let version = || Version { name: "s".into(), counts_from: UNIX_EPOCH, declared: None };
+    let steps = vec![
+        Step::Add { schedule: (&schedule("s")).into(), waits: false },
+        Step::Continue { from: version(), to: "t".into() },
+        Step::Store { version: version(), schedule: (&schedule("s")).into(), replaced: None, is_made_by_hand: false },
+        Step::End(version(), Fate::Retired),
+    ];
+    ChangeDeclared { steps, kinds: vec!["a".into()] }
 }
 
 pub(crate) fn firing(name: &str) -> Firing {

@@ -9,7 +9,7 @@ use super::world::{Behaviour, Obstacle, World, config, kind, ms};
 use crate::events::observer::Event;
 use crate::features::fleet::queries::Declare;
 use crate::features::schedule::Missed;
-use crate::features::schedule::queries::DeclareSchedules;
+use crate::features::schedule::queries::declared::{ChangeDeclared, Step};
 use crate::handler::queries::Checkpoint;
 use crate::handler::report::RunEnd;
 use crate::handler::request::{HandlerRequest, answer_channel};
@@ -26,7 +26,7 @@ use crate::worker::settings::Config;
 
 /// The statements of each background duty.
 const DUTIES: [&[&str]; 6] = [
-    &["declared_schedules", "due_schedules", "fire_schedules"],
+    &["declared_schedules", "store_declared", "due_schedules", "fire_schedules"],
     &["promote"],
     &["wake"],
     &["cleanup", "cleanup_once"],
@@ -157,7 +157,10 @@ fn limits_that_cannot_be_stored_hold_up_only_their_kind() {
 #[test]
 fn a_schedule_that_cannot_be_stored_holds_up_no_other() {
     let mut world = World::new(1);
-    world.refuses = |it| it.get::<DeclareSchedules>().is_some_and(|it| it.schedules.iter().any(|it| it.name == "b"));
+    world.refuses = |it| {
+        let adds_b = |step: &Step| matches!(step, Step::Add { schedule, .. } if schedule.name == "b");
+        it.get::<ChangeDeclared>().is_some_and(|it| it.steps.iter().any(adds_b))
+    };
     world.add(fires(["a", "b", "c"].map(|name| schedule(name, "* * * * *", Missed::Once)).into()), vec![kind("a")]);
     world.run_until(S(5));
     assert!(world.server.schedules.keys().eq(["a", "c"]));

@@ -16,7 +16,7 @@ const S: fn(u64) -> Duration = Duration::from_secs;
 
 pub(super) fn schedule(name: &str, times: &str, missed: Missed) -> NewSchedule {
     let rule = Rule { times: times.to_owned(), zone: "UTC".to_owned(), missed, overlap: Overlap::Allow };
-    NewSchedule { name: name.to_owned(), rule, short_form: None, job: new_job("a"), revision: Some(1) }
+    NewSchedule { name: name.to_owned(), rule, short_form: None, job: new_job("a"), revision: 1 }
 }
 
 pub(super) fn fires(schedules: Vec<NewSchedule>) -> Config {
@@ -72,7 +72,7 @@ fn after_three_hours_without_a_worker_missed_times_are_treated_as_the_schedule_s
         world.run_until(S(10));
         world.kill(node);
         world.run_until(S(3 * 3_600 + 600));
-        world.add(fires(Vec::new()), vec![kind("a")]);
+        world.add(fires(vec![schedule("s", "*/30 * * * *", missed)]), vec![kind("a")]);
         world.run_until(S(3 * 3_600 + 620));
         times(&world)
     };
@@ -89,7 +89,7 @@ fn the_times_of_the_last_minute_are_not_missed_although_earlier_ones_are() {
         world.run_until(S(5));
         world.kill(node);
         world.run_until(S(125));
-        world.add(fires(Vec::new()), vec![kind("a")]);
+        world.add(fires(vec![schedule("s", "*/10 * * * * *", missed)]), vec![kind("a")]);
         world.run_until(S(129));
         assert_eq!(times(&world), (first..=120).step_by(10).collect::<Vec<_>>(), "{missed}");
     }
@@ -122,15 +122,50 @@ fn workers_that_are_late_by_seconds_miss_no_time() {
 }
 
 #[test]
-fn a_time_that_was_missed_over_a_day_ago_has_no_job() {
+fn a_time_that_was_missed_days_ago_has_its_job() {
     let mut world = World::new(1);
     let node = world.add(fires(vec![schedule("s", "0 0 1 * *", Missed::Once)]), vec![kind("a")]);
     world.run_until(S(10));
     world.kill(node);
     world.run_until(S(33 * 86_400));
-    world.add(fires(Vec::new()), vec![kind("a")]);
+    world.add(fires(vec![schedule("s", "0 0 1 * *", Missed::Once)]), vec![kind("a")]);
     world.run_until(S(33 * 86_400 + 10));
-    assert_eq!(times(&world), Vec::<u64>::new());
+    assert_eq!(times(&world), [31 * 86_400]);
+}
+
+#[test]
+fn a_worker_that_hears_nothing_retires_a_schedule_when_its_last_worker_has_gone() {
+    let mut world = World::new(1);
+    world.deaf = true;
+    let old = world.add(fires(vec![schedule("s", "0 * * * *", Missed::Once)]), vec![kind("a")]);
+    world.add(fires(Vec::new()), vec![kind("a")]);
+    world.run_until(S(100));
+    assert!(world.server.schedules.contains_key("s"));
+    world.stop(old, S(1));
+    world.run_until(S(135));
+    assert!(world.server.schedules.is_empty());
+}
+
+#[test]
+fn a_worker_stores_its_schedules_again_after_a_reset_of_the_database() {
+    let mut world = World::new(1);
+    world.add(fires(vec![schedule("s", "0 * * * *", Missed::Once)]), vec![kind("a")]);
+    world.run_until(S(900));
+    world.server.schedules.clear();
+    world.server.workers.clear();
+    world.server.announced.clear();
+    world.run_until(S(1_000));
+    assert!(world.server.schedules.contains_key("s"));
+}
+
+#[test]
+fn workers_read_the_declared_schedules_only_when_something_has_changed() {
+    for (schedules, most) in [(vec![schedule("s", "* * * * *", Missed::Once)], 4), (Vec::new(), 0)] {
+        let mut world = World::new(1);
+        let node = world.add(fires(schedules), vec![kind("a")]);
+        world.run_until(S(3_600));
+        assert!(world.nodes[node].sent("declared_schedules") <= most);
+    }
 }
 
 #[test]

@@ -184,6 +184,8 @@ pub(crate) struct Server {
     pub(crate) throughput: Vec<(Duration, EndedRuns)>,
     /// The live workers, with their declared kinds.
     pub(crate) workers: BTreeMap<String, BTreeSet<String>>,
+    /// The schedules that each worker has named, with the hashes of their definitions.
+    pub(crate) announced: BTreeMap<String, BTreeMap<String, i64>>,
     /// When an expired worker can be removed.
     pub(crate) removal: Duration,
     pub(crate) late_heartbeats: usize,

@@ -1,7 +1,9 @@
 //! Adds features to a finished workload. They have dice of their own, so one more changes nothing else in a seed.
 
 use super::super::names::Names;
-use super::super::workload::{Action, Batch, Merging, NEVER, Op, Retries, ScheduleCall, Share, Via, Workload};
+use super::super::workload::{
+    Action, Batch, Merging, NEVER, Op, Retries, Rollout, ScheduleCall, ScheduleEdit, Share, Via, Workload,
+};
 use super::{F, Generator};
 
 impl Generator {
@@ -116,10 +118,23 @@ impl Generator {
                 *action = Action::Repeat(1, vec![action.clone(), Action::Wait(2_100), change]);
             }
             Action::Schedule(ScheduleCall::Set { task, overlaps }) if self.uses(F::DeclaredSchedules, 60) => {
-                *action = Action::Schedule(ScheduleCall::Declare { task: task.clone(), overlaps: *overlaps });
+                let declare = Action::Schedule(ScheduleCall::Declare { task: task.clone(), overlaps: *overlaps });
+                let mut actions = vec![declare, Action::Wait(1_100)];
+                actions.extend((0..self.below(3)).map(|_| self.schedule_rollout()));
+                *action = Action::Repeat(1, actions);
             }
             _ => {}
         }
+    }
+
+    fn schedule_rollout(&mut self) -> Action {
+        let edit = self.pick(&[ScheduleEdit::Name, ScheduleEdit::Expression]);
+        let rollout = self.pick(&[Rollout::Rolling, Rollout::Withdrawn, Rollout::AfterDowntime]);
+        Action::Schedule(if self.chance(15) {
+            ScheduleCall::DropForAWhile
+        } else {
+            ScheduleCall::Deploy(edit, rollout)
+        })
     }
 
     fn vary_batch(&mut self, batch: &mut Batch) {

@@ -256,7 +256,9 @@ fn the_schedules_are_back_after_a_reset_of_the_database() {
 fn each_erasure_reports_a_schedule_while_running_code_declares_it() {
     on_both(|site: &Site| {
         let code = shop([every("acme's", DAY).of(Submit::new(Report(1)).lane("acme"))]);
-        let left = |erasure: Erasure| ask!(site, erase_lane_with(erasure, |_| std::ops::ControlFlow::Continue(()))).unwrap().left;
+        let left = |erasure: Erasure| {
+            ask!(site, erase_lane_with(erasure, |_| std::ops::ControlFlow::Continue(()))).unwrap().left
+        };
         let worker = site.start(&code);
         for erasure in [Erasure::of("acme"), Erasure::of("acme"), Erasure::of("acme").dry_run()] {
             assert_eq!(left(erasure), [Leftover::DeclaredSchedule("acme's".into())]);

@@ -75,6 +75,7 @@ fn a_schedule_that_skips_says_so_and_names_the_job() {
             assert_eq!(site.only().problem, None, "nothing is skipped yet");
             site.run_for_days(2, &code);
             let (it, job) = (site.only(), site.only().last_job.unwrap());
+            assert_eq!(it.skips_for, Some(job));
             let says = format!("it skips its occurrences until job {job} has");
             assert!(it.problem.is_some_and(|it| it.contains(&says)) && it.next_at.is_none());
             assert!(site.findings().contains(&format!("invoices: {says}")), "{}", site.findings());
@@ -95,7 +96,6 @@ fn a_misleading_expression_is_refused() {
             "0 0 9 ? * 2-6 *",
             "0 0 9 * * 2-6",
             "0 0 9 1-7 * mon",
-            "0 9 * * ? *",
             "0 0 */2 * mon",
             "CRON_TZ=Etc/Unknown @daily",
         ] {

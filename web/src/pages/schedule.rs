@@ -64,7 +64,7 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
         @if let Some(declared) = it.declared_at {
             p {
                 "The code of a worker declares this schedule, most recently " (when(declared)) ". What you change here counts until "
-                "that code changes. A pause also outlasts that."
+                "that code changes the same part. A pause also outlasts that."
             }
         }
         (form(&visit.access, &Fields::of(it, &visit.access)))
@@ -113,7 +113,7 @@ pub(crate) fn form(access: &Access, it: &Fields) -> Markup {
             label { "Dedup key" input name="key" value=(it.key); }
             button.strong { "Store" }
         }
-        p.small { "New times or a new zone count from now. They never make up for earlier times." }
+        p.small { "New times or a new zone count from now. Occurrences of the old ones that are due still get their jobs." }
     }
 }
 

@@ -36,7 +36,10 @@ fn row(access: &Access, it: &ScheduleInfo) -> Markup {
             td { (it.kind) }
             td { code { (it.times) } " " small { (it.zone) } }
             td data-label="Next" {
-                @if let Some(problem) = &it.problem { span.failure { (problem) } }
+                @if let Some(problem) = &it.problem {
+                    span.failure { (problem) }
+                    @if let Some(job) = it.skips_for { " " a href={ "job?id=" (job) } { "Show job " (job) } }
+                }
                 @else if it.paused_at.is_some() { span.badge.paused { "paused" } }
                 @else { (when_known(it.next_at)) }
             }

@@ -205,6 +205,20 @@ async fn only_changes_that_fit_are_offered_and_jobs_are_deleted_after_a_question
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_misleading_schedule_is_refused_and_one_that_skips_links_to_its_job() {
+    let fixture = Fixture::new();
+    let new = |times| [("new", "yes"), ("name", "sync"), ("kind", "mail"), ("times", times), ("payload", "1")];
+    let wrong = fixture.post("ada", "schedule", &new("*/90 * * * *")).await;
+    assert!(wrong.status == StatusCode::BAD_REQUEST && wrong.text.contains("every 90m"), "{}", wrong.text);
+    fixture.post("ada", "schedule", &new("every 90m")).await;
+    let job = fixture.queue.run_schedule_now("sync").await.expect("a job");
+    fixture.execute("UPDATE {schema}.schedule SET overlap = false, skips_since = now()");
+    let page = fixture.get("viewer", "schedules").await.text;
+    assert!(page.contains(&format!("skips its occurrences until job {job} has ended")), "{page}");
+    assert!(page.contains(&format!("job?id={job}\">Show job {job}")), "{page}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_schedule_is_stored_changed_and_removed() {
     let fixture = Fixture::new();
     let with = |times: &'static str, more: &[(&'static str, &'static str)]| {

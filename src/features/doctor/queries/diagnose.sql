@@ -113,22 +113,45 @@ SELECT now() AS at,
       GROUP BY j.kind) g
     ORDER BY g.jobs DESC, g.kind LIMIT 20) AS failing,
   -- Schedules that store no jobs, each with the reason.
-  ARRAY(SELECT format('%s: %s', s.name, coalesce(s.problem,
-      'its time has come, and no worker with the feature `schedules` has stored its job'))
-    FROM {schema}.schedule s
-    WHERE s.paused_at IS NULL
-      AND (s.problem IS NOT NULL OR coalesce(s.next_at, s.counts_from) < now() - interval '5 minutes')
-    ORDER BY s.name LIMIT 20) AS stopped_schedules,
-  -- Schedules whose definition needs a look.
-  ARRAY(SELECT format('%s: %s', s.name, CASE WHEN s.conflict_at > now() - interval '1 day'
-      THEN 'workers declare it with another definition or kind, and the same revision'
-      ELSE 'no program has declared it for a week' END)
-    FROM {schema}.schedule s
-    WHERE s.conflict_at > now() - interval '1 day' OR s.declared_at < now() - interval '7 days'
-    ORDER BY s.name LIMIT 20) AS odd_schedules,
+  ARRAY(
+    SELECT format('%s: %s', own.name, CASE
+      WHEN own.problem IS NOT NULL THEN own.problem
+      WHEN own.declared IS NOT NULL AND NOT own.is_made_by_hand AND NOT EXISTS (
+        SELECT FROM {schema}.worker alive WHERE alive.schedules -> own.name IS NOT NULL)
+      THEN 'no running worker declares it'
+      ELSE 'its time has come, and no worker with the feature `schedules` has stored its job' END)
+    FROM {schema}.schedule own
+    WHERE own.paused_at IS NULL
+      AND (own.problem IS NOT NULL
+        OR coalesce(own.next_at, own.counts_from) < now() - interval '5 minutes')
+    ORDER BY own.name
+    LIMIT 20) AS stopped_schedules,
+  -- Schedules that skip their occurrences. A job may run for a little longer than its interval.
+  ARRAY(
+    SELECT format('%s: it skips its occurrences until job %s has %s', own.name, skipped.id,
+      CASE WHEN own.overlap THEN 'started' ELSE 'ended' END)
+    FROM {schema}.schedule own
+    CROSS JOIN LATERAL (
+      {skipped_for}) skipped
+    WHERE NOT skipped.is_running OR own.skips_since < now() - interval '5 minutes'
+    ORDER BY own.name
+    LIMIT 20) AS skipping_schedules,
+  -- Schedules whose definition is not that of a worker, for longer than a rollout takes.
+  ARRAY(
+    SELECT format('%s: the worker %s declares it in another way', own.name, min(alive.name))
+    FROM {schema}.worker alive
+    CROSS JOIN jsonb_each(alive.schedules) named
+    JOIN {schema}.schedule own ON own.name = named.key
+    WHERE alive.expires_at > now()
+      AND alive.started_at < now() - interval '1 day'
+      AND (named.value ->> 'hash')::bigint
+        IS DISTINCT FROM hashtextextended(own.declared, own.revision)
+    GROUP BY own.name
+    ORDER BY own.name
+    LIMIT 20) AS odd_schedules,
   -- Name, times and zone of each schedule, one after another.
   ARRAY(SELECT t.part FROM {schema}.schedule s, unnest(ARRAY[s.name, s.times, s.zone]) WITH ORDINALITY t (part, nth)
-    WHERE s.problem IS NULL ORDER BY s.name, t.nth) AS schedule_times,
+    WHERE s.problem IS NULL AND s.retired_at IS NULL ORDER BY s.name, t.nth) AS schedule_times,
   -- Lanes that have not started a job for 10 minutes, each with the reason. Their jobs are among the oldest ones.
   ARRAY(SELECT format('%s of %s (jobs: %s; the oldest waits for: %s)', w.lane, w.kind, w.jobs,
       ({schema}.waits_for(w.oldest)).reason)

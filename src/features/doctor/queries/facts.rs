@@ -41,6 +41,8 @@ pub(crate) struct Facts {
     pub(crate) failing: Vec<String>,
     /// Schedules that store no jobs, each with the reason.
     pub(crate) stopped_schedules: Vec<String>,
+    /// Schedules that skip their occurrences, each with the job that is in the way.
+    pub(crate) skipping_schedules: Vec<String>,
     /// Schedules whose definition needs a look, each with the reason.
     pub(crate) odd_schedules: Vec<String>,
     /// Schedules whose expression probably means something else, each with how it is read.

@@ -50,6 +50,7 @@ fn facts(row: &Row) -> Result<Facts, ReadError> {
         full_workers: get(row, "full_workers")?,
         failing: get(row, "failing")?,
         stopped_schedules: get(row, "stopped_schedules")?,
+        skipping_schedules: get(row, "skipping_schedules")?,
         odd_schedules: get(row, "odd_schedules")?,
         misleading_schedules: misleading(&get::<Vec<String>>(row, "schedule_times")?),
         waiting_lanes: get(row, "waiting_lanes")?,

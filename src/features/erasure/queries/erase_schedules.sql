@@ -1,9 +1,9 @@
--- erase_schedules: delete the schedules whose jobs have a lane.
+-- erase_schedules: delete the schedules whose jobs have a lane, also the retired ones.
 --   $1 lane text
 --   $2 kinds text[]   empty: all
 -- Rows: one, as lane_rules.
 -- Locks: the rows; it waits for a worker that fires one.
--- Index: schedule_pkey, all of it.
+-- Index: schedule_pkey and worker_pkey, all of them.
 WITH asked AS MATERIALIZED (
   SELECT
     {erased_kinds} AS kinds),
@@ -16,10 +16,10 @@ gone AS (
     WHERE own.lane = $1::text
       AND (asked.kinds IS NULL OR own.kind = ANY (asked.kinds))
     ORDER BY own.name))
-  RETURNING erased.name, erased.declared)
+  RETURNING erased.retired_at)
 
-SELECT count(*) AS schedules,
-  coalesce(array_agg(gone.name) FILTER (WHERE gone.declared IS NOT NULL), '{}') AS declared,
+SELECT count(*) FILTER (WHERE gone.retired_at IS NULL) AS schedules,
+  {declared_in_lane} AS declared,
   0::bigint AS limits,
   0::bigint AS cooldowns
 FROM gone

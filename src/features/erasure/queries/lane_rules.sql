@@ -4,13 +4,13 @@
 -- Rows: one: schedules, limits, cooldowns bigint,
 --   declared text[]   the schedules that code declares
 -- Locks: none.
--- Index: schedule_pkey, limits_pkey and lane_cooling, all of them.
+-- Index: schedule_pkey, worker_pkey, limits_pkey and lane_cooling, all of them.
 WITH asked AS MATERIALIZED (
   SELECT
     {erased_kinds} AS kinds)
 
-SELECT count(*) AS schedules,
-  coalesce(array_agg(own.name) FILTER (WHERE own.declared IS NOT NULL), '{}') AS declared,
+SELECT count(*) FILTER (WHERE own.retired_at IS NULL) AS schedules,
+  {declared_in_lane} AS declared,
 
   (SELECT count(*)
    FROM {schema}.limits rule, asked

@@ -2,7 +2,7 @@
 
 use tokio_postgres::types::Json as AsJson;
 
-use super::NewSchedule;
+use super::{NewSchedule, free_name};
 use crate::features::schedule::expression::split_zone;
 use crate::features::schedule::{Overlap, ScheduleChange};
 use crate::sql::prelude::*;
@@ -44,8 +44,8 @@ impl Operation for ChangeSchedule {
             param(given.times.as_ref().map(|_| short_form.unwrap_or(&rule.times))),
             param(given.zone.as_deref()),
         ];
-        let add = (given.kind.is_some() && given.times.is_some()).then(|| add(&self.whole));
-        add.into_iter().chain((!given.is_new).then(|| Command::new(Self::TEXT, params))).collect()
+        let add = (given.kind.is_some() && given.times.is_some()).then(|| [free_name(name), add(&self.whole)]);
+        add.into_iter().flatten().chain((!given.is_new).then(|| Command::new(Self::TEXT, params))).collect()
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

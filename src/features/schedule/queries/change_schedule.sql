@@ -19,5 +19,5 @@ SET times = CASE WHEN (btrim(s.times), s.zone) = ($15::text, coalesce($16::text,
     lane = CASE WHEN $12::bool THEN $9::text ELSE s.lane END,
     dedup_key = CASE WHEN $13::bool THEN $10::text ELSE s.dedup_key END,
     start_within = CASE WHEN $14::bool THEN $11::float8 ELSE s.start_within END
-WHERE s.name = $1::text AND s.kind = coalesce($2::text, s.kind)
+WHERE s.name = $1::text AND s.retired_at IS NULL AND s.kind = coalesce($2::text, s.kind)
 RETURNING s.name

@@ -1,38 +1,52 @@
--- declared_schedules: say that the code of a worker still has these schedules, and how the stored ones differ from it.
---   $1 names text[]  $2 kinds text[]  $3 revisions int[]  $4 definitions text[]
--- Rows: one per schedule that needs a word: name text, kind text (the stored one), and
---   answer smallint   1 replaced just now, although the revision is the same   2 it belongs to another kind
---                     3 the stored one has a higher revision
---                     4 no live worker has its kind, as far as the table says
--- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits.  Index: schedule_pkey.
-WITH given AS MATERIALIZED (
-  SELECT g.* FROM unnest($1::text[], $2::text[], $3::int[], $4::text[]) g (name, kind, revision, declared)),
-held AS MATERIALIZED (
-  SELECT s.name, s.kind <> g.kind AS is_other, g.revision, g.declared
-  FROM given g
-  CROSS JOIN LATERAL (
-    SELECT s.* FROM {schema}.schedule s
-    WHERE s.name = g.name AND (coalesce(s.declared, g.declared) = g.declared AND coalesce(s.declared_at < now(), true)
-      OR s.kind <> g.kind AND coalesce(s.revision, 1) = g.revision)
-    FOR NO KEY UPDATE SKIP LOCKED) s),
-touched AS (
-  UPDATE {schema}.schedule s
-  SET declared_at = CASE WHEN h.is_other THEN s.declared_at ELSE now() END,
-      declared = CASE WHEN h.is_other THEN s.declared ELSE h.declared END,
-      revision = CASE WHEN h.is_other THEN s.revision ELSE greatest(s.revision, h.revision) END,
-      conflict_at = CASE WHEN h.is_other THEN now() ELSE s.conflict_at END
-  FROM held h
-  WHERE s.name = ANY (ARRAY[h.name]))
-SELECT s.name, s.kind, a.answer::smallint
-FROM given g
-CROSS JOIN LATERAL (SELECT s.* FROM {schema}.schedule s WHERE s.name = g.name OFFSET 0) s
-CROSS JOIN LATERAL (
-  SELECT CASE WHEN s.conflict_at = now() THEN {schedule.replaced}
-              WHEN s.kind <> g.kind AND coalesce(s.revision, 1) <= g.revision THEN {schedule.other_kind}
-              WHEN s.revision > g.revision AND s.declared <> g.declared THEN {schedule.older}
-              WHEN NOT EXISTS (
-                SELECT FROM {schema}.worker w
-                WHERE w.expires_at > now()
-                  AND g.kind COLLATE "C" = ANY (w.kinds))
-                THEN {schedule.no_worker} END AS answer) a
-WHERE a.answer IS NOT NULL
+-- declared_schedules: read the schedules that code has declared, and the code of the live workers.
+--   $1 worker text   $2 names text[]   also read these rows, which an operator may have stored
+-- Rows: first one with the columns of parts/fleet_state.sql, and with
+--   peers text   a JSON array of each distinct code: its kinds, and the hash of each schedule
+-- Then one for each schedule, with the columns of the table, and these:
+--   kinds text[]              all names of its kind
+--   hash bigint               as in announce_schedules.sql
+--   is_retired_by_code bool   false: it runs under another name. NULL: it is not retired
+--   is_of_older_release bool  a worker of schema 50 or older has declared it last
+--   is_declared_lately bool   such a worker may still run, because it does that each day
+--   is_overdue bool           it has waited for minutes, and is not marked as passed over
+-- It is one statement, so that no row is newer than the list of the workers.
+-- Locks: none.  Index: schedule_declared and worker_pkey, all of them; schedule_pkey.
+WITH state AS MATERIALIZED (
+  {fleet_state}),
+
+peers AS MATERIALIZED (
+  SELECT coalesce(jsonb_agg(code), '[]')::text AS peers
+  FROM (
+    SELECT DISTINCT alive.kinds,
+      CASE WHEN alive.schedules IS NOT NULL THEN (
+        SELECT coalesce(jsonb_object_agg(own.key, own.value -> 'hash'), '{}')
+        FROM jsonb_each(alive.schedules) own) END AS schedules
+    FROM (SELECT * FROM {schema}.worker listed ORDER BY listed.name) alive
+    WHERE coalesce(alive.remove_at > now(), true)) code),
+
+wanted AS MATERIALIZED (
+  (SELECT own.name FROM {schema}.schedule own WHERE own.declared IS NOT NULL ORDER BY own.name)
+  UNION
+  SELECT unnest($2::text[]) COLLATE "C"
+  UNION
+  SELECT NULL)
+
+SELECT state.*, CASE WHEN wanted.name IS NULL THEN peers.peers END AS peers,
+  own.name, own.kind, own.payload::text AS payload, own.priority, own.dedup_key, own.trace,
+  own.start_within, own.times, own.zone, own.missed, own.overlap, own.lane, own.counts_from,
+  own.revision, own.declared, own.replaced, own.declarer_kinds, own.is_made_by_hand,
+  coalesce(
+    (SELECT known.names FROM {schema}.kind_state known WHERE known.kind = own.kind),
+    ARRAY[own.kind]) AS kinds,
+  hashtextextended(own.declared, own.revision) AS hash,
+  isfinite(own.retired_at) AS is_retired_by_code,
+  own.declared IS NOT NULL AND own.declared_at IS DISTINCT FROM own.confirmed_at
+    AS is_of_older_release,
+  coalesce(own.declared_at > now() - interval '2 days', false) AS is_declared_lately,
+  {is_overdue} AS is_overdue
+FROM state, peers, wanted
+LEFT JOIN LATERAL (
+  SELECT * FROM {schema}.schedule stored WHERE stored.name = wanted.name {hint.keep_subquery}) own
+  ON true
+WHERE wanted.name IS NULL OR own.name IS NOT NULL
+ORDER BY wanted.name NULLS FIRST

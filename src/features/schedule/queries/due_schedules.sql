@@ -1,21 +1,35 @@
 -- due_schedules: find schedules whose next job is due, or whose next time has to be calculated.
---   $1 most int   $2 skip text[]   names to leave alone
--- Rows: one for each. If there is none, one row without a name. They have the columns of the table, and these:
+--   $1 worker text   $2 most int   $3 skip text[]   names to leave alone
+--   $4 served text[]   the declared schedules that this worker fires. Any worker fires the others.
+-- Rows: one for each. If there is none, one row without a name. They have the columns of the table,
+-- those of parts/fleet_state.sql, and these:
 --   at timestamptz     now
 --   next_in float8     seconds until the next one of the others is due (NULL: none)
 -- Schedules that only an older worker has stopped count with the next time that they had.
--- Locks: none.  Index: schedule_due (two probes).
-SELECT s.*, now() AS at,
-  (SELECT extract(epoch FROM coalesce(n.resume_at, n.next_at) - now())::float8 FROM {schema}.schedule n
-   WHERE num_nonnulls(n.paused_at) = 0 AND coalesce(n.resume_at, n.next_at, '-infinity') > now()
-     AND coalesce(n.resume_at, n.next_at, '-infinity') < 'infinity'
-   ORDER BY coalesce(n.resume_at, n.next_at, '-infinity') LIMIT 1) AS next_in
-FROM (VALUES (1)) one (row)
+-- Locks: none.  Index: schedule_due (two probes); schedule_declared and worker_pkey, all of them.
+WITH state AS MATERIALIZED (
+  {fleet_state})
+
+SELECT due.*, state.*, now() AS at, (
+  SELECT extract(epoch FROM coalesce(later.resume_at, later.next_at) - now())::float8
+  FROM {schema}.schedule later
+  WHERE num_nonnulls(later.paused_at) = 0
+    AND coalesce(later.resume_at, later.next_at, '-infinity') > now()
+    AND coalesce(later.resume_at, later.next_at, '-infinity') < 'infinity'
+    AND (later.declared IS NULL
+      OR later.is_made_by_hand
+      OR later.name IN (SELECT unnest($4::text[])))
+  ORDER BY coalesce(later.resume_at, later.next_at, '-infinity')
+  LIMIT 1) AS next_in
+FROM state
 LEFT JOIN LATERAL (
-  SELECT d.name, d.times, d.zone, d.missed, d.overlap, d.dedup_key, d.counts_from,
-    nullif(coalesce(d.resume_at, d.next_at), '-infinity') AS next_at
-  FROM {schema}.schedule d
-  WHERE num_nonnulls(d.paused_at) = 0 AND coalesce(d.resume_at, d.next_at, '-infinity') <= now()
-    AND d.name NOT IN (SELECT unnest($2::text[]))
-  ORDER BY coalesce(d.resume_at, d.next_at, '-infinity')
-  LIMIT $1::int) s ON true
+  SELECT own.name, own.times, own.zone, own.missed, own.overlap, own.dedup_key, own.counts_from,
+    own.former_times, own.former_from, own.gap_from,
+    nullif(coalesce(own.resume_at, own.next_at), '-infinity') AS next_at
+  FROM {schema}.schedule own
+  WHERE num_nonnulls(own.paused_at) = 0
+    AND coalesce(own.resume_at, own.next_at, '-infinity') <= now()
+    AND own.name NOT IN (SELECT unnest($3::text[]))
+    AND (own.declared IS NULL OR own.is_made_by_hand OR own.name IN (SELECT unnest($4::text[])))
+  ORDER BY coalesce(own.resume_at, own.next_at, '-infinity')
+  LIMIT $2::int) due ON true

@@ -42,9 +42,14 @@ moved AS (
       -- Overlap may be forbidden later. The oldest jobs of a long backlog may be stuck, and the newest end last.
       earlier_jobs = CASE WHEN n.id IS NULL OR cardinality(e.jobs) <= 100 THEN e.jobs
                           ELSE e.jobs[:50] || e.jobs[cardinality(e.jobs) - 49:] END,
+      skips_since = CASE WHEN n.answer <> 'kept' THEN NULL ELSE coalesce(s.skips_since, (
+        SELECT min(t.at) FROM unnest($6::text[], $7::timestamptz[]) t (name, at)
+        WHERE t.name = h.name)) END,
       last_at = coalesce(n.at, s.last_at), last_job = coalesce(n.id, s.last_job)
   FROM held h
-  LEFT JOIN LATERAL (SELECT j.at, j.id FROM stored j WHERE j.name = h.name ORDER BY j.at DESC LIMIT 1) n ON true
+  LEFT JOIN LATERAL (
+    SELECT j.at, j.id, j.answer FROM stored j WHERE j.name = h.name
+    ORDER BY j.at DESC LIMIT 1) n ON true
   CROSS JOIN LATERAL (
     SELECT array_remove(h.unfinished || array_agg(j.id ORDER BY j.at), coalesce(n.id, h.last_job)) AS jobs
     FROM stored j WHERE j.name = h.name) e

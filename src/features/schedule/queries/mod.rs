@@ -2,13 +2,16 @@
 #![cfg_attr(not(feature = "schedules"), allow(dead_code, reason = "only schedules need these"))]
 
 mod change;
+pub(crate) mod declared;
 
 use std::sync::Arc;
 use std::time::SystemTime;
 
 use tokio_postgres::types::Json as AsJson;
 
+use self::declared::FleetState;
 use crate::error::Error;
+use crate::features::schedule::occurrences::{FormerTimes, Progress};
 use crate::features::schedule::{Overlap, Rule, Schedule, ScheduleInfo};
 use crate::job::id::JobId;
 use crate::job::submit::NewJob;
@@ -17,13 +20,17 @@ use crate::sql::prelude::*;
 use crate::time;
 
 pub(crate) use change::ChangeSchedule;
+pub(crate) use declared::{ChangeDeclared, FindDeclared};
 
 /// Asks which schedules are due.
 #[derive(Clone, Debug)]
 pub(crate) struct FindDueSchedules {
+    pub(crate) worker: Arc<str>,
     pub(crate) most: i32,
     /// Names to leave alone.
     pub(crate) skip: Vec<String>,
+    /// The declared schedules whose jobs this worker stores.
+    pub(crate) served: Vec<String>,
 }
 
 /// Schedules whose next job is due, or whose next time has to be calculated.
@@ -34,6 +41,7 @@ pub(crate) struct DueSchedules {
     pub(crate) at: SystemTime,
     /// Seconds until the next one of the others is due.
     pub(crate) next_in: Option<f64>,
+    pub(crate) state: FleetState,
 }
 
 #[derive(Clone, Debug)]
@@ -43,10 +51,7 @@ pub(crate) struct DueSchedule {
     pub(crate) rule: Result<Rule, String>,
     /// Its jobs have a dedup key.
     pub(crate) merges: bool,
-    /// Only later times have jobs.
-    pub(crate) counts_from: SystemTime,
-    /// `None` means that it has to be calculated.
-    pub(crate) next_at: Option<SystemTime>,
+    pub(crate) progress: Progress,
 }
 
 impl Operation for FindDueSchedules {
@@ -54,7 +59,7 @@ impl Operation for FindDueSchedules {
     const TEXT: Text = sql!("due_schedules");
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(self.most), param(&self.skip)]
+        vec![param(&*self.worker), param(self.most), param(&self.skip), param(&self.served)]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
@@ -62,7 +67,7 @@ impl Operation for FindDueSchedules {
         let (at, next_in) = (get(first, "at")?, wait(first, "next_in")?);
         let named = |row: &&Row| !matches!(get::<Option<String>>(row, "name"), Ok(None));
         let due = rows.iter().filter(named).map(due_schedule).collect::<Result<_, _>>()?;
-        Ok(DueSchedules { due, at, next_in })
+        Ok(DueSchedules { due, at, next_in, state: FleetState::read(first)? })
     }
 
     fn server_time(due: &Self::Output) -> Option<SystemTime> {
@@ -72,13 +77,14 @@ impl Operation for FindDueSchedules {
 
 fn due_schedule(row: &Row) -> Result<DueSchedule, ReadError> {
     let merges = get::<Option<String>>(row, "dedup_key")?.is_some();
-    Ok(DueSchedule {
-        name: get(row, "name")?,
-        rule: rule(row)?,
-        merges,
-        counts_from: get(row, "counts_from")?,
-        next_at: get(row, "next_at")?,
-    })
+    Ok(DueSchedule { name: get(row, "name")?, rule: rule(row)?, merges, progress: progress(row)? })
+}
+
+fn progress(row: &Row) -> Result<Progress, ReadError> {
+    let (times, from): (Option<String>, Option<SystemTime>) = (get(row, "former_times")?, get(row, "former_from")?);
+    let gap_from = get(row, "gap_from")?;
+    let former = times.zip(from).map(|(times, from)| FormerTimes { times, from, gap_from });
+    Ok(Progress { counts_from: get(row, "counts_from")?, next_at: get(row, "next_at")?, former })
 }
 
 /// The inner error says which word of a person is not understood.
@@ -153,40 +159,8 @@ pub(crate) struct NewSchedule {
     /// The rule as it was given, if `rule` spells it out.
     pub(crate) short_form: Option<Rule>,
     pub(crate) job: NewJob,
-    /// Set if the code of a worker declares it.
-    pub(crate) revision: Option<u32>,
-}
-
-impl NewSchedule {
-    fn revision(&self) -> Option<i32> {
-        self.revision.map(|revision| i32::try_from(revision).unwrap_or(i32::MAX))
-    }
-
-    /// The whole definition as text, to compare it with what the code said before.
-    fn definition(&self) -> Option<String> {
-        let Self { rule, job, revision, .. } = self;
-        revision.is_some().then(|| {
-            // A map may write its entries in another order each time. A value sorts them.
-            let payload = serde_json::from_str::<serde_json::Value>(job.payload.get());
-            let payload = payload.map_or_else(|_| job.payload.get().to_owned(), |value| value.to_string());
-            let overlap = rule.overlap == Overlap::Allow;
-            let (kind, priority, key) = (&job.kind, job.priority.code(), &job.dedup_key);
-            let definition = serde_json::json!([
-                kind,
-                rule.times,
-                rule.zone,
-                rule.missed.to_string(),
-                overlap,
-                priority,
-                key,
-                job.trace,
-                job.start_within,
-                payload
-            ]);
-            // Apart, so that the text of a schedule without a lane is as it was before there were lanes.
-            definition.to_string() + job.lane.as_deref().unwrap_or_default()
-        })
-    }
+    /// It only counts if the code of a worker declares the schedule.
+    pub(crate) revision: u32,
 }
 
 /// The error of the schedule's task.
@@ -196,34 +170,9 @@ impl TryFrom<Schedule> for NewSchedule {
     fn try_from(schedule: Schedule) -> Result<Self, Error> {
         let Schedule { name, rule, short_form, revision, job } = schedule;
         let job = job.map_err(|(kind, problem)| Error::new(kind, problem))?;
-        Ok(Self { job, name, rule, short_form, revision: Some(revision) })
+        Ok(Self { job, name, rule, short_form, revision })
     }
 }
-
-fn columns(schedules: &[NewSchedule]) -> Vec<Param<'_>> {
-    let rows: Vec<&NewSchedule> = schedules.iter().collect();
-    let short_form =
-        |it: &NewSchedule| it.short_form.as_ref().map(|rule| [&*it.name, &rule.times, &rule.zone].join("\n"));
-    vec![
-        column(&rows, |row| &*row.name),
-        column(&rows, |row| &*row.job.kind),
-        column(&rows, |row| AsJson(&*row.job.payload)),
-        column(&rows, |row| row.job.priority.code()),
-        column(&rows, |row| row.job.dedup_key.as_deref()),
-        column(&rows, |row| row.job.trace.as_deref()),
-        column(&rows, |row| row.job.start_within.map(seconds)),
-        column(&rows, |row| &*row.rule.times),
-        column(&rows, |row| &*row.rule.zone),
-        column(&rows, |row| row.rule.missed.to_string()),
-        column(&rows, |row| row.rule.overlap == Overlap::Allow),
-        column(&rows, |row| row.revision()),
-        column(&rows, |row| row.definition()),
-        column(&rows, |row| row.job.lane.as_deref()),
-        param(schedules.iter().filter_map(short_form).collect::<Vec<String>>()),
-    ]
-}
-
-const SET: Text = sql!("set_schedules");
 
 /// Stores a schedule for an operator.
 #[derive(Clone, Debug)]
@@ -232,12 +181,29 @@ pub(crate) struct SetSchedule(pub(crate) NewSchedule);
 impl Operation for SetSchedule {
     /// `true` means that the statement has changed something.
     type Output = bool;
-    const TEXT: Text = SET;
+    const TEXT: Text = sql!("set_schedule");
     const DOING: &'static str = "storing a schedule";
     const WRITES: bool = true;
 
-    fn params(&self) -> Vec<Param<'_>> {
-        columns(std::slice::from_ref(&self.0))
+    fn commands(&self) -> Vec<Command<'_>> {
+        let NewSchedule { name, rule, short_form, job, .. } = &self.0;
+        let params = vec![
+            param(&**name),
+            param(&*job.kind),
+            param(AsJson(&*job.payload)),
+            param(job.priority.code()),
+            param(job.dedup_key.as_deref()),
+            param(job.trace.as_deref()),
+            param(job.start_within.map(seconds)),
+            param(&*rule.times),
+            param(&*rule.zone),
+            param(rule.missed.to_string()),
+            param(rule.overlap == Overlap::Allow),
+            param(job.lane.as_deref()),
+            param(short_form.as_ref().map(|it| &*it.times)),
+            param(short_form.as_ref().map(|it| &*it.zone)),
+        ];
+        vec![free_name(name), Command::new(Self::TEXT, params)]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
@@ -245,62 +211,8 @@ impl Operation for SetSchedule {
     }
 }
 
-/// Says which schedules the code of a worker has.
-#[derive(Clone, Debug)]
-pub(crate) struct DeclareSchedules {
-    pub(crate) schedules: Arc<[NewSchedule]>,
-    /// Store those that have changed in the code.
-    pub(crate) store: bool,
-}
-
-/// The answer of the server to a schedule of this worker.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Declared {
-    pub(crate) schedule: String,
-    pub(crate) answer: ScheduleAnswer,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum ScheduleAnswer {
-    /// It has replaced another definition with the same revision.
-    Replaced,
-    /// The stored schedule has this kind, and stays.
-    OtherKind(String),
-    /// The stored schedule has a higher revision, and stays.
-    Older,
-    /// No worker that has declared its kinds has this one. The asking worker may not have done so yet.
-    NoWorker(String),
-}
-
-impl Operation for DeclareSchedules {
-    type Output = Vec<Declared>;
-    const TEXT: Text = sql!("declared_schedules");
-    const WRITES: bool = true;
-
-    fn commands(&self) -> Vec<Command<'_>> {
-        let rows: Vec<&NewSchedule> = self.schedules.iter().collect();
-        let given = vec![
-            column(&rows, |row| &*row.name),
-            column(&rows, |row| &*row.job.kind),
-            column(&rows, |row| row.revision()),
-            column(&rows, |row| row.definition()),
-        ];
-        let store = self.store.then(|| Command::new(SET, columns(&self.schedules)));
-        store.into_iter().chain([Command::new(Self::TEXT, given)]).collect()
-    }
-
-    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        each(rows, |row| {
-            let answer = match get::<i16>(row, "answer")? {
-                code::schedule::REPLACED => ScheduleAnswer::Replaced,
-                code::schedule::OTHER_KIND => ScheduleAnswer::OtherKind(get(row, "kind")?),
-                code::schedule::OLDER => ScheduleAnswer::Older,
-                code::schedule::NO_WORKER => ScheduleAnswer::NoWorker(get(row, "kind")?),
-                other => return Err(ReadError::new(format!("answer {other} to a schedule"))),
-            };
-            Ok(Declared { schedule: get(row, "name")?, answer })
-        })
-    }
+fn free_name(name: &str) -> Command<'_> {
+    Command::new(sql!("free_schedule_name"), vec![param(name)])
 }
 
 #[derive(Clone, Debug)]
@@ -320,14 +232,23 @@ fn info(row: &Row) -> Result<ScheduleInfo, ReadError> {
     let rule = rule(row)?;
     let paused_at: Option<SystemTime> = get(row, "paused_at")?;
     let mut problem: Option<String> = get(row, "problem")?;
-    let mut next_at: Option<SystemTime> = get(row, "next_at")?;
-    if next_at.is_none() && paused_at.is_none() && get::<Option<bool>>(row, "is_over")?.is_none() {
+    let progress = progress(row)?;
+    let mut next_at = progress.next_at;
+    let is_over = get::<Option<bool>>(row, "is_over")?;
+    if paused_at.is_none() && (is_over.is_none() || progress.former.is_some()) {
         // No worker has calculated it yet.
         match rule.as_ref().map_err(String::clone).and_then(Rule::timetable) {
-            Ok(timetable) => next_at = timetable.next(get(row, "counts_from")?),
+            Ok(timetable) => next_at = progress.next(&timetable),
             Err(why) => problem = problem.or(Some(why)),
         }
     }
+    if get(row, "is_passed_over")? {
+        problem = problem.or_else(|| Some("its time has come, but no running worker declares it".to_owned()));
+    }
+    let skips_for = get::<Option<i64>>(row, "skips_for")?.map(JobId);
+    let until = if overlap(row)? == Overlap::Skip { "ended" } else { "started" };
+    let problem =
+        problem.or_else(|| skips_for.map(|job| format!("it skips its occurrences until job {job} has {until}")));
     Ok(ScheduleInfo {
         name: get(row, "name")?,
         kind: get(row, "kind")?,
@@ -346,6 +267,7 @@ fn info(row: &Row) -> Result<ScheduleInfo, ReadError> {
         last_at: get(row, "last_at")?,
         last_job: get::<Option<i64>>(row, "last_job")?.map(JobId),
         problem,
+        skips_for,
         revision: get::<Option<i32>>(row, "revision")?.map(|revision| revision.max(0).unsigned_abs()),
         declared_at: get(row, "declared_at")?,
     })

@@ -1,4 +1,4 @@
--- remove_schedule: delete a schedule. Its jobs stay.
+-- remove_schedule: delete a schedule. Its jobs stay. It also deletes the row of a retired one.
 --   $1 name text
 -- Rows: one: changed bool   there was such a schedule
 -- Locks: the row.  Index: schedule_pkey.

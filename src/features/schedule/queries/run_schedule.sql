@@ -4,7 +4,9 @@
 -- A pending job with the same dedup key and payload stands for the new one.
 -- Locks: the row; as enqueue_keyed.  Index: schedule_pkey; as enqueue_keyed.
 WITH held AS MATERIALIZED (
-  SELECT s.* FROM {schema}.schedule s WHERE s.name = $1::text FOR NO KEY UPDATE),
+  SELECT s.* FROM {schema}.schedule s
+  WHERE s.name = $1::text AND s.retired_at IS NULL
+  FOR NO KEY UPDATE),
 stored AS MATERIALIZED (
   SELECT h.name, e.id
   FROM held h

@@ -1,8 +1,17 @@
--- schedules: list all schedules, by name.
--- Rows: one per schedule, with the columns of the table.  Locks: none.  Index: schedule_pkey.
-SELECT s.name, s.kind, s.payload, s.priority::int AS priority, s.dedup_key, s.trace, s.start_within, s.lane,
-  s.times, s.zone, s.missed, s.overlap, s.paused_at, s.counts_from,
-  nullif(s.next_at, 'infinity') AS next_at, s.next_at = 'infinity' AS is_over, s.last_at, s.last_job, s.problem, s.revision,
-  s.declared_at
-FROM {schema}.schedule s
-ORDER BY s.name
+-- schedules: list the schedules that are not retired, by name.
+-- Rows: one per schedule, with the columns of the table, and these:
+--   is_over bool       it has no next time (NULL: no worker has calculated that yet)
+--   skips_for bigint   the job for which it skips its occurrences (NULL: none)
+-- Locks: none.  Index: schedule_pkey; live_pkey.
+SELECT own.name, own.kind, own.payload, own.priority::int AS priority, own.dedup_key, own.trace,
+  own.start_within, own.lane, own.times, own.zone, own.missed, own.overlap, own.paused_at,
+  own.counts_from, own.former_times, own.former_from, own.gap_from,
+  nullif(own.next_at, 'infinity') AS next_at, own.next_at = 'infinity' AS is_over,
+  own.last_at, own.last_job, own.problem, own.revision, own.declared_at,
+  own.is_passed_over AND own.paused_at IS NULL AS is_passed_over,
+  skipped.id AS skips_for
+FROM {schema}.schedule own
+LEFT JOIN LATERAL (
+  {skipped_for}) skipped ON true
+WHERE own.retired_at IS NULL
+ORDER BY own.name

@@ -5,34 +5,19 @@ use std::thread;
 use std::time::Duration;
 
 use crate::features::schedule::Overlap;
+use crate::features::schedule::occurrences::Progress;
 use crate::job::id::JobId;
 use crate::sql::notification;
 use crate::sql::tests::*;
 
-fn at_times(times: &str) -> NewSchedule {
-    let mut schedule = schedule("s");
-    schedule.rule.times = times.to_owned();
-    schedule
-}
-
 impl Db {
-    fn declare(&mut self, schedule: NewSchedule) -> Option<ScheduleAnswer> {
-        let answers = self.ask(DeclareSchedules { schedules: [schedule].into(), store: true });
-        // No worker runs in these tests.
-        answers.into_iter().map(|it| it.answer).find(|answer| !matches!(answer, ScheduleAnswer::NoWorker(_)))
-    }
-
     /// As an operator does it.
-    fn set(&mut self, schedule: NewSchedule) -> bool {
-        self.ask(SetSchedule(NewSchedule { revision: None, ..schedule }))
-    }
-
-    fn times(&mut self) -> String {
-        self.value("SELECT times FROM {schema}.schedule")
+    fn set(&mut self, schedule: NewSchedule) {
+        assert!(self.ask(SetSchedule(schedule)));
     }
 
     fn due(&mut self) -> Vec<DueSchedule> {
-        self.ask(FindDueSchedules { most: 10, skip: Vec::new() }).due
+        self.ask(FindDueSchedules { worker: ME.into(), most: 10, skip: Vec::new(), served: Vec::new() }).due
     }
 
     /// Stores the job of the only schedule for its time, as it was read.
@@ -48,7 +33,7 @@ impl Db {
 }
 
 fn fired(due: &DueSchedule) -> Firing {
-    let DueSchedule { name, counts_from, next_at, .. } = due.clone();
+    let DueSchedule { name, progress: Progress { counts_from, next_at, .. }, .. } = due.clone();
     let following = Some(next_at.unwrap() + Duration::from_secs(86_400));
     Firing { name, counts_from, next_at, times: next_at.into_iter().collect(), following, problem: None }
 }
@@ -56,7 +41,7 @@ fn fired(due: &DueSchedule) -> Firing {
 #[test]
 fn of_many_workers_that_read_the_same_time_one_stores_the_job() {
     let mut db = Db::new();
-    assert_eq!(db.declare(schedule("s")), None);
+    db.set(schedule("s"));
     for round in 1..=10 {
         db.next_at("date_trunc('second', now()) - interval '3 s'");
         let due = db.due();
@@ -79,7 +64,7 @@ fn the_job_has_the_time_of_the_schedule_and_everything_that_its_task_says() {
     let large = json(&format!("\"{}\"", "x".repeat(2_000)));
     let job = NewJob { trace: Some("00-1".into()), start_within: Some(3_600.0), ..job("a") };
     let job = NewJob { priority: Priority::High, payload: large, lane: Some("x".into()), ..job };
-    db.declare(NewSchedule { job, ..schedule("s") });
+    db.set(NewSchedule { job, ..schedule("s") });
     db.next_at("date_trunc('hour', now())");
     let due = db.due();
     let id = db.fire(&due[0])[0];
@@ -95,7 +80,7 @@ fn without_overlap_a_time_has_no_job_until_the_last_one_has_ended() {
     let mut db = Db::new();
     let mut alone = schedule("s");
     alone.rule.overlap = Overlap::Skip;
-    db.declare(alone);
+    db.set(alone);
     let fire = |db: &mut Db| {
         db.next_at("now() - interval '1 s'");
         let due = db.due();
@@ -116,7 +101,7 @@ fn without_overlap_a_time_has_no_job_until_the_last_one_has_ended() {
 fn without_overlap_jobs_stored_by_hand_hide_no_unfinished_one() {
     for unfinished in 0..3 {
         let mut db = Db::new();
-        db.declare(schedule("s"));
+        db.set(schedule("s"));
         db.run("UPDATE {schema}.schedule SET overlap = false");
         let jobs = [(); 3].map(|()| db.ask(RunSchedule { name: "s".into(), at: None }).unwrap().get());
         for (left, stored) in [(jobs[unfinished], 0), (jobs[unfinished], 0), (0, 1)] {
@@ -140,7 +125,7 @@ fn catch_up(db: &mut Db, times: u64) -> Vec<JobId> {
 fn a_schedule_that_loses_its_overlap_waits_for_the_jobs_from_before() {
     for unfinished in [0, 1, 2, 280, 302] {
         let mut db = Db::new();
-        db.declare(schedule("s"));
+        db.set(schedule("s"));
         let mut jobs = vec![db.ask(RunSchedule { name: "s".into(), at: None }).unwrap()];
         jobs.extend([1, 300, 1].into_iter().flat_map(|times| catch_up(&mut db, times)));
         assert!(db.value::<bool>("SELECT cardinality(earlier_jobs) <= 100 FROM {schema}.schedule"));
@@ -156,13 +141,13 @@ fn a_schedule_that_loses_its_overlap_waits_for_the_jobs_from_before() {
 fn times_that_a_worker_has_chosen_before_a_change_are_chosen_again() {
     for change in ["overlap = false", "dedup_key = 'key'"] {
         let mut db = Db::new();
-        db.declare(schedule("s"));
+        db.set(schedule("s"));
         db.next_at("now() - interval '3 s'");
         let firing = fired(&db.due()[0]);
         let times = [0, 1, 2].map(|nth| firing.times[0] + Duration::from_secs(nth));
         db.run(&format!("UPDATE {{schema}}.schedule SET {change}"));
         assert_eq!(db.ask(FireSchedules([Firing { times: times.into(), ..firing }].into())), [], "{change}");
-        assert_eq!(db.due()[0].next_at, Some(times[0]), "{change}");
+        assert_eq!(db.due()[0].progress.next_at, Some(times[0]), "{change}");
     }
 }
 
@@ -175,7 +160,7 @@ fn stopped(due: &DueSchedule) -> FireSchedules {
 #[test]
 fn a_worker_does_not_stop_a_schedule_that_was_repaired_since_it_read_it() {
     let mut db = Db::new();
-    db.declare(schedule("s"));
+    db.set(schedule("s"));
     db.run("UPDATE {schema}.schedule SET missed = 'skipp', next_at = now()");
     let due = db.due();
     db.run("UPDATE {schema}.schedule SET missed = 'skip'");
@@ -184,14 +169,15 @@ fn a_worker_does_not_stop_a_schedule_that_was_repaired_since_it_read_it() {
 }
 
 fn rejected(due: &DueSchedule) -> FireSchedules {
-    let firing = Firing { times: Vec::new(), following: due.next_at, problem: Some("rejected".into()), ..fired(due) };
+    let firing =
+        Firing { times: Vec::new(), following: due.progress.next_at, problem: Some("rejected".into()), ..fired(due) };
     FireSchedules([firing].into())
 }
 
 #[test]
 fn the_problem_of_a_rejected_job_stays_until_a_change_or_a_job() {
     let mut db = Db::new();
-    db.declare(schedule("s"));
+    db.set(schedule("s"));
     db.next_at("now()");
     let has_problem = |db: &mut Db| db.value::<bool>("SELECT problem IS NOT NULL FROM {schema}.schedule");
     let due = db.due();
@@ -208,13 +194,13 @@ fn the_problem_of_a_rejected_job_stays_until_a_change_or_a_job() {
 #[test]
 fn a_schedule_that_an_older_worker_has_stopped_keeps_its_time_until_a_newer_one_decides() {
     let mut db = Db::new();
-    db.declare(schedule("s"));
+    db.set(schedule("s"));
     for is_valid in [true, false] {
         db.next_at("now()");
-        let time = db.due()[0].next_at;
+        let time = db.due()[0].progress.next_at;
         db.next_at("'infinity', problem = 'not valid'");
         let due = db.due();
-        assert_eq!(due[0].next_at, time);
+        assert_eq!(due[0].progress.next_at, time);
         let jobs = if is_valid { db.fire(&due[0]).len() } else { db.ask(stopped(&due[0])).len() };
         assert_eq!((jobs, db.due().len()), (usize::from(is_valid), 0));
         assert_eq!(db.value::<bool>("SELECT problem IS NULL FROM {schema}.schedule"), is_valid);
@@ -228,7 +214,7 @@ fn a_schedule_that_an_older_worker_has_stopped_keeps_its_time_until_a_newer_one_
 fn a_pending_job_with_the_same_dedup_key_stands_for_the_new_one() {
     let mut db = Db::new();
     let keyed = || NewJob { dedup_key: Some("k".into()), ..job("a") };
-    db.declare(NewSchedule { job: keyed(), ..schedule("s") });
+    db.set(NewSchedule { job: keyed(), ..schedule("s") });
     let pending = db.enqueue(vec![keyed()])[0];
     db.next_at("now()");
     let due = db.due();
@@ -248,81 +234,37 @@ fn a_pending_job_with_the_same_dedup_key_stands_for_the_new_one() {
 }
 
 #[test]
-fn what_an_operator_has_changed_or_paused_stays_until_the_code_changes() {
+fn an_operator_cannot_give_a_schedule_another_kind() {
     let mut db = Db::new();
-    assert_eq!(db.declare(at_times("1 * * * *")), None);
-    assert!(db.set(at_times("2 * * * *")));
-    assert!(matches!(db.ask(PauseSchedule { name: "s".into(), pause: true }), Some(true)));
-    assert_eq!(db.declare(at_times("1 * * * *")), None, "a restart with the same code");
-    assert_eq!(db.times(), "2 * * * *");
-    assert_eq!(db.declare(NewSchedule { revision: Some(2), ..at_times("3 * * * *") }), None);
-    assert_eq!(db.times(), "3 * * * *");
-    assert!(db.due().is_empty() && db.value("SELECT paused_at IS NOT NULL FROM {schema}.schedule"));
+    db.set(schedule("s"));
+    assert!(!db.ask(SetSchedule(NewSchedule { job: job("b"), ..schedule("s") })));
 }
 
 #[test]
-fn an_older_revision_never_replaces_a_newer_one_and_equal_ones_are_reported() {
+fn a_step_has_no_effect_on_a_row_that_has_changed_since_it_was_read() {
     let mut db = Db::new();
-    let revision = |revision, times| NewSchedule { revision: Some(revision), ..at_times(times) };
-    db.declare(revision(2, "2 * * * *"));
-    assert_eq!(db.declare(revision(1, "1 * * * *")), Some(ScheduleAnswer::Older));
-    assert_eq!(db.times(), "2 * * * *");
-    assert_eq!(db.declare(revision(2, "3 * * * *")), Some(ScheduleAnswer::Replaced));
-    assert_eq!(db.times(), "3 * * * *");
-    assert_eq!(db.declare(revision(3, "3 * * * *")), None, "only the number is new");
-    assert_eq!(db.declare(revision(2, "2 * * * *")), Some(ScheduleAnswer::Older));
-}
-
-#[test]
-fn a_name_belongs_to_one_kind_unless_the_code_has_a_higher_revision() {
-    let mut db = Db::new();
-    db.declare(schedule("s"));
-    let other = |revision| NewSchedule { job: job("b"), revision: Some(revision), ..schedule("s") };
-    assert!(!db.set(other(1)));
-    assert_eq!(db.declare(other(1)), Some(ScheduleAnswer::OtherKind("a".into())));
-    assert_eq!(db.declare(other(2)), None);
-    assert_eq!(db.value::<String>("SELECT kind FROM {schema}.schedule"), "b");
-}
-
-#[test]
-fn code_adopts_what_an_operator_has_stored_and_counts_it_as_revision_1() {
-    let mut db = Db::new();
-    assert!(db.set(at_times("1 * * * *")));
-    let other = |revision| NewSchedule { job: job("b"), revision: Some(revision), ..schedule("s") };
-    assert_eq!(db.declare(other(1)), Some(ScheduleAnswer::OtherKind("a".into())));
-    assert!(db.value::<bool>("SELECT conflict_at IS NOT NULL AND declared IS NULL FROM {schema}.schedule"));
-    assert_eq!(db.declare(at_times("2 * * * *")), None);
-    assert_eq!(db.times(), "1 * * * *");
-    assert_eq!(db.declare(at_times("3 * * * *")), Some(ScheduleAnswer::Replaced), "the code has changed");
-    assert_eq!(db.times(), "3 * * * *");
-}
-
-#[test]
-fn a_higher_revision_replaces_what_an_operator_has_stored_even_if_nothing_else_is_new() {
-    for is_operator_first in [true, false] {
-        let mut db = Db::new();
-        if !is_operator_first {
-            db.declare(at_times("2 * * * *"));
-        }
-        assert!(db.set(at_times("1 * * * *")));
-        for (revision, times) in [(1, "1 * * * *"), (2, "2 * * * *")] {
-            assert_eq!(db.declare(NewSchedule { revision: Some(revision), ..at_times("2 * * * *") }), None);
-            assert_eq!(db.times(), times);
-        }
-        db.next_at("'2030-01-01'");
-        db.declare(NewSchedule { revision: Some(3), ..at_times("2 * * * *") });
-        assert!(db.value::<bool>("SELECT next_at = '2030-01-01' FROM {schema}.schedule"), "it loses no time");
-    }
+    db.set(schedule("s"));
+    let declared::Stored { version, .. } = db.ask(find_declared()).rows.remove(0);
+    db.run("UPDATE {schema}.schedule SET payload = '7'");
+    let steps = vec![
+        declared::Step::Add { schedule: (&schedule("t")).into(), waits: true },
+        declared::Step::Continue { from: version.clone(), to: "t".into() },
+        declared::Step::End(version.clone(), declared::Fate::Retired),
+        declared::Step::Store { version, schedule: (&schedule("s")).into(), replaced: None, is_made_by_hand: false },
+    ];
+    db.ask(ChangeDeclared { steps, kinds: Vec::new() });
+    let listed = Vec::from_iter(db.ask(ListSchedules).into_iter().map(|it| (it.name, it.payload)));
+    assert_eq!(listed, [("s".to_owned(), "7".to_owned())]);
 }
 
 #[test]
 fn each_change_by_hand_counts_from_now_and_wakes_workers() {
     test_support::not_on_citus!("a change inside the node notifies no worker");
     let mut db = Db::new();
-    db.declare(schedule("s"));
+    db.set(schedule("s"));
     db.run("LISTEN {schema}");
     for change in ["times = '* * * * *'", "zone = 'Europe/Berlin'", "paused_at = now()", "paused_at = NULL"] {
-        db.run("UPDATE {schema}.schedule SET next_at = now() - interval '1 day', problem = 'old', counts_from = '-infinity'");
+        db.run("UPDATE {schema}.schedule SET next_at = now() + interval '1 day', problem = 'old', counts_from = '-infinity'");
         db.run(&format!("UPDATE {{schema}}.schedule SET {change}"));
         let fresh = "SELECT next_at IS NULL AND problem IS NULL AND counts_from > now() - interval '1 min' FROM {schema}.schedule";
         assert!(db.value::<bool>(fresh), "{change}");
@@ -351,7 +293,7 @@ impl<I: postgres::fallible_iterator::FallibleIterator<Item = postgres::Notificat
 fn a_job_can_be_stored_at_once_even_if_the_schedule_is_paused() {
     let mut db = Db::new();
     assert!(db.ask(RunSchedule { name: "s".into(), at: None }).is_none());
-    db.declare(schedule("s"));
+    db.set(schedule("s"));
     db.ask(PauseSchedule { name: "s".into(), pause: true });
     let job = db.ask(RunSchedule { name: "s".into(), at: None }).unwrap();
     assert_eq!(db.job(job.get()).status, "pending");

@@ -14,7 +14,7 @@ use crate::features::output::queries::StoreOutput;
 use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted};
 use crate::features::retry::outcomes::RequeueOutcome;
 use crate::features::retry::queries::requeue::{Requeue, Requeued};
-use crate::features::schedule::queries::{DeclareSchedules, FindDueSchedules, FireSchedules};
+use crate::features::schedule::queries::{ChangeDeclared, FindDeclared, FindDueSchedules, FireSchedules};
 use crate::features::throughput::queries::AddThroughput;
 use crate::handler::queries::children::StoreChildren;
 use crate::handler::queries::claims::{CheckClaims, ClaimState};
@@ -67,8 +67,10 @@ impl Server {
         } else if let Some(AddThroughput { runs, .. }) = inquiry.get() {
             self.throughput.extend(runs.iter().map(|runs| (self.now, runs.clone())));
             Reply::new::<AddThroughput>(())
-        } else if let Some(declare) = inquiry.get::<DeclareSchedules>() {
-            self.declare(declare)
+        } else if let Some(find) = inquiry.get::<FindDeclared>() {
+            self.find_declared(find)
+        } else if let Some(change) = inquiry.get::<ChangeDeclared>() {
+            self.change_declared(change)
         } else if let Some(find) = inquiry.get::<FindDueSchedules>() {
             self.due_schedules(find)
         } else if let Some(FireSchedules(firings)) = inquiry.get() {

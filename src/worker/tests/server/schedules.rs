@@ -1,20 +1,31 @@
-//! Schedules, and the jobs that they store.
+//! Schedules, and the jobs that they store. No schedule is renamed or revived here.
 
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use crate::features::schedule::Overlap;
-use crate::features::schedule::queries::{
-    DeclareSchedules, DueSchedule, DueSchedules, FindDueSchedules, FireSchedules, FiredJob, Firing, NewSchedule,
+use crate::features::schedule::definition::Declaration;
+use crate::features::schedule::occurrences::Progress;
+use crate::features::schedule::queries::declared::{
+    Fate, FleetState, Life, Peer, Step, Stored, StoredSchedules, Version,
 };
+use crate::features::schedule::queries::{
+    ChangeDeclared, DueSchedule, DueSchedules, FindDeclared, FindDueSchedules, FireSchedules, FiredJob, Firing,
+    NewSchedule,
+};
+use crate::features::schedule::{Overlap, Rule};
 use crate::job::id::JobId;
+use crate::job::submit::NewJob;
 use crate::sql::statement::Reply;
 
-use super::{Server, seconds_to};
+use super::{Server, new_job, seconds_to};
 
 #[derive(Clone, Debug)]
 pub(crate) struct ScheduleRow {
     new: NewSchedule,
+    /// The kinds of the worker that has declared it. `None` means that an operator has stored it.
+    declarer_kinds: Option<Vec<String>>,
     counts_from: Duration,
     /// An error means that there is none.
     next_at: Option<Result<Duration, String>>,
@@ -27,39 +38,109 @@ fn since_1970(time: SystemTime) -> Duration {
     time.duration_since(SystemTime::UNIX_EPOCH).unwrap()
 }
 
+fn hash(schedule: &Declaration) -> i64 {
+    let mut hasher = DefaultHasher::new();
+    (&schedule.text, schedule.revision).hash(&mut hasher);
+    i64::try_from(hasher.finish() / 2).unwrap()
+}
+
 impl Server {
     pub(crate) fn set_schedule(&mut self, new: NewSchedule) {
-        let row = ScheduleRow { counts_from: self.now, next_at: None, last_job: None, is_refused: false, new };
+        self.store_schedule(new, None);
+    }
+
+    fn store_schedule(&mut self, new: NewSchedule, declarer_kinds: Option<Vec<String>>) {
+        let counts_from = self.now;
+        let row = ScheduleRow { counts_from, next_at: None, last_job: None, is_refused: false, declarer_kinds, new };
         self.schedules.insert(row.new.name.clone(), row);
     }
 
-    pub(super) fn declare(&mut self, declare: &DeclareSchedules) -> Reply {
-        for new in declare.schedules.iter().filter(|_| declare.store) {
-            if !self.schedules.contains_key(&new.name) {
-                self.set_schedule(new.clone());
+    fn peers(&self) -> Vec<Peer> {
+        let peer = |(name, kinds): (&String, &std::collections::BTreeSet<String>)| Peer {
+            kinds: kinds.iter().cloned().collect(),
+            schedules: self.announced.get(name).cloned(),
+        };
+        self.workers.iter().map(peer).collect()
+    }
+
+    fn fleet_state(&self, worker: &str) -> FleetState {
+        let declared = Vec::from_iter(self.schedules.iter().filter(|(_, row)| row.declarer_kinds.is_some()));
+        let names = Vec::from_iter(declared.iter().map(|(name, _)| name));
+        FleetState {
+            digest: format!("{:?} {names:?}", self.peers()),
+            is_listed: self.workers.contains_key(worker) && self.announced.contains_key(worker),
+            has_declared: !names.is_empty(),
+        }
+    }
+
+    pub(super) fn find_declared(&mut self, find: &FindDeclared) -> Reply {
+        if find.announces && self.workers.contains_key(&*find.worker) {
+            let schedules: BTreeMap<_, _> = find.schedules.iter().map(|it| (it.name.clone(), hash(it))).collect();
+            self.announced.insert(find.worker.to_string(), schedules);
+        }
+        let stored = |row: &ScheduleRow| {
+            let own = Declaration::from(&row.new);
+            let (declared, counts_from) = (row.declarer_kinds.is_some(), SystemTime::UNIX_EPOCH + row.counts_from);
+            Stored {
+                hash: declared.then(|| hash(&own)),
+                version: Version { name: own.name, counts_from, declared: declared.then_some(own.text) },
+                life: Life::Active,
+                kinds: vec![own.definition.kind.clone()],
+                definition: own.definition,
+                revision: declared.then_some(own.revision),
+                replaced: None,
+                declarer_kinds: row.declarer_kinds.clone(),
+                is_made_by_hand: false,
+                is_of_older_release: false,
+                is_declared_lately: true,
+                is_overdue: false,
+            }
+        };
+        let is_asked = |row: &&ScheduleRow| {
+            row.declarer_kinds.is_some() || find.schedules.iter().any(|it| it.name == row.new.name)
+        };
+        let rows = self.schedules.values().filter(is_asked).map(stored).collect();
+        Reply::new::<FindDeclared>(StoredSchedules { state: self.fleet_state(&find.worker), peers: self.peers(), rows })
+    }
+
+    pub(super) fn change_declared(&mut self, change: &ChangeDeclared) -> Reply {
+        for step in &change.steps {
+            match step {
+                Step::Add { schedule, .. } if !self.schedules.contains_key(&schedule.name) => {
+                    self.store_schedule(new_schedule(schedule), Some(change.kinds.clone()));
+                }
+                Step::Store { schedule, .. } => {
+                    if let Some(row) = self.schedules.get_mut(&schedule.name) {
+                        (row.new, row.declarer_kinds) = (new_schedule(schedule), Some(change.kinds.clone()));
+                    }
+                }
+                Step::End(version, Fate::Retired) => drop(self.schedules.remove(&version.name)),
+                Step::Add { .. } => {}
+                other => panic!("the simulation lacks {other:?}"),
             }
         }
-        Reply::new::<DeclareSchedules>(Vec::new())
+        Reply::new::<ChangeDeclared>(())
     }
 
     pub(super) fn due_schedules(&self, find: &FindDueSchedules) -> Reply {
         let time = |at: Duration| SystemTime::UNIX_EPOCH + at;
         let next = |row: &ScheduleRow| row.next_at.clone()?.ok();
+        let served =
+            self.schedules.values().filter(|row| row.declarer_kinds.is_none() || find.served.contains(&row.new.name));
         let is_due = |row: &&ScheduleRow| {
             let skipped = find.skip.contains(&row.new.name);
             !skipped && (row.next_at.is_none() || next(row).is_some_and(|at| at <= self.now))
         };
-        let due =
-            self.schedules.values().filter(is_due).take(usize::try_from(find.most).unwrap()).map(|row| DueSchedule {
-                name: row.new.name.clone(),
-                rule: Ok(row.new.rule.clone()),
-                merges: row.new.job.dedup_key.is_some(),
-                counts_from: time(row.counts_from),
-                next_at: next(row).map(time),
-            });
-        let ahead = self.schedules.values().filter_map(next).filter(|at| *at > self.now);
+        let due = served.clone().filter(is_due).take(usize::try_from(find.most).unwrap()).map(|row| DueSchedule {
+            name: row.new.name.clone(),
+            rule: Ok(row.new.rule.clone()),
+            merges: row.new.job.dedup_key.is_some(),
+            progress: Progress { counts_from: time(row.counts_from), next_at: next(row).map(time), former: None },
+        });
+        let ahead = served.filter_map(next).filter(|at| *at > self.now);
         let next_in = ahead.map(|at| seconds_to(at, self.now)).min_by(f64::total_cmp);
-        Reply::new::<FindDueSchedules>(DueSchedules { due: due.collect(), at: self.clock(), next_in })
+        let state = self.fleet_state(&find.worker);
+        Reply::new::<FindDueSchedules>(DueSchedules { due: due.collect(), at: self.clock(), next_in, state })
     }
 
     pub(super) fn fire(&mut self, firings: &Arc<[Firing]>) -> Reply {
@@ -86,4 +167,15 @@ impl Server {
         }
         Reply::new::<FireSchedules>(fired)
     }
+}
+
+fn new_schedule(Declaration { name, definition, revision, .. }: &Declaration) -> NewSchedule {
+    let rule = Rule {
+        times: definition.times.clone(),
+        zone: definition.zone.clone(),
+        missed: definition.missed.parse().unwrap(),
+        overlap: if definition.overlap { Overlap::Allow } else { Overlap::Skip },
+    };
+    let job = NewJob { kind: definition.kind.clone().into(), ..new_job("") };
+    NewSchedule { name: name.clone(), rule, short_form: None, job, revision: revision.unsigned_abs() }
 }
