@@ -15,7 +15,8 @@ use std::time::{Duration, Instant, SystemTime};
 use super::following::{CONFIRM_AGAIN, Following};
 use super::occurrences::Occurrences;
 use super::queries::{
-    ChangeDeclared, DueSchedule, DueSchedules, FindDeclared, FindDueSchedules, FireSchedules, FiredJob, Firing,
+    AnnounceSchedules, ChangeDeclared, DueSchedule, DueSchedules, FindDeclared, FindDueSchedules, FireSchedules,
+    FiredJob, Firing,
 };
 use super::timetable::IS_KNOWN;
 use super::warnings::warnings;
@@ -69,7 +70,9 @@ impl Duty for Scheduler {
     fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         if !cx.is_running() {
             None
-        } else if let Some(change) = self.following.next_change() {
+        } else if let Some(announcement) = self.following.next_announcement(cx) {
+            Some(Call::new(announcement, Self::announced))
+        } else if let Some(change) = self.following.next_change(cx) {
             Some(Call::new(change, Self::changed))
         } else if let Some(read) = self.following.next_read(cx) {
             Some(Call::new(read, Self::planned))
@@ -89,7 +92,7 @@ impl Duty for Scheduler {
     }
 
     fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        cx.soonest([self.following.read, self.check, self.retry])
+        cx.soonest([self.following.announce, self.following.read, self.following.backoff, self.check, self.retry])
     }
 
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
@@ -124,6 +127,17 @@ impl Scheduler {
         Self { following: Following::new(cx), ..Self::default() }
     }
 
+    fn announced(
+        &mut self,
+        cx: &WorkerContext,
+        _: &AnnounceSchedules,
+        reply: Replied<'_, AnnounceSchedules>,
+    ) -> Handled {
+        reply.map_err(|fault| self.retry(cx, |it| &mut it.following.announce, fault))?;
+        self.following.read.set(cx.now);
+        Ok(())
+    }
+
     fn planned(&mut self, cx: &WorkerContext, _: &FindDeclared, reply: Replied<'_, FindDeclared>) -> Handled {
         // The jobs of schedules don't wait for a statement that fails.
         self.check.set(cx.now);
@@ -140,8 +154,12 @@ impl Scheduler {
             Ok(()) => self.following.changed(cx, &sent.steps),
             Err(fault) if fault.kind == FaultKind::Statement => {
                 self.is_step_rejected = true;
-                self.following.rejected(cx, &sent.steps);
+                self.following.failed(cx, &sent.steps);
                 return Err(Resend::In(REJECTED));
+            }
+            Err(fault) if fault.kind == FaultKind::Transient => {
+                self.following.failed(cx, &sent.steps);
+                return Err(self.retry(cx, |it| &mut it.following.backoff, fault));
             }
             Err(fault) => {
                 self.following.interrupted();

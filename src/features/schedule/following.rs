@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use super::definition::Declaration;
 use super::plan::{Own, Plan, plan};
-use super::queries::declared::{ChangeDeclared, FindDeclared, FleetState, Step, StoredSchedules};
+use super::queries::declared::{AnnounceSchedules, ChangeDeclared, FindDeclared, FleetState, Step, StoredSchedules};
 use crate::worker::prelude::*;
 
 /// For how long a failover may lose a commit. After that, a missing row was removed on purpose.
@@ -31,10 +31,14 @@ pub(super) struct Following {
     confirm_again: Timer,
     /// What the server has said last.
     state: FleetState,
+    /// When to write the schedules into the worker's row.
+    pub(super) announce: Timer,
     /// When to read the declared schedules.
     pub(super) read: Timer,
     /// The steps that are not sent yet, by statement.
     unsent: VecDeque<Vec<Step>>,
+    /// They wait while it runs, because a statement has met a lock.
+    pub(super) backoff: Timer,
     /// The steps of the last plan.
     tried: Vec<Step>,
     /// See [`Plan`].
@@ -56,7 +60,7 @@ impl Following {
     }
 
     pub(super) fn has_work(&self, cx: &WorkerContext) -> bool {
-        self.read.has_expired(cx.now) || !self.unsent.is_empty()
+        self.announce.has_expired(cx.now) || self.read.has_expired(cx.now) || !self.unsent.is_empty()
     }
 
     pub(super) fn reconnected(&mut self, cx: &WorkerContext) {
@@ -69,7 +73,7 @@ impl Following {
     /// The worker has a row now, in which it can name its schedules.
     pub(super) fn joined(&mut self, cx: &WorkerContext) {
         if !self.state.is_listed {
-            self.read.set(cx.now);
+            self.announce.set(cx.now);
         }
     }
 
@@ -81,7 +85,7 @@ impl Following {
             self.confirmed.clear();
         }
         let has_changed = state != self.state;
-        self.note(state);
+        self.note(cx, state);
         let has_to_read = (is_time || has_changed) && self.is_needed();
         if has_to_read {
             self.read.set(cx.now);
@@ -89,16 +93,22 @@ impl Following {
         has_to_read
     }
 
-    pub(super) fn next_change(&mut self) -> Option<ChangeDeclared> {
+    pub(super) fn next_announcement(&mut self, cx: &WorkerContext) -> Option<AnnounceSchedules> {
+        let announcement = || AnnounceSchedules { worker: cx.rules.worker.clone(), schedules: Arc::clone(&self.own) };
+        self.announce.take(cx.now).then(announcement)
+    }
+
+    pub(super) fn next_change(&mut self, cx: &WorkerContext) -> Option<ChangeDeclared> {
+        if self.backoff.is_running(cx.now) {
+            return None;
+        }
+        self.backoff.stop();
         self.unsent.pop_front().map(|steps| ChangeDeclared { steps, kinds: self.kinds.clone() })
     }
 
     pub(super) fn next_read(&mut self, cx: &WorkerContext) -> Option<FindDeclared> {
-        self.read.take(cx.now).then(|| FindDeclared {
-            worker: cx.rules.worker.clone(),
-            schedules: Arc::clone(&self.own),
-            announces: !self.state.is_listed,
-        })
+        let find = || FindDeclared { worker: cx.rules.worker.clone(), schedules: Arc::clone(&self.own) };
+        self.read.take(cx.now).then(find)
     }
 
     /// Plans the next steps, and returns the problems. Steps that have just had no effect, as with
@@ -109,7 +119,8 @@ impl Following {
         stored: StoredSchedules,
         pause: Duration,
     ) -> Vec<(String, String)> {
-        self.note(stored.state.clone());
+        self.note(cx, stored.state.clone());
+        self.unsent.clear();
         let own = Own { schedules: &self.own, kinds: &self.kinds, unseen: &self.unseen, confirmed: &self.confirmed };
         let Plan { steps, served, problems } = plan(&own, &stored);
         if !self.unseen.is_empty() {
@@ -141,12 +152,13 @@ impl Following {
         self.read.set(cx.now);
     }
 
-    /// The server has rejected these steps. The cause may be one of them.
-    pub(super) fn rejected(&mut self, cx: &WorkerContext, steps: &[Step]) {
+    /// The statement with these steps has failed. The cause may be one of them.
+    pub(super) fn failed(&mut self, cx: &WorkerContext, steps: &[Step]) {
         if steps.len() > 1 {
             self.unsent.extend(halves(steps));
+        } else if self.unsent.is_empty() {
+            self.read.set(cx.now);
         }
-        self.read.set(cx.now);
     }
 
     /// Drops the plan, because it may be outdated when the server answers again.
@@ -155,12 +167,16 @@ impl Following {
         self.tried.clear();
     }
 
-    fn note(&mut self, state: FleetState) {
+    fn note(&mut self, cx: &WorkerContext, state: FleetState) {
         // The worker's row has gone, as in a reset of the database. So its schedules may have, too.
         if self.state.is_listed && !state.is_listed {
             self.forget_rows();
         }
+        let has_changed = state != self.state;
         self.state = state;
+        if has_changed && self.is_needed() && !self.state.is_listed {
+            self.announce.set(cx.now);
+        }
     }
 
     fn forget_rows(&mut self) {

@@ -12,9 +12,11 @@ pub(crate) fn warnings(times: &str, zone: &str) -> Vec<String> {
     let text = |wanted: Field| fields.iter().find(|(field, _)| **field == wanted).map_or("*", |(_, text)| text);
     // Quartz and the crate `cron` have more than five fields, and other rules.
     let has_seconds = fields.len() > 5;
+    // As written, because a range over the weekend is spelled out with a 0.
+    let weekdays = written.iter().find(|(field, _)| has_seconds && **field == WEEKDAY);
     let steps = written.iter().flat_map(|(field, text)| text.split(',').filter_map(|item| long_step(field, item)));
     steps
-        .chain(weekday_number(text(WEEKDAY)).filter(|_| has_seconds))
+        .chain(weekdays.and_then(|(_, text)| weekday_number(text)))
         .chain(day_or_weekday(text(DAY), text(WEEKDAY), has_seconds))
         .chain(odd_zone(own_zone, zone))
         .collect()

@@ -206,6 +206,7 @@ fn a_worker_needs_no_more_than_the_page_says() {
     assert!(db.ask(Recover { rows: vec![row] }).len() == 1);
     clean(&mut db, JobStatus::Completed);
     clean(&mut db, JobStatus::Dead);
+    db.ask(announce_schedules());
     db.ask(find_declared());
     db.ask(change_declared());
     db.ask(FindDueSchedules { worker: ME.into(), most: 1, skip: Vec::new(), served: Vec::new() });

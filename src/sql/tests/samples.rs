@@ -255,6 +255,7 @@ fn inquiries() -> Vec<AnyStatement> {
             whole: schedule("s"),
         }
         .into(),
+        announce_schedules().into(),
         find_declared().into(),
         change_declared().into(),
         PauseSchedule { name: "s".into(), pause: true }.into(),
@@ -563,8 +564,12 @@ pub(crate) fn schedule(name: &str) -> NewSchedule {
     NewSchedule { name: name.to_owned(), rule, short_form: None, job: job("a"), revision: 1 }
 }
 
+pub(crate) fn announce_schedules() -> AnnounceSchedules {
+    AnnounceSchedules { worker: ME.into(), schedules: [(&schedule("s")).into()].into() }
+}
+
 pub(crate) fn find_declared() -> FindDeclared {
-    FindDeclared { worker: ME.into(), schedules: [(&schedule("s")).into()].into(), announces: true }
+    FindDeclared { worker: ME.into(), schedules: [(&schedule("s")).into()].into() }
 }
 
 /// It has a step of each kind.

@@ -26,7 +26,7 @@ use crate::worker::settings::Config;
 
 /// The statements of each background duty.
 const DUTIES: [&[&str]; 6] = [
-    &["declared_schedules", "store_declared", "due_schedules", "fire_schedules"],
+    &["announce_schedules", "declared_schedules", "store_declared", "due_schedules", "fire_schedules"],
     &["promote"],
     &["wake"],
     &["cleanup", "cleanup_once"],

@@ -30,13 +30,40 @@ impl FleetState {
     }
 }
 
+/// Writes the schedules of a worker's code into its row.
+#[derive(Clone, Debug)]
+pub(crate) struct AnnounceSchedules {
+    pub(crate) worker: Arc<str>,
+    pub(crate) schedules: Arc<[Declaration]>,
+}
+
+impl Operation for AnnounceSchedules {
+    type Output = ();
+    const TEXT: Text = sql!("announce_schedules");
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        let rows: Vec<&Declaration> = self.schedules.iter().collect();
+        vec![
+            param(&*self.worker),
+            column(&rows, |it| &*it.name),
+            column(&rows, |it| &*it.text),
+            column(&rows, |it| it.revision),
+            column(&rows, |it| &*it.definition.kind),
+            column(&rows, |it| it.definition.lane.as_deref()),
+        ]
+    }
+
+    fn read(&self, _: &[Row]) -> Result<Self::Output, ReadError> {
+        Ok(())
+    }
+}
+
 /// Reads the declared schedules, the rows with the names of this worker's, and the live workers.
 #[derive(Clone, Debug)]
 pub(crate) struct FindDeclared {
     pub(crate) worker: Arc<str>,
     pub(crate) schedules: Arc<[Declaration]>,
-    /// First write the schedules into the worker's row.
-    pub(crate) announces: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -96,21 +123,9 @@ pub(crate) struct Stored {
 impl Operation for FindDeclared {
     type Output = StoredSchedules;
     const TEXT: Text = sql!("declared_schedules");
-    const WRITES: bool = true;
 
-    fn commands(&self) -> Vec<Command<'_>> {
-        let rows: Vec<&Declaration> = self.schedules.iter().collect();
-        let named = || vec![param(&*self.worker), column(&rows, |it| &*it.name)];
-        let announce = self.announces.then(|| {
-            let definitions = [
-                column(&rows, |it| &*it.text),
-                column(&rows, |it| it.revision),
-                column(&rows, |it| &*it.definition.kind),
-                column(&rows, |it| it.definition.lane.as_deref()),
-            ];
-            Command::new(sql!("announce_schedules"), named().into_iter().chain(definitions).collect())
-        });
-        announce.into_iter().chain([Command::new(Self::TEXT, named())]).collect()
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&*self.worker), param(Vec::from_iter(self.schedules.iter().map(|it| &*it.name)))]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

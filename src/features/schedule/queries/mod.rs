@@ -20,7 +20,7 @@ use crate::sql::prelude::*;
 use crate::time;
 
 pub(crate) use change::ChangeSchedule;
-pub(crate) use declared::{ChangeDeclared, FindDeclared};
+pub(crate) use declared::{AnnounceSchedules, ChangeDeclared, FindDeclared};
 
 /// Asks which schedules are due.
 #[derive(Clone, Debug)]

@@ -14,7 +14,9 @@ use crate::features::output::queries::StoreOutput;
 use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted};
 use crate::features::retry::outcomes::RequeueOutcome;
 use crate::features::retry::queries::requeue::{Requeue, Requeued};
-use crate::features::schedule::queries::{ChangeDeclared, FindDeclared, FindDueSchedules, FireSchedules};
+use crate::features::schedule::queries::{
+    AnnounceSchedules, ChangeDeclared, FindDeclared, FindDueSchedules, FireSchedules,
+};
 use crate::features::throughput::queries::AddThroughput;
 use crate::handler::queries::children::StoreChildren;
 use crate::handler::queries::claims::{CheckClaims, ClaimState};
@@ -67,6 +69,8 @@ impl Server {
         } else if let Some(AddThroughput { runs, .. }) = inquiry.get() {
             self.throughput.extend(runs.iter().map(|runs| (self.now, runs.clone())));
             Reply::new::<AddThroughput>(())
+        } else if let Some(announcement) = inquiry.get::<AnnounceSchedules>() {
+            self.announce_schedules(announcement)
         } else if let Some(find) = inquiry.get::<FindDeclared>() {
             self.find_declared(find)
         } else if let Some(change) = inquiry.get::<ChangeDeclared>() {

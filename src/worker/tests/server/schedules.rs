@@ -1,6 +1,6 @@
 //! Schedules, and the jobs that they store. No schedule is renamed or revived here.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -11,8 +11,8 @@ use crate::features::schedule::queries::declared::{
     Fate, FleetState, Life, Peer, Step, Stored, StoredSchedules, Version,
 };
 use crate::features::schedule::queries::{
-    ChangeDeclared, DueSchedule, DueSchedules, FindDeclared, FindDueSchedules, FireSchedules, FiredJob, Firing,
-    NewSchedule,
+    AnnounceSchedules, ChangeDeclared, DueSchedule, DueSchedules, FindDeclared, FindDueSchedules, FireSchedules,
+    FiredJob, Firing, NewSchedule,
 };
 use crate::features::schedule::{Overlap, Rule};
 use crate::job::id::JobId;
@@ -56,7 +56,7 @@ impl Server {
     }
 
     fn peers(&self) -> Vec<Peer> {
-        let peer = |(name, kinds): (&String, &std::collections::BTreeSet<String>)| Peer {
+        let peer = |(name, kinds): (&String, &BTreeSet<String>)| Peer {
             kinds: kinds.iter().cloned().collect(),
             schedules: self.announced.get(name).cloned(),
         };
@@ -73,11 +73,15 @@ impl Server {
         }
     }
 
-    pub(super) fn find_declared(&mut self, find: &FindDeclared) -> Reply {
-        if find.announces && self.workers.contains_key(&*find.worker) {
-            let schedules: BTreeMap<_, _> = find.schedules.iter().map(|it| (it.name.clone(), hash(it))).collect();
-            self.announced.insert(find.worker.to_string(), schedules);
+    pub(super) fn announce_schedules(&mut self, AnnounceSchedules { worker, schedules }: &AnnounceSchedules) -> Reply {
+        if self.workers.contains_key(&**worker) {
+            let schedules: BTreeMap<_, _> = schedules.iter().map(|it| (it.name.clone(), hash(it))).collect();
+            self.announced.insert(worker.to_string(), schedules);
         }
+        Reply::new::<AnnounceSchedules>(())
+    }
+
+    pub(super) fn find_declared(&self, find: &FindDeclared) -> Reply {
         let stored = |row: &ScheduleRow| {
             let own = Declaration::from(&row.new);
             let (declared, counts_from) = (row.declarer_kinds.is_some(), SystemTime::UNIX_EPOCH + row.counts_from);
