@@ -48,7 +48,7 @@ use super::task::JobTask;
 /// # async fn send_email(_: SendEmail) {}
 /// # async fn serve() -> Result<(), venturi::Error> {
 /// let worker = Worker::recommended(()).register_fn(send_email).spawner(tokio::spawn).build()?;
-/// worker.run_until(tokio::signal::ctrl_c()).await?;
+/// worker.run_until(tokio_graceful::default_signal()).await?;
 /// # Ok(())
 /// # }
 /// ```
@@ -92,6 +92,7 @@ impl<S: Send + Sync + 'static> Worker<S> {
     /// |---|---|---|
     /// | [`concurrency`](WorkerBuilder::concurrency) | 16 | half the cores, up to 8 |
     /// | [`lease`](WorkerBuilder::lease) | 1 minute | 15 minutes |
+    /// | [`shutdown_timeout`](WorkerBuilder::shutdown_timeout) | 20 seconds | 30 seconds |
     /// | [`backoff`](WorkerBuilder::backoff) | from 10 seconds, doubling up to an hour | from none up to 2 minutes |
     /// | [`backstop`](WorkerBuilder::backstop) | 60 failures in a row, or one to two days | 20 in all, or minutes |
     ///
@@ -140,7 +141,7 @@ impl<S: Send + Sync + 'static> Worker<S> {
     ///
     /// After such a wait was in vain, the next workers that this thread drops wait 100 ms each.
     #[rustfmt::skip] // The compiler quotes the next line, with its comment, if the argument has the wrong type.
-    pub async fn run( // To stop at Ctrl-C or another future, call `run_until(tokio::signal::ctrl_c())`.
+    pub async fn run( // To stop at a signal or another future, call `run_until(future)`.
         self,
         shutdown: CancellationToken,
     ) -> Result<ShutdownReport, Error> {
@@ -155,7 +156,7 @@ impl<S: Send + Sync + 'static> Worker<S> {
     ///
     /// ```no_run
     /// # async fn serve(worker: venturi::r#async::Worker) -> Result<(), venturi::Error> {
-    /// worker.run_until(tokio::signal::ctrl_c()).await?;
+    /// worker.run_until(tokio_graceful::default_signal()).await?;
     /// # Ok(())
     /// # }
     /// ```

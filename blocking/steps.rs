@@ -309,7 +309,8 @@ pub trait Steps {
     ///
     /// # Errors
     /// As [`children`](Self::children). If a child is dead or cancelled, the error is permanent, and names the child and its error. To go on
-    /// without such children, call [`children`](Self::children) and [`JobInfo::result`]. A result that can't be decoded is a retryable error.
+    /// without such children, call [`children`](Self::children) and [`JobInfo::result`]. If a
+    /// result can't be decoded, the job waits for a worker that can decode it.
     fn child_results<'a, T, I>(&self, name: &str, tasks: I) -> Result<Vec<T::Attachment>, TaskError>
     where
         T: Attaches,

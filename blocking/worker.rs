@@ -45,8 +45,10 @@ impl<S: Send + Sync + 'static> Worker<S> {
     /// ```no_run
     /// # use venturi::CancellationToken;
     /// # use venturi::blocking::{Handler, Worker};
-    /// # fn example<Resize: Handler<String>>() -> Result<(), venturi::Error> {
+    /// # fn example<Resize: Handler<String>>() -> anyhow::Result<()> {
     /// let shutdown = CancellationToken::new();
+    /// let token = shutdown.clone();
+    /// ctrlc::set_handler(move || token.cancel())?; // its feature `termination` adds SIGTERM
     /// let worker = Worker::builder("images/".to_owned()).register_capped::<Resize>(2).build()?;
     /// worker.run(shutdown)?;
     /// # Ok(())
@@ -64,6 +66,7 @@ impl<S: Send + Sync + 'static> Worker<S> {
     /// |---|---|---|
     /// | [`concurrency`](WorkerBuilder::concurrency) | 16 | half the cores, up to 8 |
     /// | [`lease`](WorkerBuilder::lease) | 1 minute | 15 minutes |
+    /// | [`shutdown_timeout`](WorkerBuilder::shutdown_timeout) | 20 seconds | 30 seconds |
     /// | [`backoff`](WorkerBuilder::backoff) | from 10 seconds, doubling up to an hour | from none up to 2 minutes |
     /// | [`backstop`](WorkerBuilder::backstop) | 60 failures in a row, or one to two days | 20 in all, or minutes |
     ///

@@ -76,6 +76,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     queue.enqueue_many((0..MAILS).map(|to| Mail { to }))?;
 
     let done = CancellationToken::new();
+    let token = done.clone();
+    ctrlc::set_handler(move || token.cancel())?;
     let left = AtomicUsize::new(RESIZES + MAILS);
     let app = Arc::new(App { resizing: 0.into(), most: 0.into(), left, done: done.clone() });
     let worker = Worker::recommended(Arc::clone(&app)).database(database);

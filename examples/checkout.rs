@@ -123,6 +123,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     let order = queue.enqueue(Submit::new(&Checkout { order: 7 }).once("order 7", DAY))?.id;
     println!("order 7 is job {order}");
     let done = CancellationToken::new();
+    let token = done.clone();
+    ctrlc::set_handler(move || token.cancel())?;
     let is_done = done.clone();
     let clerk = thread::spawn(move || {
         thread::sleep(Duration::from_millis(200));

@@ -23,6 +23,6 @@ async fn main() -> anyhow::Result<()> {
     Queue::connect(&database).await?.enqueue(SendEmail { to: "ada@example.org".into() }).await?;
 
     let worker = Worker::recommended(()).register_fn(send_email).spawner(tokio::spawn).build()?;
-    worker.run_until(tokio::signal::ctrl_c()).await?;
+    worker.run_until(tokio_graceful::default_signal()).await?; // SIGTERM or Ctrl-C
     Ok(())
 }

@@ -61,6 +61,8 @@ async fn main() -> Result<(), Box<dyn Error>> {
         println!("line {line} of page 7: job {}, {:?}", enqueued.id, enqueued.effect);
     }
     let done = CancellationToken::new();
+    let token = done.clone();
+    ctrlc::set_handler(move || token.cancel())?;
     let worker = Worker::builder(done.clone()).database(database).register::<IndexPage>().concurrency(4).build()?;
     let report = worker.run(done).await?;
     println!("{} run", report.settled);

@@ -53,6 +53,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     let lines = (1..=10).map(|line| format!("line {line}")).collect();
     Queue::connect(&database)?.enqueue(Import { lines })?;
     let imported = CancellationToken::new();
+    let token = imported.clone();
+    ctrlc::set_handler(move || token.cancel())?;
     let worker = Worker::builder(App { imported: imported.clone() }).database(database).register::<Import>();
     let report = worker.concurrency(4).build()?.run(imported)?;
     println!("{} runs", report.settled);

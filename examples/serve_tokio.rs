@@ -4,12 +4,10 @@
 //! leases.
 
 use std::error::Error;
+use std::process;
 use std::time::Duration;
-use std::{io, process};
 
 use serde::{Deserialize, Serialize};
-use tokio::signal::ctrl_c;
-use tokio::signal::unix::{SignalKind, signal};
 use venturi::r#async::{Handler, Queue, Worker, migrate};
 use venturi::{CancellationToken, Context, Database, Outcome, Task, TaskError};
 
@@ -34,22 +32,17 @@ impl Handler<()> for Nap {
     }
 }
 
-async fn hear_signals(shutdown: CancellationToken) -> io::Result<()> {
-    let mut terminate = signal(SignalKind::terminate())?;
-    loop {
-        tokio::select! { it = ctrl_c() => it?, _ = terminate.recv() => {} }
-        if shutdown.is_cancelled() {
-            process::exit(130);
-        }
-        shutdown.cancel();
-    }
-}
-
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error>> {
     env_logger::Builder::from_env(env_logger::Env::default().default_filter_or("info")).init();
     let shutdown = CancellationToken::new();
-    tokio::spawn(hear_signals(shutdown.clone()));
+    let token = shutdown.clone();
+    ctrlc::set_handler(move || {
+        if token.is_cancelled() {
+            process::exit(130);
+        }
+        token.cancel();
+    })?;
     let database = Database::from_env()?;
     migrate(&database).await?;
     Queue::connect(&database).await?.enqueue(&Nap { seconds: 60 }).await?;

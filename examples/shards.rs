@@ -76,6 +76,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
 
     let (slots, done) = (SharedSlots::new(4), CancellationToken::new());
+    let token = done.clone();
+    ctrlc::set_handler(move || token.cancel())?;
     let left = AtomicUsize::new(CUSTOMERS.len() * INVOICES);
     let counts = Arc::new(Counts { running: 0.into(), most: 0.into(), left });
     let mut workers = Vec::new();

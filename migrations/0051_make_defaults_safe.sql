@@ -101,3 +101,19 @@ ALTER TABLE {schema}.schedule
 
 CREATE INDEX schedule_declared ON {schema}.schedule (name)
   WHERE declared IS NOT NULL;
+
+-- Unreadable jobs
+
+ALTER TABLE {schema}.live
+  ADD unreadable_by    text[] COLLATE "C",
+  ADD unreadable_since timestamptz,
+  ADD unreadable_at    timestamptz,
+  ADD unreadable_until timestamptz;
+
+CREATE INDEX live_unreadable ON {schema}.live (kind, unreadable_at)
+  WHERE unreadable_until = visible_at;
+
+-- Retention
+
+ALTER TABLE {schema}.kind_state ADD swept_until timestamptz[];
+ALTER TABLE {schema}.declaration ADD retains boolean;

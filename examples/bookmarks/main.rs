@@ -15,10 +15,9 @@ use std::time::Duration;
 
 use postgres::NoTls;
 use serde::{Deserialize, Serialize};
-use tokio::signal::unix::{SignalKind, signal};
 use venturi::r#async::{self, Worker};
 use venturi::blocking::{self, CompleteIn};
-use venturi::{Backoff, CancellationToken, Context, Database, Outcome, Task, TaskError};
+use venturi::{Backoff, Context, Database, Outcome, Task, TaskError};
 
 #[derive(Serialize, Deserialize)]
 struct FetchBookmark {
@@ -100,13 +99,6 @@ fn prepare(dsn: &str, database: &Database, site: &str) -> Result<blocking::Queue
     Ok(queue)
 }
 
-async fn hear_signals(shutdown: CancellationToken) -> std::io::Result<()> {
-    let mut terminate = signal(SignalKind::terminate())?;
-    tokio::select! { it = tokio::signal::ctrl_c() => it?, _ = terminate.recv() => {} }
-    shutdown.cancel();
-    Ok(())
-}
-
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error + Send + Sync>> {
     env_logger::Builder::from_env(env_logger::Env::default().default_filter_or("info")).init();
@@ -116,8 +108,6 @@ async fn main() -> Result<(), Box<dyn Error + Send + Sync>> {
     let (own, theirs) = (database.clone(), dsn.clone());
     let queue = tokio::task::spawn_blocking(move || prepare(&theirs, &own, &site)).await??;
 
-    let shutdown = CancellationToken::new();
-    tokio::spawn(hear_signals(shutdown.clone()));
     let worker = Worker::builder(App { http: ureq::Agent::new_with_defaults(), dsn, queue })
         .database(database)
         .register_blocking::<FetchBookmark>()
@@ -125,7 +115,7 @@ async fn main() -> Result<(), Box<dyn Error + Send + Sync>> {
         .concurrency(32) // they mostly wait
         .spawner(tokio::spawn)
         .build()?;
-    let report = worker.run(shutdown).await?;
+    let report = worker.run_until(tokio_graceful::default_signal()).await?;
     println!("{} runs settled", report.settled);
     Ok(())
 }

@@ -21,6 +21,21 @@ groups:
         annotations:
           summary: A dead job has stopped an ordered lane of {{ $labels.kind }}.
 
+      # An outage, long before its first job dies. The second term goes on when the retries have
+      # become rare, and finds a kind with few jobs.
+      - alert: VenturiRunsFail
+        expr: |
+          (
+            sum by (schema, kind) (increase(venturi_runs_settled_total{outcome=~"retried|dead"}[5m]))
+            + sum by (schema, kind) (increase(venturi_step_attempts_failed_total[5m]))
+          ) > 5 > 0.5 * sum by (schema, kind) (increase(venturi_runs_settled_total[5m]))
+          or max by (schema, kind) (min_over_time(venturi_retrying_jobs[10m])) > 0
+          unless sum by (schema, kind) (increase(venturi_runs_settled_total{outcome="completed"}[10m])) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: Most runs of {{ $labels.kind }} fail.
+
       # For a limit that is too low.
       - alert: VenturiJobsHeldBack
         expr: max by (schema, kind) (venturi_oldest_ready_seconds unless venturi_kind_paused == 1) > 6 * 3600

@@ -46,6 +46,8 @@ fn main() -> Result<(), Box<dyn Error>> {
 
     let (sender, indexed) = channel();
     let shutdown = CancellationToken::new();
+    let token = shutdown.clone();
+    ctrlc::set_handler(move || token.cancel())?;
     let worker = Worker::builder(Mutex::new(sender)).database(database).poll_max(Duration::from_secs(3_600));
     let (worker, token) = (worker.register::<IndexPage>().concurrency(4).build()?, shutdown.clone());
     let worker = thread::spawn(move || worker.run(token));

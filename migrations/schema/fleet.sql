@@ -56,6 +56,8 @@ CREATE TABLE {schema}.declaration (
   in_a_row    boolean          NOT NULL DEFAULT false,
   replaces    boolean,
   needs_key   boolean,
+  -- The worker deletes old jobs of this kind. Only the doctor reads it.
+  retains     boolean,
   CONSTRAINT declaration_pkey PRIMARY KEY (kind, worker)
 );
 

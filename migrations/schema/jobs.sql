@@ -86,6 +86,13 @@ CREATE TABLE {schema}.live (
   -- A worker has read its task, which has no lane either. So it holds up no ordered lane. Only
   -- kinds with an order set it. See functions/lanes/missing_lanes.sql.
   has_no_lane         boolean,
+  -- The workers whose code could not read it, when the first and the last of them tried, and the
+  -- due time that the last one gave it. While that equals `visible_at`, any other worker may make
+  -- it ready at once. So whoever gives it another due time also ends this.
+  unreadable_by       text[]      COLLATE "C",
+  unreadable_since    timestamptz,
+  unreadable_at       timestamptz,
+  unreadable_until    timestamptz,
   CONSTRAINT live_pkey PRIMARY KEY (id) WITH (fillfactor = 45),
   CONSTRAINT live_valid CHECK (
     priority BETWEEN 0 AND 2
@@ -146,6 +153,10 @@ CREATE INDEX live_again ON {schema}.live ((failure_count > 0), id)
 -- The follow-ups of a job, which its retry cancels.
 CREATE INDEX live_follow_ups ON {schema}.live (follows)
   WHERE follows IS NOT NULL;
+
+-- The jobs that wait for a worker that can read them.
+CREATE INDEX live_unreadable ON {schema}.live (kind, unreadable_at)
+  WHERE unreadable_until = visible_at;
 
 -- Jobs that have ended. They stay until retention or an erasure deletes them. A retry of a dead job
 -- moves its row back to `live`. The columns without a comment are as in `live`.

@@ -125,6 +125,10 @@ CREATE TABLE {schema}.kind_state (
   -- Only programs up to schema 50 use these: a job that has run without its lane, and when.
   laneless_job bigint,
   laneless_at  timestamptz,
+  -- For completed, dead and cancelled jobs: the retention of this kind has read those that have
+  -- ended before this time. It is only stored behind very many jobs of other kinds, so that a new
+  -- worker need not read them again.
+  swept_until  timestamptz[],
   CONSTRAINT kind_state_pkey PRIMARY KEY (kind)
 );
 

@@ -318,6 +318,21 @@ pub enum Event {
         /// The time since its handler was started.
         ran: Duration,
     },
+    /// Most runs of a kind have failed in this worker for a minute, or 20 without any success. So
+    /// something that its handler needs may be down. The runs of a batch count as one.
+    ///
+    /// The event is sent once, until four of five runs have succeeded for a minute.
+    #[non_exhaustive]
+    RunsFailing {
+        /// The kind.
+        kind: &'static str,
+        /// How many runs have failed, or have failed an attempt of a step.
+        failed: u64,
+        /// How many runs have ended in that time.
+        runs: u64,
+        /// The error of the last run. The failed attempt of a step has its own event instead.
+        error: Option<String>,
+    },
     /// The server held a claim for this worker that the worker did not know of. The job is released.
     #[non_exhaustive]
     Orphan {
@@ -448,6 +463,7 @@ impl Event {
             | Self::Released { kind, .. }
             | Self::SpawnerLost { kind, .. }
             | Self::SlotsTaken { kind, .. }
+            | Self::RunsFailing { kind, .. }
             | Self::Cooldown { kind, .. }
             | Self::LeftClaimed { kind, .. } => Some(kind),
             _ => None,
@@ -486,6 +502,7 @@ impl Event {
             Self::LinkUp { .. } => "link_up",
             Self::SpawnerLost { .. } => "spawner_lost",
             Self::SlotsTaken { .. } => "slots_taken",
+            Self::RunsFailing { .. } => "runs_failing",
             Self::Orphan { .. } => "orphan",
             Self::Cooldown { .. } => "cooldown",
             Self::ShutdownState { .. } => "shutdown_state",

@@ -77,6 +77,7 @@ impl Event {
             | Self::LinkLost { .. }
             | Self::SpawnerLost { .. }
             | Self::SlotsTaken { .. }
+            | Self::RunsFailing { .. }
             | Self::Orphan { .. }
             | Self::LeftClaimed { .. }
             | Self::Missed { .. } => Level::Warn,
@@ -204,6 +205,10 @@ impl fmt::Display for Event {
                     "all slots ({slots}) are taken, and no run has ended for {waited:.0?}; job {job} ({kind}), run {run}, has run for {ran:.0?}"
                 )
             }
+            Self::RunsFailing { kind, failed, runs, error } => {
+                write!(f, "most runs of {kind} fail: {failed} of the last {runs}")?;
+                error.iter().try_for_each(|error| write!(f, "; the last error: {}", OneLine(error)))
+            }
             Self::Orphan { job, run } => {
                 write!(f, "job {job}, run {run}: this worker did not know of its claim, and releases it")
             }
@@ -279,6 +284,10 @@ impl Source for EventFields<'_> {
                 pair("slots", Some((*slots).into()))?;
                 pair("waited_seconds", Some(waited.as_secs_f64().into()))?;
                 pair("ran_seconds", Some(ran.as_secs_f64().into()))
+            }
+            Event::RunsFailing { failed, error, .. } => {
+                pair("count", Some((*failed).into()))?;
+                pair("error", error.as_deref().map(Value::from))
             }
             Event::Overruled { outcome, .. } => pair("outcome", Some(outcome.as_str().into())),
             Event::Released { reason, .. } | Event::LeftClaimed { reason, .. } => {

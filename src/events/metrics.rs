@@ -152,6 +152,8 @@ impl Metrics {
         for (name, wait) in [(OLDEST, jobs.oldest_ready), (WORKER_WAIT, jobs.waits_for_worker)] {
             self.series.set_gauge(name, &[Label::new("kind", kind.to_owned())], wait.unwrap_or_default().as_secs_f64());
         }
+        let retrying = u32::try_from(jobs.retrying).unwrap_or(u32::MAX);
+        self.series.set_gauge(RETRYING, &[Label::new("kind", kind.to_owned())], retrying);
         let abandoned = u32::try_from(jobs.abandoned).unwrap_or(u32::MAX);
         self.series.set_gauge(ABANDONED, &[Label::new("kind", kind.to_owned())], abandoned);
         let stopped = u32::try_from(jobs.stopped_lanes).unwrap_or(u32::MAX);
@@ -248,6 +250,7 @@ impl Observer for Metrics {
             | Event::LinkUp { .. }
             | Event::ShutdownState { .. }
             | Event::LaneStopped { .. }
+            | Event::RunsFailing { .. }
             | Event::Cooldown { .. } => {}
         }
     }

@@ -32,6 +32,17 @@ pub(crate) struct RunReport {
     pub(crate) has_shared_error: bool,
     /// It counts only if the run has completed.
     pub(crate) successor: Option<Box<Successor>>,
+    /// What the run has failed or paused for, because this code could not decode it.
+    pub(crate) unreadable: Option<Unreadable>,
+}
+
+/// A value in a job's journal that another version of the code may be able to decode.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Unreadable {
+    /// The job can't go on without it.
+    NeededValue,
+    /// The job may go on with another signal.
+    PassedSignal,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -98,6 +109,7 @@ impl RunReport {
             failed_step: None,
             has_shared_error: false,
             successor: None,
+            unreadable: None,
         }
     }
 

@@ -96,6 +96,7 @@ pub(crate) fn conclude<C: Serialize + DeserializeOwned + Default>(
     if let Some(steps) = context.steps() {
         report.has_children = steps.has_children();
         (report.waits, report.degraded) = steps.take_waits();
+        report.unreadable = steps.unreadable(&report);
     }
     // A run that waits is repeated from its beginning, so it must find the carry as it was.
     if stores_carry(&report.end) && !context.steps().is_some_and(RunSteps::pauses) {

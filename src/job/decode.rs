@@ -9,6 +9,9 @@ use crate::panic_boundary::{Contained, guarded};
 use crate::text::Json;
 use serde::de::DeserializeOwned;
 
+/// A workflow's error with this text is about the version of its code, however a handler wraps it.
+pub(crate) const DOES_NOT_FIT: &str = "the stored JSON does not fit this type";
+
 /// The reason why a stored job does not decode as this task type.
 pub(crate) enum DecodeError {
     Undecodable(String),
@@ -37,8 +40,24 @@ pub(crate) fn decode_job<T: Task>(payload: &str, carry: Option<&str>) -> Result<
 }
 
 fn decode_part<D: DeserializeOwned>(what: &str, json: &str) -> Result<D, DecodeError> {
-    let decoded = guarded(|| serde_json::from_str(json)).map_err(DecodeError::Panicked)?;
+    let decoded = guarded(|| from_json(json)).map_err(DecodeError::Panicked)?;
     decoded.map_err(|error| DecodeError::Undecodable(format!("cannot decode the {what}: {}", without_value(error))))
+}
+
+/// A unit struct is stored as `null`, and a struct as `{}`. Either reads the other, so that a task
+/// may get its first optional field, and a producer in SQL need not know the difference.
+pub(super) fn from_json<D: DeserializeOwned>(json: &str) -> serde_json::Result<D> {
+    serde_json::from_str(json).or_else(|error| {
+        let json = json.trim();
+        let inside = json.strip_prefix('{').and_then(|rest| rest.strip_suffix('}'));
+        if json == "null" {
+            serde_json::from_str("{}").map_err(|_| error)
+        } else if inside.is_some_and(|fields| fields.trim().is_empty()) {
+            serde_json::from_str("null").map_err(|_| error)
+        } else {
+            Err(error)
+        }
+    })
 }
 
 /// serde quotes the value that does not fit. But errors reach logs, and people who may not see payloads.
@@ -59,10 +78,10 @@ pub(crate) fn decode_json<T: DeserializeOwned>(what: &str, json: Option<&Json>) 
 
 /// Decodes stored JSON as the type that the caller asks for. The type's own code may panic.
 pub(crate) fn decode_value<T: DeserializeOwned>(what: &str, json: &Json) -> Result<T, Error> {
-    let read = guarded(|| serde_json::from_str(json.get()))
+    let read = guarded(|| from_json(json.get()))
         .map_err(|panic| Error::new(ErrorKind::Payload, format!("cannot read the {what}: its type {panic}")))?;
     read.map_err(|error| {
-        let message = format!("cannot read the {what}: the stored JSON does not fit this type");
+        let message = format!("cannot read the {what}: {DOES_NOT_FIT}");
         Error::new(ErrorKind::Payload, message).with_source(without_value(error).into())
     })
 }

@@ -74,7 +74,7 @@ impl<T: Task> DeadJob<T> {
     /// # Errors
     /// [`ErrorKind::Payload`] when the payload does not fit `T`. The job may have died of that.
     pub fn task(&self) -> Result<T, Error> {
-        serde_json::from_str(self.payload()).map_err(|cause| {
+        super::decode::from_json(self.payload()).map_err(|cause| {
             let what = format!("the payload of job {} does not fit {}", self.job, T::KIND);
             Error::new(ErrorKind::Payload, what).with_source(super::decode::without_value(cause).into())
         })

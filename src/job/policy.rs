@@ -49,11 +49,6 @@ impl Policy {
         retries > 0 && self.backoff.all_delays().take(retries as usize).all(|delay| delay.is_zero())
     }
 
-    /// The delay after one more failure. `None` means that the job is dead.
-    pub(crate) fn retry_in(&self, failures_before: i32, job: i64) -> Option<Duration> {
-        (!self.is_last_attempt(failures_before)).then(|| self.delay(failures_before, job))
-    }
-
     /// The backoff after one more failure. Jobs with the same `seed` get the same jitter.
     pub(crate) fn delay(&self, failures_before: i32, seed: i64) -> Duration {
         self.backoff.delay(with_one_more(failures_before), self.jitter, seed)

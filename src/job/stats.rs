@@ -46,6 +46,10 @@ pub struct KindStats {
     pub ready: u64,
     /// Pending jobs that are due later, because they were delayed, paused by their handler, or failed.
     pub scheduled: u64,
+    /// Those of the ready and scheduled jobs whose last run or step has failed, or that no worker
+    /// could read. It counts among the newest 5,000 jobs with failures, and as many others that
+    /// have run.
+    pub retrying: u64,
     /// Jobs that a worker has claimed.
     pub claimed: u64,
     /// Those of the claimed jobs whose workers are no longer [live](crate::blocking::Queue::live_workers). They count for limits until
@@ -75,6 +79,7 @@ impl Stats {
         self.kinds.values().fold(KindStats::default(), |sum, kind| KindStats {
             ready: sum.ready + kind.ready,
             scheduled: sum.scheduled + kind.scheduled,
+            retrying: sum.retrying + kind.retrying,
             claimed: sum.claimed + kind.claimed,
             abandoned: sum.abandoned + kind.abandoned,
             dead: sum.dead + kind.dead,

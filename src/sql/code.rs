@@ -136,6 +136,7 @@ groups! {
         LANDED = 3,
         COMPLETED = 4,
         CANCELLED = 5,
+        DEAD = 6,
     }
 
     /// The answers of `store_steps.sql` and `store_children.sql`.

@@ -17,11 +17,14 @@ use crate::connection::database::SchemaName;
 pub(crate) const KNOWN_NEEDS: i32 = 0;
 
 /// Parts that several texts have. A part may contain those below it.
-const PARTS: [(&str, &str); 20] = [
+const PARTS: [(&str, &str); 21] = [
+    // It has other parts in it, so it comes before them.
+    ("{retrying}", include_str!("parts/retrying.sql")),
     ("{erased_kinds}", include_str!("parts/erased_kinds.sql")),
     ("{orphaned_output}", include_str!("parts/orphaned_output.sql")),
     ("{listed}", include_str!("parts/listed.sql")),
     ("{last_run}", include_str!("parts/last_run.sql")),
+    ("{untried}", include_str!("parts/untried.sql")),
     ("{again}", include_str!("parts/again.sql")),
     ("{deletable}", include_str!("parts/deletable.sql")),
     ("{finish}", include_str!("parts/finish.sql")),

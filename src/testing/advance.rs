@@ -8,7 +8,20 @@ use std::time::Duration;
 const TIMES: [(&str, &[&str]); 19] = [
     ("lane_change", &["at", "since"]),
     ("turn", &["due", "since", "running_since", "checked_at", "next_by", "job_ages", "passed_at", "kept_at"]),
-    ("live", &["created_at", "visible_at", "claim_expires_at", "cancel_requested_at", "claimed_at", "start_by"]),
+    (
+        "live",
+        &[
+            "created_at",
+            "visible_at",
+            "claim_expires_at",
+            "cancel_requested_at",
+            "claimed_at",
+            "start_by",
+            "unreadable_since",
+            "unreadable_at",
+            "unreadable_until",
+        ],
+    ),
     ("finished", &["created_at", "visible_at", "finished_at", "claimed_at", "cancel_requested_at"]),
     ("chain_link", &["stored_at", "check_at"]),
     ("journal", &["at", "claimed_at"]),
@@ -19,7 +32,7 @@ const TIMES: [(&str, &[&str]); 19] = [
     ("kept_signal_id", &["expires_at"]),
     ("requeue_marker", &["task_at"]),
     ("form_token", &["expires_at"]),
-    ("kind_state", &["paused_at", "cools_until", "laneless_at"]),
+    ("kind_state", &["paused_at", "cools_until", "laneless_at", "swept_until"]),
     ("limits", &["stops_since"]),
     ("lane", &["next_start", "released_at", "cools_until", "times"]),
     ("rate_state", &["expires_at", "times"]),
@@ -48,7 +61,7 @@ pub(super) fn script(schema: &str, time: Duration) -> String {
     // Citus refuses to subtract from a time whose zone it would have to look up.
     let earlier = |time: &str| format!("timezone('UTC', timezone('UTC', {time}) - make_interval(secs => {seconds}))");
     let assign = |column: &&str| match *column {
-        "times" | "job_ages" => format!(
+        "times" | "job_ages" | "swept_until" => format!(
             "{column} = (SELECT array_agg({} ORDER BY nth) FROM unnest({column}) WITH ORDINALITY u (t, nth))",
             earlier("t")
         ),

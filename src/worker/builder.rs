@@ -134,7 +134,8 @@ macro_rules! builder_setters {
             self
         }
 
-        /// How long running jobs have to wind down when the worker is told to stop. Default: 30 seconds.
+        /// How long running jobs have to wind down when the worker is told to stop. Default: 30
+        /// seconds, and 20 with `recommended`.
         ///
         /// An async handler gets the same time after its job was cancelled, and is then dropped.
         /// With zero, handlers are stopped at once.
@@ -216,8 +217,8 @@ macro_rules! builder_setters {
             self
         }
 
-        /// Decides about a job whose payload or carry can't be decoded. Default: it is retried after the longest
-        /// backoff, because a worker that can decode it may be started soon.
+        /// Decides about a job whose payload or carry can't be decoded. Default: it waits for a
+        /// worker that can decode it, for up to three days.
         #[must_use]
         pub fn decode_policy(mut self, policy: $crate::worker::settings::DecodePolicy) -> Self {
             self.config.decode_policy = policy;
@@ -225,7 +226,7 @@ macro_rules! builder_setters {
         }
 
         /// Deletes completed jobs, with their payloads and journals, when this time has passed since their end.
-        /// Default: they are kept.
+        /// Default: they are kept. It applies to this worker's kinds and to their former names.
         ///
         /// The worker checks about once a minute, and deletes small batches beside its other work. Several workers
         /// share this. With zero, jobs are deleted about a minute after their end. To keep none at all, use

@@ -13,7 +13,9 @@ use super::notice::{Admission, Directive, Notice};
 use super::notify::{Notifier, subscription::Subscription};
 use super::notify::{outbox::OutboxTimer, peers::Peers};
 use super::remaining::Remaining;
-use super::runs::{cancellations::Cancelling, stall::StallDetector, window_checks::WindowChecks};
+use super::runs::{
+    cancellations::Cancelling, failing::FailureDetector, stall::StallDetector, window_checks::WindowChecks,
+};
 use super::status::HealthStatus;
 use super::{ConnectionId, Input, Output, Rules};
 
@@ -76,6 +78,7 @@ impl Engine {
             Scheduled::new(Peers::default()),
             Scheduled::new(OutboxTimer::default()),
             Scheduled::new(StallDetector::default()),
+            Scheduled::new(FailureDetector::default()),
         ];
         others.extend(features(&cx));
         others.push(Scheduled::new(Ping));

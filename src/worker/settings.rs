@@ -47,6 +47,8 @@ pub(crate) const MAX_CLAIMED_BY: usize = 200;
 const RECOMMENDED_CONCURRENCY: usize = 16;
 /// The jobs of a killed worker return soon, and a failover of half a minute loses no claim.
 const RECOMMENDED_LEASE: Duration = Duration::from_secs(60);
+/// With the abort grace, the worker stops within the 30 seconds of Kubernetes.
+const RECOMMENDED_SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(20);
 /// The first and the longest delay. A job runs within an hour after an outage.
 const RECOMMENDED_BACKOFF: (Duration, Duration) = (Duration::from_secs(10), Duration::from_secs(3_600));
 /// They take more than a day, even if jitter halves each delay.
@@ -67,8 +69,8 @@ pub enum PanicPolicy {
 #[non_exhaustive]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum DecodePolicy {
-    /// The job is retried after the longest backoff, until the backstop. A worker of another version may be able to
-    /// decode it.
+    /// The job uses no attempt, and each other worker tries it at once, also one that starts later.
+    /// It is dead when no worker could decode it for three days.
     #[default]
     Retry,
     /// The job is dead at once. Its JSON is kept as it was.
@@ -150,6 +152,7 @@ impl Config {
         let (first, longest) = RECOMMENDED_BACKOFF;
         self.concurrency = RECOMMENDED_CONCURRENCY;
         self.lease = RECOMMENDED_LEASE;
+        self.shutdown_timeout = RECOMMENDED_SHUTDOWN_TIMEOUT;
         self.backoff = Backoff::exponential(first, longest);
         self.backstop = Some(RECOMMENDED_ATTEMPTS);
         self.backstop_in_a_row = true;

@@ -45,6 +45,10 @@ const MAX_DELAY: Duration = Duration::from_millis(5);
 /// While jobs wait in the window, results wait this long at most for each other.
 const DELAY_BESIDE_WINDOW: Duration = Duration::from_millis(10);
 
+/// The due time with which an unreadable job is announced, so that the other workers scan for it.
+/// Zero would say that the job is ready.
+const OFFER_DELAY: f64 = 0.001;
+
 pub(super) struct Settler {
     pending: BTreeMap<RunId, Unsettled>,
     /// How many results the next statement may carry.
@@ -259,6 +263,10 @@ impl Settler {
             match reply {
                 Settled::Accepted | Settled::Landed => stored(cx, it.result, RowState::Gone),
                 Settled::Cancelled => cancelled(cx, it.result),
+                Settled::Dead => {
+                    it.result.settlement.outcome = JournalEvent::Dead;
+                    stored(cx, it.result, RowState::Gone);
+                }
                 Settled::Completed => completed_itself(cx, it.result),
                 Settled::Refused => {
                     cx.out.notice(Notice::LateResult(id, it.result.kind));
@@ -384,6 +392,8 @@ fn stored(cx: &WorkerContext, result: Box<RunResult>, row: RowState) {
             cx.out.notice(Notice::Announce(Announcement::Job(rule.names().collect(), id.job, Claimant::None)));
             cx.out.notice(Notice::MadeReady(index, id.job));
         } else if is_pending {
+            let is_unreadable = result.settlement.retry.reader_timeout.is_some();
+            let delay = if is_unreadable { delay.min(OFFER_DELAY) } else { delay };
             rule.names().for_each(|name| cx.announce(name, delay));
         }
     } else if is_pending {

@@ -23,6 +23,7 @@ mod on_call;
 mod outages;
 mod replacing;
 mod retries;
+mod rollouts;
 mod schedules;
 mod sessions;
 mod shared_slots;

@@ -217,10 +217,10 @@ fn a_follow_up_gets_a_large_task_or_an_unreadable_one_and_outlasts_the_dead_job(
         // An enqueue would refuse this number.
         site.sql(&format!("UPDATE live SET payload = '[1e400]' WHERE id = {unreadable}"));
         for _ in 0..3 {
-            site.schema.advance(6 * HOUR).unwrap();
+            site.schema.advance(36 * HOUR).unwrap();
             drain!(site, Arc::clone(&site.log), .register::<Webhook>());
         }
-        assert_eq!([refused, unreadable].map(|id| site.state(id)), [(JobStatus::Dead, 1), (JobStatus::Dead, 3)]);
+        assert_eq!([refused, unreadable].map(|id| site.state(id)), [(JobStatus::Dead, 1), (JobStatus::Dead, 1)]);
         let waiting = site.schema.jobs(venturi::JobFilter::new().kind("disable")).unwrap();
         assert_eq!(waiting.iter().filter(|it| it.priority == Priority::High && it.lane.is_none()).count(), 1);
         site.queue.delete(refused).unwrap();

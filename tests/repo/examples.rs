@@ -50,12 +50,13 @@ fn the_first_programs_run_their_job_and_stop_gracefully() -> Outcome {
         include_str!("../../README.md").contains(&format!("```rust,no_run\n{copied}```")),
         "README has another program"
     );
-    for name in ["first", "first_async"] {
-        let mut program = Example::start(name)?;
+    for (name, signal) in [("first", "INT"), ("first", "TERM"), ("first_async", "INT"), ("first_async", "TERM")] {
+        let url = cluster()?.create_database(&format!("{name}_{}", signal.to_lowercase()))?;
+        let mut program = Example::start_in(name, &url)?;
         program.hear("to ada@example.org")?;
         program.wait_for("SELECT count(*) FROM venturi.jobs WHERE status = 'completed'", 1)?;
-        program.signal("INT")?;
-        assert_eq!(program.end()?, Some(0));
+        program.signal(signal)?;
+        assert_eq!(program.end()?, Some(0), "{name} at SIG{signal}");
     }
     Ok(())
 }

@@ -107,7 +107,7 @@
 //! | The same holds for a release. | `a_job_that_another_has_by_now_is_neither_settled_nor_released`, `a_result_is_refused_unless_the_claim_is_still_this_runs`, `whatever_goes_wrong_every_rule_holds` |
 //! | A slow handler cannot settle a job that another worker has claimed since. | `a_worker_that_slept_past_its_lease_learns_that_its_claim_is_lost`, `a_handler_hears_that_its_claim_is_lost` |
 //! | No content keeps a result from being stored. | `nul_in_text_attachment_and_carry_keeps_no_result_from_being_stored`, `a_megabyte_of_error_text_is_cut_with_a_mark`, `a_carry_that_cannot_be_written_makes_the_job_dead_and_leaves_the_stored_one`, `an_attachment_that_is_too_large_is_refused_and_the_earlier_one_stays`, `a_result_that_the_server_refuses_is_kept_until_it_is_taken` |
-//! | Jobs that cannot be decoded | `an_undecodable_job_waits_as_long_as_it_may_and_bothers_no_other`, `an_undecodable_job_is_dead_at_once_if_the_policy_says_so`, `an_undecodable_job_dies_at_the_backstop`, `an_undecodable_carry_is_kept_as_it_was` |
+//! | Jobs that cannot be decoded | `an_undecodable_job_waits_for_another_worker_and_bothers_no_other`, `an_undecodable_job_is_dead_at_once_if_the_policy_says_so`, `an_undecodable_job_dies_after_three_days`, `an_undecodable_carry_is_kept_as_it_was` |
 //! | Timeouts | `a_run_that_takes_too_long_is_a_failure`, `a_worker_may_limit_all_its_runs`, `a_future_that_ignores_its_time_out_is_not_put_back_while_it_runs` |
 //! | The functions of a context | `a_context_has_the_values_of_the_row`, `a_checkpoint_outlives_a_panic`, `a_checkpoint_is_refused_once_another_has_claimed_the_job`, `a_checkpoint_that_cannot_be_written_is_an_error_of_its_own`, `a_handler_can_read_what_became_of_earlier_runs`, `a_run_that_is_held_has_not_ended`, `a_long_history_does_not_slow_the_start` |
 //! | A handler can complete its job in its own transaction. | `a_completion_is_there_with_its_effects_or_not_at_all`, `a_completion_is_refused_once_another_has_claimed_the_job`, `a_transaction_that_outlives_its_lease_keeps_its_job` |
@@ -490,9 +490,9 @@ macro_rules! bodies {
                 a_failed_run_hands_its_carry_on_and_a_finished_one_does_not,
                 a_megabyte_of_error_text_is_cut_with_a_mark,
                 an_attachment_that_is_too_large_is_refused_and_the_earlier_one_stays,
-                an_undecodable_job_waits_as_long_as_it_may_and_bothers_no_other,
+                an_undecodable_job_waits_for_another_worker_and_bothers_no_other,
                 an_undecodable_job_is_dead_at_once_if_the_policy_says_so,
-                an_undecodable_job_dies_at_the_backstop,
+                an_undecodable_job_dies_after_three_days,
                 an_undecodable_carry_is_kept_as_it_was,
                 a_worker_may_limit_all_its_runs,
                 a_failing_job_waits_longer_each_time_and_dies_at_the_backstop,

@@ -173,15 +173,14 @@ fn insert_undecodable(stage: &Stage<'_>) -> i64 {
         .insert(r#"INSERT INTO live (kind, payload) VALUES ('plain', '{"of": "another version"}') RETURNING id"#)
 }
 
-pub(crate) fn an_undecodable_job_waits_as_long_as_it_may_and_bothers_no_other(front: &dyn Front) {
+pub(crate) fn an_undecodable_job_waits_for_another_worker_and_bothers_no_other(front: &dyn Front) {
     let stage = Stage::new(front);
     let id = insert_undecodable(&stage);
-    let backoff = Some((MS, Duration::from_secs(300)));
-    stage.work(&WorkerSpec { backoff, ..WorkerSpec::serial() });
+    stage.work(&WorkerSpec::serial());
     stage.assert_works("another");
-    let row = stage.fixture.wait_job(id, "retried", |row| row.failure_count == 1);
-    assert_eq!((row.status.as_str(), row.run_count), ("pending", 1));
-    assert!((250.0..=300.0).contains(&row.due_in), "{}", row.due_in);
+    let row = stage.fixture.wait_job(id, "retried", |row| row.due_in > 60.0);
+    assert_eq!((row.status.as_str(), row.run_count, row.failure_count), ("pending", 1, 0));
+    assert!((3_400.0..=3_600.0).contains(&row.due_in), "{}", row.due_in);
     assert_eq!(row.payload.as_deref(), Some(r#"{"of": "another version"}"#));
     let entry = &stage.fixture.journal(id)[0];
     assert_eq!(entry.event, "retried");
@@ -197,13 +196,14 @@ pub(crate) fn an_undecodable_job_is_dead_at_once_if_the_policy_says_so(front: &d
     assert_eq!(row.payload.as_deref(), Some(r#"{"of": "another version"}"#));
 }
 
-pub(crate) fn an_undecodable_job_dies_at_the_backstop(front: &dyn Front) {
+pub(crate) fn an_undecodable_job_dies_after_three_days(front: &dyn Front) {
     let stage = Stage::new(front);
     let id = insert_undecodable(&stage);
-    stage.work(&WorkerSpec { backoff: Some((MS, 20 * MS)), backstop: Some(Some(3)), ..WorkerSpec::default() });
+    stage.fixture.run("UPDATE live SET unreadable_since = now() - interval '72 hours', unreadable_until = visible_at");
+    stage.work(&WorkerSpec::default());
     let row = stage.fixture.wait_status(id, "dead");
-    assert_eq!((row.run_count, row.failure_count), (3, 3));
-    assert_eq!(stage.fixture.events(id), ["retried", "retried", "dead"]);
+    assert_eq!((row.run_count, row.failure_count), (1, 1));
+    assert_eq!(stage.fixture.events(id), ["dead"]);
 }
 
 pub(crate) fn an_undecodable_carry_is_kept_as_it_was(front: &dyn Front) {

@@ -22,7 +22,6 @@ use sqlx::PgPool;
 use sqlx::migrate::Migrator;
 use sqlx::postgres::PgConnectOptions;
 use tokio::net::TcpListener;
-use tokio::signal::unix::{SignalKind, signal};
 use venturi::r#async::{Queue, Worker};
 use venturi::{CancellationToken, Database};
 
@@ -38,7 +37,10 @@ async fn main() -> Result<(), Error> {
     let pool = PgPool::connect_with(url.parse::<PgConnectOptions>()?.extra_float_digits(None)).await?;
     migrate(&database, &pool).await?;
 
-    let shutdown = shutdown_on_signals()?;
+    // The streams of the tracking page end with this token, too.
+    let shutdown = CancellationToken::new();
+    let token = shutdown.clone();
+    ctrlc::set_handler(move || token.cancel())?;
     let queue = Queue::lazy(&database);
     let routes = routes::all(pool.clone(), queue.clone()).merge(tracking::routes(queue, shutdown.clone()));
     // After a crash, a job goes on when its lease has ended.
@@ -67,15 +69,4 @@ async fn migrate(database: &Database, pool: &PgPool) -> Result<(), Error> {
         fs::write(schema, database.migration_script_in_transaction(0)?)?;
     }
     Ok(Migrator::new(Path::new("migrations")).await?.run(pool).await?)
-}
-
-fn shutdown_on_signals() -> Result<CancellationToken, Error> {
-    let (mut terminate, mut interrupt) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
-    let shutdown = CancellationToken::new();
-    let token = shutdown.clone();
-    tokio::spawn(async move {
-        tokio::select! { _ = terminate.recv() => {}, _ = interrupt.recv() => {} }
-        token.cancel();
-    });
-    Ok(shutdown)
 }

@@ -21,13 +21,15 @@ use venturi::{CancellationToken, Database};
 use jobs::{Label, Ship, Survey};
 use propagation::{continue_trace, current_trace};
 
-async fn trade() -> Result<(), venturi::Error> {
+async fn trade() -> Result<(), Box<dyn Error>> {
     let database = Database::from_env()?;
     migrate(&database).await?;
     let queue = Queue::builder(&database).trace_with(current_trace).connect().await?;
     queue.enqueue(Ship { order: 7 }).instrument(tracing::info_span!("checkout")).await?;
 
     let done = CancellationToken::new();
+    let token = done.clone();
+    ctrlc::set_handler(move || token.cancel())?;
     let tracing = Tracing::new().on_start(continue_trace);
     let worker = Worker::builder(done.clone()).database(database).middleware(tracing);
     let worker = worker.register::<Ship>().register::<Label>().register::<Survey>();
@@ -46,5 +48,5 @@ fn main() -> Result<(), Box<dyn Error>> {
 
     let traded = futures_lite::future::block_on(trade());
     provider.shutdown()?;
-    Ok(traded?)
+    traded
 }

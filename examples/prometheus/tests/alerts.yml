@@ -38,6 +38,32 @@ tests:
           - exp_labels: { severity: info, kind: import }
             exp_annotations: { summary: "A job of import has been due for over six hours." }
 
+  - name: An outage fires within minutes and until it is over, but a few failures do not
+    interval: 1m
+    input_series:
+      # The API is down from minute 10 to 70. Its retries become rare after ten minutes.
+      - { series: 'venturi_runs_settled_total{kind="call",outcome="completed"}', values: 0+50x10 500+0x59 550+50x20 }
+      - { series: 'venturi_runs_settled_total{kind="call",outcome="retried"}', values: 0+0x10 100+100x9 1000+0x70 }
+      - { series: 'venturi_step_attempts_failed_total{kind="call"}', values: 0+0x90 }
+      - { series: 'venturi_retrying_jobs{kind="call"}', values: 0+0x10 112+0x59 0+0x20 }
+      - { series: 'venturi_runs_settled_total{kind="mail",outcome="completed"}', values: 0+50x90 }
+      - { series: 'venturi_runs_settled_total{kind="mail",outcome="retried"}', values: 0+5x90 }
+      - { series: 'venturi_step_attempts_failed_total{kind="mail"}', values: 0+0x90 }
+      - { series: 'venturi_retrying_jobs{kind="mail"}', values: 3+0x90 }
+    alert_rule_test:
+      - { alertname: VenturiRunsFail, eval_time: 10m, exp_alerts: [] }
+      - alertname: VenturiRunsFail
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: call }
+            exp_annotations: { summary: "Most runs of call fail." }
+      - alertname: VenturiRunsFail
+        eval_time: 60m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: call }
+            exp_annotations: { summary: "Most runs of call fail." }
+      - { alertname: VenturiRunsFail, eval_time: 75m, exp_alerts: [] }
+
   - name: A stopped lane fires until it goes on
     interval: 1m
     input_series:

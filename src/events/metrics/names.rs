@@ -18,6 +18,7 @@ pub(super) const RUN: &str = "venturi_run_seconds";
 pub(super) const RUNS: &str = "venturi_runs";
 pub(super) const WORKERS: &str = "venturi_workers";
 pub(super) const JOBS: &str = "venturi_jobs";
+pub(super) const RETRYING: &str = "venturi_retrying_jobs";
 pub(super) const ABANDONED: &str = "venturi_abandoned_jobs";
 pub(super) const STOPPED_LANES: &str = "venturi_stopped_lanes";
 pub(super) const OLDEST: &str = "venturi_oldest_ready_seconds";
@@ -56,6 +57,7 @@ const GAUGES: &[(&str, Unit, &str)] = &[
     (RUNS, Unit::Count, "Runs that have started and are not settled."),
     (WORKERS, Unit::Count, "Workers that have started and not stopped."),
     (JOBS, Unit::Count, "Jobs in the database that are not completed or cancelled."),
+    (RETRYING, Unit::Count, "Pending jobs whose last run or step has failed."),
     (ABANDONED, Unit::Count, "Claimed jobs whose workers are no longer live."),
     (STOPPED_LANES, Unit::Count, "Ordered lanes that a dead job has stopped."),
     (OLDEST, Unit::Seconds, "Time for which the oldest ready job has been due."),

@@ -228,7 +228,7 @@ fn any_number_of_kinds_makes_a_limited_number_of_series() {
     let ready = |kind: &str| kept.value(&format!("venturi_jobs kind={kind} status=ready"));
     assert_eq!([ready("kind_000"), ready("kind_999"), ready("kind_500")], [1.0, 1.0, 0.0]);
     assert_eq!(ready(""), 800.0, "the others together");
-    assert_eq!(kept.values.lock().len(), 201 * 9 + 2);
+    assert_eq!(kept.values.lock().len(), 201 * 10 + 2);
 }
 
 fn attached(metrics: Metrics, schema: &str) -> BTreeMap<String, f64> {

@@ -5,7 +5,7 @@ use std::time::SystemTime;
 use crate::error::{Error, ErrorKind};
 use crate::features::admin::queries::find::ReadJob;
 use crate::features::doctor::listening::ListenResult;
-use crate::features::doctor::queries::history::EstimateHistory;
+use crate::features::doctor::queries::history::{EstimateHistory, UncoveredKinds};
 use crate::features::doctor::queries::{Diagnose, FirstReady};
 use crate::features::doctor::{self, Finding, Severity};
 use crate::features::fleet::queries::ListLiveWorkers;
@@ -40,6 +40,7 @@ pub(crate) async fn doctor(
             Err(error) => return Err(error),
         }
         findings.extend(queue.run(EstimateHistory).await?.iter().filter_map(doctor::history::of));
+        findings.extend(doctor::history::uncovered(&queue.run(UncoveredKinds).await?));
         findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
         // Workers can't start a job that can't be read.
         for job in queue.run(FirstReady(JOBS_TO_READ)).await? {

@@ -1,6 +1,7 @@
-//! Finds a large history whose old jobs are never deleted.
+//! Finds history whose old jobs are never deleted.
 //!
-//! Workers don't store their retention, so it is inferred. Ids count up from 1, and retention deletes the oldest jobs first.
+//! Workers don't store the ages of their retention, so its effect is inferred.
+//! Ids count up from 1, and retention deletes the oldest jobs first.
 //! If the jobs with the lowest ids are still there, no retention has been at work.
 
 use super::queries::history::History;
@@ -34,13 +35,24 @@ pub(super) fn of(history: &History) -> Option<Finding> {
     Some(found(severity, "history_large", evidence, remedy(history.status)))
 }
 
+pub(super) fn uncovered(kinds: &[String]) -> Option<Finding> {
+    let evidence = format!("no live worker's retention covers the finished jobs of these kinds: {}", kinds.join(", "));
+    let remedy = "A worker deletes only the jobs of its own kinds. If these should not stay forever, set a retention on \
+                  their workers. For a kind that no code has any more, use `venturi cleanup --kind KIND`.";
+    (!kinds.is_empty()).then(|| found(Severity::Note, "history_uncovered", evidence, remedy))
+}
+
 fn remedy(status: JobStatus) -> &'static str {
     match status {
-        JobStatus::Dead => "Set `retain_dead(age)` on the workers. If it is set to a greater age, nothing is wrong.",
-        JobStatus::Cancelled => {
-            "Set `retain_cancelled(age)` on the workers. If it is set to a greater age, nothing is wrong."
+        JobStatus::Dead => {
+            "Set `retain_dead(age)` on the workers of these jobs. If it is set to a greater age, nothing is wrong."
         }
-        _ => "Set `retain_completed(age)` on the workers. If it is set to a greater age, nothing is wrong.",
+        JobStatus::Cancelled => {
+            "Set `retain_cancelled(age)` on the workers of these jobs. If it is set to a greater age, nothing is wrong."
+        }
+        _ => {
+            "Set `retain_completed(age)` on the workers of these jobs. If it is set to a greater age, nothing is wrong."
+        }
     }
 }
 

@@ -1,14 +1,20 @@
 //! Decides when to delete old rows, and which.
 //!
-//! Workers that were built with a retention delete finished jobs. All workers delete expired once keys, and the reports of unread
-//! signals, which they pass on to their observers.
+//! Workers that were built with a retention delete the finished jobs of their kinds. All workers
+//! delete expired once keys, and the reports of unread signals, which they pass on to their
+//! observers.
 //!
 //! They delete one small batch at a time over the watch connection, so no claim and no settlement waits for it. Renewals and
 //! notifications go before the next batch. The statements skip locked rows, so several workers can share the work.
+//!
+//! A round begins with the oldest job. But another program may keep ten million older ones, and no
+//! index leads past them. So a round that meets very many jobs which have to stay *skips* to the
+//! point up to which any worker has read, and goes on from there. Jobs before that point may have
+//! been locked or needed then. To find those, each round begins one batch further than the last.
 
 use std::time::{Duration, Instant};
 
-use super::queries::{CleanupBatch, CleanupOnce, Deleted, TakeUnreadReports, UnreadReport};
+use super::queries::{CleanupOnce, Deleted, Sweep, Swept, TakeUnreadReports, UnreadReport};
 use crate::connection::fault::{Fault, FaultKind};
 use crate::job::backoff::mix;
 use crate::job::info::JobStatus;
@@ -47,6 +53,12 @@ struct Part {
     from: f64,
     /// How many more rounds begin there.
     short_rounds: u8,
+    /// This round has skipped.
+    has_skipped: bool,
+    /// How far the batches behind a skip have come.
+    skipped_to: Option<f64>,
+    /// `from` was set to a random point.
+    has_jumped: bool,
 }
 
 pub(crate) struct Retention {
@@ -66,11 +78,14 @@ impl Duty for Retention {
         if !cx.is_running() || !self.due.take(cx.now) {
             return None;
         }
-        let (&Part { rows, from, .. }, most, sent_at) = (self.parts.get(self.current)?, self.most, cx.now);
+        let &Part { rows, from, has_skipped, skipped_to, .. } = self.parts.get(self.current)?;
+        let (most, sent_at) = (self.most, cx.now);
         Some(match rows {
             OldRows::Jobs(status, age) => {
-                let batch = CleanupBatch { status, age: age.as_secs_f64(), from, most };
-                Call::new(batch, move |it: &mut Self, cx, _, reply| it.replied(cx, sent_at, reply))
+                let from = if has_skipped { skipped_to.unwrap_or(f64::NEG_INFINITY) } else { from };
+                let (age, kinds) = (age.as_secs_f64(), cx.rules.names());
+                let batch = Sweep { status, age, from, most, kinds, resumes: has_skipped };
+                Call::new(batch, move |it: &mut Self, cx, _, reply| it.swept(cx, sent_at, reply)).named("cleanup")
             }
             OldRows::OnceKeys => {
                 let batch = CleanupOnce { from, most };
@@ -98,6 +113,9 @@ impl Retention {
             rows,
             from: f64::NEG_INFINITY,
             short_rounds: 0,
+            has_skipped: false,
+            skipped_to: None,
+            has_jumped: false,
         });
         let mut new =
             Self { parts: parts.collect(), current: 0, most: BATCH, seed: cx.rules.seed, due: Timer::default() };
@@ -105,7 +123,30 @@ impl Retention {
         new
     }
 
-    fn replied(&mut self, cx: &WorkerContext, sent_at: Instant, reply: Replied<'_, CleanupBatch>) -> Handled {
+    fn swept(&mut self, cx: &WorkerContext, sent_at: Instant, reply: Replied<'_, Sweep>) -> Handled {
+        let part = self.parts.get_mut(self.current);
+        let (Ok(Swept { deleted, is_cut }), Some(part)) = (reply, part) else {
+            return self.replied(cx, sent_at, reply.map(|swept| swept.deleted));
+        };
+        if part.has_skipped {
+            part.skipped_to = deleted.reached.or(part.skipped_to);
+            if !is_cut && deleted.jobs < u64::from(self.most.unsigned_abs()) {
+                part.end_skip(mix(self.seed));
+                self.current += 1;
+            }
+        } else if is_cut {
+            part.from = deleted.reached.unwrap_or(part.from);
+            // Where it still finds jobs to delete, it is worth going on.
+            part.has_skipped = deleted.jobs == 0;
+        } else {
+            return self.replied(cx, sent_at, Ok(deleted));
+        }
+        self.most = self.most.saturating_mul(2).min(BATCH);
+        self.due.set(cx.after(PAUSE));
+        Ok(())
+    }
+
+    fn replied(&mut self, cx: &WorkerContext, sent_at: Instant, reply: Replied<'_, CleanupOnce>) -> Handled {
         let wait = match reply {
             Ok(deleted) => self.deleted(deleted, cx.on_server(Self::CONNECTION, sent_at)),
             Err(fault) => self.failed(fault),
@@ -139,6 +180,7 @@ impl Retention {
 
     fn end_part(&mut self, has_reports: bool) {
         if let Some(part) = self.parts.get_mut(self.current) {
+            part.has_skipped = false;
             match part.short_rounds.checked_sub(1) {
                 Some(left) => part.short_rounds = left,
                 None => part.from = f64::NEG_INFINITY,
@@ -165,6 +207,19 @@ impl Retention {
             self.end_part(false);
         }
         self.rest()
+    }
+}
+
+impl Part {
+    /// After the first skip, rounds begin at a random point of what was skipped. Otherwise workers
+    /// that restart each day would never come to its end.
+    fn end_skip(&mut self, random: u64) {
+        self.has_skipped = false;
+        if let Some(end) = self.skipped_to.filter(|end| !self.has_jumped && *end > self.from) {
+            let part = f64::from(u32::try_from(random % 1_024).unwrap_or(0)) / 1_024.0;
+            self.from += (end - self.from) * part;
+            self.has_jumped = true;
+        }
     }
 }
 

@@ -87,6 +87,12 @@ pub(crate) struct State {
     has_looked_ahead: bool,
     /// This run has stored a step, and that is committed.
     has_progressed: bool,
+    /// This run could not decode a stored step or signal.
+    has_decode_error: bool,
+    /// A wait has left a signal for code that can decode it.
+    has_passed_signal: bool,
+    /// It is the first run that does so, and fails so that somebody notices.
+    reports_passed_signal: bool,
     admission: Admission,
     commits: Commits,
     scheduler: StepScheduler,

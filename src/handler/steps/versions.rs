@@ -4,6 +4,8 @@ use super::part::marker_note;
 use super::{Part, RunSteps, State, Step, check_name};
 use crate::error::Error;
 use crate::handler::outcome::TaskError;
+use crate::handler::report::{RunEnd, RunReport, Unreadable};
+use crate::job::decode::DOES_NOT_FIT;
 use crate::job::wait::Cause;
 use crate::text::{self, Json};
 
@@ -13,6 +15,21 @@ impl RunSteps {
         check_name(name).map_err(TaskError::permanent)?;
         self.go_on()?;
         Ok(self.step(&marker_note(name)))
+    }
+
+    /// What the run of this report could not decode. A handler may catch such an error, and then
+    /// fail for a reason of its own, which has to use an attempt. So does the work of a step.
+    pub(crate) fn unreadable(&self, report: &RunReport) -> Option<Unreadable> {
+        let state = self.state();
+        // The work of a step may replay a nested one.
+        let is_of_journal = state.has_decode_error || report.failed_step.is_none();
+        match &report.end {
+            RunEnd::Failed { message, .. } if is_of_journal && message.contains(DOES_NOT_FIT) => {
+                Some(if state.reports_passed_signal { Unreadable::PassedSignal } else { Unreadable::NeededValue })
+            }
+            RunEnd::Paused { .. } => state.has_passed_signal.then_some(Unreadable::PassedSignal),
+            _ => None,
+        }
     }
 
     /// Tells a crash test which stored steps and waits this run has not asked for. Call it when the run completes its job.
@@ -100,11 +117,21 @@ impl Step {
         }
     }
 
-    /// Tells a crash test if a stored value could not be decoded.
+    /// Notes it, also for a crash test, if a stored value could not be decoded.
     pub(crate) fn decoded<T>(&self, result: Result<T, Error>) -> Result<T, Error> {
+        if result.is_err() {
+            self.steps.state().has_decode_error = true;
+        }
         if let (Err(error), Some(crasher)) = (&result, &self.steps.0.crasher) {
             crasher.note_undecodable(&text::chain(error));
         }
         result
+    }
+
+    /// A wait has passed over signals that it can't decode. `is_new` if no run has done so before.
+    pub(crate) fn note_passed_signal(&self, is_new: bool) {
+        let mut state = self.steps.state();
+        state.has_passed_signal = true;
+        state.reports_passed_signal |= is_new;
     }
 }

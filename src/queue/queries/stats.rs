@@ -81,6 +81,7 @@ fn kind_stats(row: &Row) -> Result<KindStats, ReadError> {
     Ok(KindStats {
         ready: count(row, "ready")?,
         scheduled: count(row, "scheduled")?,
+        retrying: count(row, "retrying")?,
         claimed: count(row, "claimed")?,
         abandoned: count(row, "abandoned")?,
         dead: count(row, "dead")?,

@@ -1,5 +1,6 @@
 -- stats: how many jobs of each kind are there, at one instant?
--- Rows: one per kind that has any of these: kind text, ready, scheduled, claimed, abandoned, dead bigint,
+-- Rows: one per kind that has any of these: kind text, ready, scheduled, claimed, abandoned,
+--   dead bigint, retrying bigint (as parts/retrying.sql),
 --   finished bigint       ended within the last minute, with any outcome
 --   waits float8          seconds for which the longest waiting ready job has been claimable (NULL: none is ready)
 --   waits_for_worker float8   the same among the jobs that nothing else holds back
@@ -12,12 +13,14 @@
 -- So the cost grows with live, dead, cancelled and recent jobs, not with the history.
 -- Due jobs count as ready, promoted or not.
 WITH
-{claims}
+{claims},
+{retrying}
 SELECT s.kind, sum(s.ready)::bigint AS ready, sum(s.scheduled)::bigint AS scheduled, sum(s.claimed)::bigint AS claimed,
   sum(s.dead)::bigint AS dead, sum(s.finished)::bigint AS finished,
   (extract(epoch FROM now()) - min(extract(epoch FROM s.ready_since)))::float8 AS waits, bool_or(s.paused) AS paused,
   (extract(epoch FROM now()) - extract(epoch FROM {schema}.needs_worker_since(s.kind, min(s.ready_since))))::float8 AS waits_for_worker,
   coalesce((SELECT c.abandoned FROM claims c WHERE c.kind = s.kind), 0)::bigint AS abandoned,
+  coalesce((SELECT r.jobs FROM retrying r WHERE r.kind = s.kind), 0) AS retrying,
   -- The function is STRICT, so a kind without dead jobs skips it.
   (SELECT count(*) FROM {schema}.stopped_lanes(CASE WHEN sum(s.dead) > 0 THEN s.kind END))
     AS stopped_lanes,

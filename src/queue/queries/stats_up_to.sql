@@ -8,6 +8,7 @@
 WITH RECURSIVE
 {pending_kinds},
 {claims},
+{retrying},
 recent AS MATERIALIZED (
   SELECT f.kind, count(*) FILTER (WHERE f.finished_at > now() - interval '1 minute') AS jobs, count(*) FILTER (WHERE e.status = {status.completed}) AS kept
   FROM unnest('{{status.completed},{status.dead},{status.cancelled}}'::smallint[]) e (status)
@@ -24,6 +25,7 @@ SELECT s.kind, least(sum(s.ready), $1::int)::bigint AS ready, least(sum(s.schedu
   (extract(epoch FROM now()) - min(extract(epoch FROM s.ready_since)))::float8 AS waits, bool_or(s.paused) AS paused,
   (extract(epoch FROM now()) - extract(epoch FROM {schema}.needs_worker_since(s.kind, min(s.ready_since))))::float8 AS waits_for_worker,
   coalesce((SELECT c.abandoned FROM claims c WHERE c.kind = s.kind), 0)::bigint AS abandoned,
+  least(coalesce((SELECT r.jobs FROM retrying r WHERE r.kind = s.kind), 0), $1::int) AS retrying,
   -- The function is STRICT, so a kind without dead jobs skips it.
   (SELECT count(*) FROM {schema}.stopped_lanes(CASE WHEN sum(s.dead) > 0 THEN s.kind END))
     AS stopped_lanes,

@@ -11,7 +11,7 @@ pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("jobs", 46),
     ("journal_entries", 10),
     ("live", 51),
-    ("kind_state", 46),
+    ("kind_state", 51),
     ("relay", 39),
     ("finished", 50),
     ("journal", 50),

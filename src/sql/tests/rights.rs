@@ -121,6 +121,7 @@ fn read(db: &mut Db, id: i64) {
     db.ask(Diagnose);
     db.ask(TakeInventory);
     db.ask(EstimateHistory);
+    db.ask(UncoveredKinds);
     db.ask(CleanupCount(vec![(JobStatus::Dead, 1.0)]));
     db.ask(CleanupKindCount(old_of("a")));
     db.rows("SELECT {schema}.demand(), {schema}.demand('{idle}')");
@@ -180,7 +181,7 @@ fn a_worker_needs_no_more_than_the_page_says() {
     db.ask(ShowInterest { keys: vec![1] });
     db.ask(Listen);
     db.ask(poll_of(&["a", "b"], ME));
-    db.ask(Promote { kinds: vec!["a", "b"], look_back: ALWAYS, most: 10 });
+    db.ask(Promote { kinds: vec!["a", "b"], look_back: ALWAYS, most: 10, ..Promote::default() });
     let runs: Vec<RunId> = db.claim(claim(ME)).jobs.iter().map(|job| job.id).collect();
     assert_eq!(runs.len(), ids.len());
     db.ask(OwnClaims { worker: ME.into(), runs: runs.clone() });

@@ -33,7 +33,7 @@ pub(crate) use crate::features::admin::queries::journal::*;
 pub(crate) use crate::features::admin::queries::kinds::*;
 pub(crate) use crate::features::admin::queries::touch::*;
 pub(crate) use crate::features::cooldown::queries::*;
-pub(crate) use crate::features::doctor::queries::history::EstimateHistory;
+pub(crate) use crate::features::doctor::queries::history::{EstimateHistory, UncoveredKinds};
 pub(crate) use crate::features::doctor::queries::*;
 pub(crate) use crate::features::erasure::queries::*;
 pub(crate) use crate::features::fleet::queries::*;
@@ -120,7 +120,7 @@ pub(crate) fn samples() -> Vec<AnyStatement> {
         SettleAndClaim { settle: None, claim: Some(Claim { bounds: Some(bounds()), ..claim(ME) }) }.into(),
         Stale { worker: worker.clone(), look_back: 1.0, most: 1 }.into(),
         Recover { rows: vec![recovery] }.into(),
-        Promote { kinds: vec!["a"], look_back: 1.0, most: 1 }.into(),
+        Promote { kinds: vec!["a"], look_back: 1.0, most: 1, ..Promote::default() }.into(),
         poll_of(&["a"], ME).into(),
         Renew { worker: worker.clone(), rows: vec![(id, 60.0)] }.into(),
         OwnClaims { worker, runs: vec![id] }.into(),
@@ -218,6 +218,7 @@ fn inquiries() -> Vec<AnyStatement> {
         BatchDue { names: vec!["a"], size: 5, linger: Duration::from_secs(1), ids: Some(vec![1]) }.into(),
         FirstReady(1).into(),
         EstimateHistory.into(),
+        UncoveredKinds.into(),
         Cancel(Touch { ids: vec![1], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None })
             .into(),
         Requeue::new(first_job(JobStatus::Dead)).into(),
@@ -237,6 +238,8 @@ fn inquiries() -> Vec<AnyStatement> {
         ResumeLane { kind: "a".into(), lane: "x".into() }.into(),
         ResumeKind("a".into()).into(),
         CleanupBatch { status: JobStatus::Dead, age: 1.0, from: f64::NEG_INFINITY, most: 1 }.into(),
+        Sweep { status: JobStatus::Dead, age: 1.0, from: f64::NEG_INFINITY, most: 1, kinds: vec!["a"], resumes: true }
+            .into(),
         CleanupOnce { from: f64::NEG_INFINITY, most: 1 }.into(),
         CleanupCount(vec![(JobStatus::Dead, 1.0)]).into(),
         CleanupKind(old_of("a")).into(),
@@ -613,6 +616,7 @@ pub(crate) fn declaration(worker: &str, names: &[&'static str], limits: Limits) 
         names: names.into(),
         kinds,
         policies: Default::default(),
+        retains: false,
     }
 }
 

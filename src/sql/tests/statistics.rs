@@ -32,7 +32,7 @@ const TABLES: [&str; 16] = [
 ];
 
 /// These read a whole index by design. The first limits of a kind and its cooldown mark its running jobs. A drain asks each lane at its end.
-const WIDE_READS: [&str; 21] = [
+const WIDE_READS: [&str; 22] = [
     "end_leases",
     "erase_schedules",
     "forget_lane",
@@ -52,6 +52,7 @@ const WIDE_READS: [&str; 21] = [
     "schedules",
     "stats",
     "stats_up_to",
+    "uncovered_kinds",
     "unserved_kinds",
     "workers",
 ];

@@ -90,7 +90,7 @@ impl<'a> Worker<'a> {
             #[expect(clippy::disallowed_methods, reason = "the test runs in real time")]
             let began = std::time::Instant::now();
             self.recover();
-            self.ask(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10 });
+            self.ask(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10, ..Promote::default() });
             self.renew();
             self.exchange();
             self.settle_again();
@@ -165,6 +165,7 @@ impl<'a> Worker<'a> {
                 Settled::Busy => self.open.push(row),
                 Settled::Refused => {}
                 Settled::Completed => panic!("{row:?} has not completed itself"),
+                Settled::Dead => panic!("{row:?} was readable"),
                 Settled::Landed => panic!("{row:?} had never been accepted"),
             }
         }

@@ -54,6 +54,7 @@ mod searches;
 mod sharing;
 mod stream;
 mod throttle;
+mod unreadable;
 mod yielding;
 
 use std::collections::BTreeSet;
@@ -83,6 +84,7 @@ use scans::{Reach, Scans};
 use sharing::Sharing;
 use stream::Stream;
 use throttle::Throttle;
+use unreadable::UnreadableJobs;
 use yielding::Yielding;
 
 /// Here and in all its parts, a kind is its index in `Rules::kinds`.
@@ -134,6 +136,8 @@ pub(super) struct Claimer {
     throttle: Throttle,
     /// Jobs that make claims fail.
     quarantine: Quarantine,
+    /// Jobs that this worker has just left to others.
+    unreadable: UnreadableJobs,
     /// The slots that this worker shares with others of its program.
     sharing: Option<Sharing>,
     ahead: FetchingAhead,
@@ -250,6 +254,7 @@ impl Claimer {
             yielding: Yielding::default(),
             throttle: Throttle::default(),
             quarantine: Quarantine::default(),
+            unreadable: UnreadableJobs::default(),
             sharing: Sharing::new(rules, wake),
             ahead: FetchingAhead::new(rules),
             stream: Stream::default(),
@@ -294,7 +299,7 @@ impl Claimer {
         }
         // These only lead to claims. A worker without a free slot need not wake up for them.
         if cx.can_start_jobs() {
-            let of_jobs = self.readiness.timers().chain(self.quarantine.timers());
+            let of_jobs = self.readiness.timers().chain(self.quarantine.timers()).chain([self.unreadable.timer()]);
             deadline = sooner(deadline, cx.soonest(of_jobs.chain([self.poll.timer(), self.throttle.timer()])));
         }
         deadline
@@ -360,9 +365,10 @@ impl Claimer {
     }
 
     /// Jobs that this worker must not claim now: those whose earlier run still goes on here, those
-    /// that make statements fail, and those that a test has asked to leave alone.
+    /// that make statements fail or that it can't read, and those that a test has asked to leave
+    /// alone.
     fn skipped(&self, cx: &WorkerContext) -> impl Iterator<Item = i64> {
         let of_tests = cx.rules.config.drain.iter().flat_map(|drain| drain.skip.iter().copied());
-        cx.runs.zombies().chain(self.quarantine.jobs()).chain(of_tests)
+        cx.runs.zombies().chain(self.quarantine.jobs()).chain(self.unreadable.jobs()).chain(of_tests)
     }
 }

@@ -30,8 +30,9 @@ impl Claimer {
         if polls {
             self.limits.forget_unlimited();
         }
-        // The quarantine does not know the kinds of its jobs.
-        if self.quarantine.release(cx) || polls {
+        // Neither of these knows the kinds of its jobs.
+        let ended_skips = [self.quarantine.release(cx), self.unreadable.release(cx)];
+        if ended_skips.contains(&true) || polls {
             self.expect_any_job(cx);
         }
         if !self.announcer.is_empty() {
@@ -87,7 +88,7 @@ impl Claimer {
                     self.expect_jobs_of(cx, *kind);
                 }
             }
-            Notice::Stored(ref result) => self.result_stored(result),
+            Notice::Stored(ref result) => self.result_stored(cx, result),
             Notice::HandlerStopped(ref run) => self.handler_stopped(cx, run),
             _ => {}
         }

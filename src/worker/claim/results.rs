@@ -122,7 +122,11 @@ impl Claimer {
         }
     }
 
-    pub(super) fn result_stored(&mut self, result: &RunResult) {
+    pub(super) fn result_stored(&mut self, cx: &WorkerContext, result: &RunResult) {
+        // A drain would end without a skipped job that has become ready again.
+        if result.settlement.retry.reader_timeout.is_some() && !cx.shutdown.stops_by_itself() {
+            self.unreadable.add(cx, result.settlement.id.job);
+        }
         // The fast path only checks the lanes of the jobs that its own exchange completes.
         if result.counts_as != CountsAs::Settled || result.settlement.outcome != JournalEvent::Completed {
             self.lanes.must_read_all_queues = true;

@@ -7,6 +7,8 @@
 //! 4. Claim the promoted jobs, or tell the others. Their own scans find nothing, so they make no claim.
 //! 5. A job may wait for an earlier run with its dedup key. Scan again when that run ends here, and
 //!    each second in case it ends elsewhere.
+//! 6. Also take the jobs that other workers could not read, and this one has not tried. Take only
+//!    as many as it will start soon, because the workers that have failed would get the rest again.
 
 pub(crate) mod queries;
 
@@ -26,6 +28,9 @@ const BUSY_INTERVAL: Duration = Duration::from_millis(500);
 /// A scan that promotes more jobs than this may be slow without any deleted rows.
 const FEW: usize = 100;
 
+/// The most jobs of one scan that other workers could not read.
+const MAX_UNTRIED: usize = 200;
+
 #[derive(Default)]
 pub(crate) struct Promotion {
     /// No job is known to be due.
@@ -39,6 +44,9 @@ pub(crate) struct Promotion {
     look_back: LookBack,
     /// As the last scan has found.
     waiting: Option<Waiting>,
+    /// The jobs that it has claimed from a backlog since its last scan. It never has a free slot
+    /// then, and this says how many jobs it starts anyway.
+    claimed: usize,
 }
 
 impl Duty for Promotion {
@@ -55,7 +63,14 @@ impl Duty for Promotion {
         let sent_at = cx.now;
         let overdue = self.waiting.as_ref().map_or(0.0, |waiting| waiting.overdue);
         let look_back = self.look_back.start(cx.now) + overdue;
-        let promote = Promote { kinds: cx.rules.names(), look_back, most: PASS };
+        let starts_soon = cx.usable_slots().saturating_add(std::mem::take(&mut self.claimed));
+        let promote = Promote {
+            kinds: cx.rules.names(),
+            look_back,
+            most: PASS,
+            worker: cx.rules.worker.clone(),
+            most_untried: i32::try_from(starts_soon.min(MAX_UNTRIED)).unwrap_or(0),
+        };
         Some(
             Call::new(promote, move |it: &mut Self, cx, sent, reply| it.promoted(cx, sent_at, sent, reply))
                 .delaying_stop(),
@@ -70,7 +85,10 @@ impl Duty for Promotion {
         match *notice {
             Notice::Claimable => self.has_backlog = true,
             Notice::Ready(kind) => self.has_backlog |= !cx.rules.lingers(kind),
-            Notice::Claimed { may_be_more, .. } => self.has_backlog = may_be_more,
+            Notice::Claimed { jobs, may_be_more } => {
+                self.has_backlog = may_be_more;
+                self.claimed = if may_be_more { self.claimed.saturating_add(jobs) } else { 0 };
+            }
             Notice::Rescan => self.rescan(),
             Notice::DueAt(at) => {
                 let own_slice = in_own_slice(cx, at);
@@ -147,7 +165,10 @@ impl Promotion {
             self.look_back.search_everything();
             self.next_due.set_sooner(if reply.jobs.is_empty() { cx.after(RETRY_LOCKED) } else { cx.now });
         }
-        cx.made_ready(&reply.jobs);
+        let (untried, due): (Vec<_>, Vec<_>) = reply.jobs.into_iter().partition(|(job, _)| reply.untried.contains(job));
+        cx.made_ready(&due);
+        // One by one, because all workers would hear of many, also those that can't read them.
+        untried.into_iter().for_each(|job| cx.made_ready(&[job]));
         Ok(())
     }
 }

@@ -10,14 +10,16 @@
 --   $4 horizon float8     seconds until the worker asks again: leases that end later are not read
 -- Rows: one:
 --   wakes bool            the table `wake` has rows, so the wait of a job may be over
---   due bool              a scheduled job is due already: promote
+--   due bool              a scheduled job is due already, or waits for this worker to try if it
+--                         can read it: promote
 --   stale bool            a lease of another worker has run out: recover
 --   next_due float8       seconds until the next scheduled job is due. NULL: there is none
 --   next_expiry float8    seconds until the next lease of another worker ends. NULL: none does
 --                         within the horizon
 --   at timestamptz        now
 -- Locks: none.
--- Index: live_scheduled (two probes per kind), live_lease (two probes), wake_pkey (one probe).
+-- Index: live_scheduled (two probes per kind), live_lease (two probes), wake_pkey (one probe),
+--   live_unreadable (one probe per kind).
 SELECT (SELECT wake.job_id FROM {schema}.wake wake ORDER BY wake.job_id LIMIT 1) IS NOT NULL
     AS wakes,
 
@@ -32,7 +34,17 @@ SELECT (SELECT wake.job_id FROM {schema}.wake wake ORDER BY wake.job_id LIMIT 1)
         AND job.visible_at >= coalesce(now() - make_interval(secs => $3::float8), '-infinity')
         AND job.visible_at <= now()
       ORDER BY job.kind, job.visible_at
-      LIMIT 1) overdue) AS due,
+      LIMIT 1) overdue)
+  OR EXISTS (
+    SELECT 1
+    FROM unnest($1::text[]) asked (kind),
+      (SELECT $2::text, coalesce(now() - make_interval(secs => $3::float8), '-infinity'))
+        reader (name, since)
+    CROSS JOIN LATERAL (
+      SELECT 1
+      {untried}
+      ORDER BY untried.kind, untried.unreadable_at
+      LIMIT 1) job) AS due,
 
   EXISTS (
     SELECT 1

@@ -86,6 +86,9 @@ pub(crate) struct RetryTerms {
     pub(crate) is_spared: bool,
     /// The earlier failures no longer count. This also holds for a job that has paused or was released.
     pub(crate) resets: bool,
+    /// This worker can't read the job, so others may try it before its delay is over. It is dead
+    /// once it has been unreadable for so many seconds, which may be infinite.
+    pub(crate) reader_timeout: Option<f64>,
 }
 
 impl Settlement {
@@ -179,6 +182,7 @@ impl Settle {
         }
         if !self.brief {
             params.push(column(&rows, |row| row.failed_step.as_deref()));
+            params.push(column(&rows, |row| row.retry.reader_timeout));
         }
         params
     }
@@ -198,6 +202,8 @@ pub(crate) enum Settled {
     Completed,
     /// The job has ended as cancelled, by this result or by an earlier attempt of it, because someone had asked for that.
     Cancelled,
+    /// The job is dead instead of retried, because it has been unreadable for too long.
+    Dead,
 }
 
 /// The number of unread signals, by the ID of their job.
@@ -243,6 +249,7 @@ pub(crate) fn answer(row: &Row) -> Result<Settled, ReadError> {
         code::settle::LANDED => Ok(Settled::Landed),
         code::settle::COMPLETED => Ok(Settled::Completed),
         code::settle::CANCELLED => Ok(Settled::Cancelled),
+        code::settle::DEAD => Ok(Settled::Dead),
         other => Err(ReadError::new(format!("answer {other} of a settlement"))),
     }
 }

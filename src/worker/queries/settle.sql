@@ -16,6 +16,9 @@
 --   $20 slot_waits float8[] seconds from the claim to the start, from which the stored run counts.
 --     NULL: no job was fetched ahead
 --   $21 failed_steps text[] the step whose error has ended the run (4, 6; NULL: none)
+--   $22 reader_timeouts float8[]  this worker can't read the job, so others may try it before its
+--     delay is over (6, 7). A retried job is dead once it has been unreadable for so many seconds.
+--     NULL: it was readable
 -- A job that someone asked to cancel ends as cancelled, unless its run has completed without a successor.
 -- Rows: one per run of the input: job, run, successor (if this statement has stored one), unread (of all completed jobs, as parts/unread.sql),
 --   freed_kinds (the kinds whose jobs may wait in the lanes of any of these runs), answer
@@ -25,8 +28,10 @@
 --   3 landed: an earlier attempt, whose reply was lost, has stored exactly this result
 --   4 completed: the run has completed its job itself, in a transaction of its handler. That stands.
 --   5 cancelled: instead of 0 or 3, when the job has ended as cancelled
+--   6 dead: instead of 0 or 3, when the job has been unreadable for too long
 -- Locks: FOR UPDATE SKIP LOCKED in the order of the input; never waits, so it forms no cycles with renew and recover.
--- Index: live_pkey, then TIDs; finished_pkey and journal_run only for what was not accepted.
+-- Index: live_pkey, then TIDs; finished_pkey and journal_run only for what was not accepted;
+--   worker_pkey for unreadable jobs.
 -- Writes finished (the row is the last journal entry) or journal (earlier runs); wanted_lock for a
 --   busy row.
 -- Trap: OFFSET 0 keeps the planner of PostgreSQL 18 from answering EXISTS by hashing all of a table.
@@ -39,18 +44,27 @@ WITH result AS MATERIALIZED (
   SELECT r.*, r.outcome > {event.completed} OR r.next_kind IS NOT NULL AS obeys_cancel
   FROM unnest($2::bigint[], $3::int[], $4::smallint[], $5::float8[], $6::text[], $7::json[], $8::json[], $10::bool[],
               $11::json[], $12::bool[], $13::bool[], $14::int[], $15::bool[], $16::bool[], $17::text[], $18::json[], $19::text[],
-              $20::float8[], $21::text[])
+              $20::float8[], $21::text[], $22::float8[])
     r (id, run_count, outcome, delay, note, attachment, carry, unstarted, waits, suspect, deferred, batch_limit, spared, resets, next_kind,
-       next_payload, next_lane, slot_wait, failed_step)),
+       next_payload, next_lane, slot_wait, failed_step, reader_timeout)),
 locked AS MATERIALIZED (
   SELECT l.ctid AS tid, r.*,
          CASE WHEN r.unstarted AND l.ahead_run = l.run_count THEN now()
               ELSE l.claimed_at + make_interval(secs => coalesce(r.slot_wait, 0)) END AS began_at,
          (r.outcome = {event.retried} AND NOT r.spared)::int AS failed,
-         CASE WHEN r.obeys_cancel AND l.cancel_requested_at IS NOT NULL THEN {event.cancelled} ELSE r.outcome END AS event
+         l.was_unreadable,
+         CASE WHEN r.obeys_cancel AND l.cancel_requested_at IS NOT NULL THEN {event.cancelled}
+              WHEN l.was_unreadable
+                AND extract(epoch FROM now() - l.unreadable_since) >= r.reader_timeout
+                THEN {event.dead}
+              ELSE r.outcome END AS event,
+         clock_timestamp() + make_interval(secs => r.delay) AS due
   FROM result r
   CROSS JOIN LATERAL (
-    SELECT l.ctid, l.* FROM {schema}.live l
+    -- An unreadable job has become ready at its due time, or earlier by promote.sql. With any other
+    -- time, it may have got another payload since.
+    SELECT l.ctid, l.*, l.visible_at IN (l.unreadable_until, l.unreadable_since) AS was_unreadable
+    FROM {schema}.live l
     WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text
       AND l.state {hint.no_index} = {state.claimed}
     FOR UPDATE SKIP LOCKED) l),
@@ -84,7 +98,7 @@ back AS (
                             WHEN h.next_lane IS NOT NULL THEN {state.ready_in_lane}
                             ELSE {ready} END,
     lane             = coalesce({schema}.give_keys_lane(j.id, h.next_lane), j.lane),
-    visible_at       = clock_timestamp() + make_interval(secs => CASE WHEN h.event < {event.released} THEN h.delay ELSE 0 END),
+    visible_at       = CASE WHEN h.event < {event.released} THEN h.due ELSE clock_timestamp() END,
     failure_count    = CASE WHEN h.resets THEN 0 ELSE greatest(least(j.failure_count, j.run_count - h.failed), 0) END + h.failed,
     carry            = CASE WHEN h.event < {event.released} THEN coalesce(h.carry, j.carry) ELSE j.carry END,
     losses           = CASE WHEN h.suspect THEN greatest(j.losses, 2) WHEN h.event < {event.released} THEN 0 ELSE j.losses END,
@@ -92,6 +106,18 @@ back AS (
     batch_limit      = CASE WHEN h.event < {event.released} THEN h.batch_limit ELSE j.batch_limit END,
     start_by         = CASE WHEN h.unstarted THEN j.start_by END,
     ahead_run        = CASE WHEN h.unstarted THEN j.ahead_run END,
+    -- Workers that are gone leave the list, so it stays as short as the fleet.
+    unreadable_by    = CASE WHEN h.reader_timeout IS NOT NULL THEN $1::text || ARRAY(
+                         SELECT other.name FROM {schema}.worker other
+                         WHERE h.was_unreadable AND other.name = ANY (j.unreadable_by)
+                           AND other.name <> $1::text) END,
+    -- A paused job goes on waiting for another signal, so that time does not count.
+    unreadable_since = CASE WHEN h.reader_timeout IS NULL THEN NULL
+                            WHEN h.was_unreadable AND h.event = {event.retried}
+                              THEN j.unreadable_since
+                            ELSE now() END,
+    unreadable_at    = CASE WHEN h.reader_timeout IS NOT NULL THEN now() END,
+    unreadable_until = CASE WHEN h.reader_timeout IS NOT NULL THEN h.due END,
     claimed_by       = NULL,
     claim_expires_at = NULL
   FROM held h
@@ -113,6 +139,7 @@ noted AS (
 answered AS MATERIALIZED (
   SELECT r.id, r.run_count, r.outcome, r.next_kind IS NOT NULL AS continues, coalesce(
     CASE WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone WHERE status = {status.cancelled}) THEN {settle.cancelled}
+         WHEN r.reader_timeout IS NOT NULL AND r.id IN (SELECT id FROM gone) THEN {settle.dead}
          WHEN (r.id, r.run_count) IN (SELECT id, run_count FROM gone UNION ALL SELECT id, run_count FROM back) THEN {settle.accepted}
          WHEN EXISTS (
            SELECT 1 FROM {schema}.live l
@@ -122,6 +149,7 @@ answered AS MATERIALIZED (
     END,
     (SELECT CASE WHEN f.outcome = {event.cancelled} AND r.obeys_cancel THEN {settle.cancelled}
                  WHEN f.outcome = r.outcome THEN {settle.landed}
+                 WHEN f.outcome = {event.dead} AND r.reader_timeout IS NOT NULL THEN {settle.dead}
                  WHEN f.outcome = {event.completed} THEN {settle.completed} END
      FROM {schema}.finished f WHERE f.id = r.id AND f.run_count = r.run_count AND f.claimed_by = $1::text),
     (SELECT CASE WHEN e.event = {event.cancelled} AND r.obeys_cancel THEN {settle.cancelled}

@@ -8,6 +8,7 @@ mod cancel_grace;
 pub(super) mod cancellations;
 pub(super) mod confirmation;
 mod counts;
+pub(super) mod failing;
 mod failure;
 mod hung;
 mod isolation;

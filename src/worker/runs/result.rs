@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::failure::{after_permanent_error, next_attempt};
 use super::run::Run;
 use crate::handler::crash::CRASHED;
-use crate::handler::report::{RunEnd, RunReport};
+use crate::handler::report::{RunEnd, RunReport, Unreadable};
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
 use crate::job::retry_after::RetryAfter;
@@ -19,6 +19,12 @@ use crate::worker::settings::{DecodePolicy, PanicPolicy};
 
 /// The reason for giving a job back with the lane of its task.
 const LACKS_LANE: &str = "moved_to_lane";
+
+/// When the workers that could not read a job try it again.
+const UNREADABLE_DELAY: Duration = Duration::from_secs(3_600);
+
+/// How long a job waits for a worker that can read it. It outlasts a rollback over a weekend.
+const READER_TIMEOUT: Duration = Duration::from_secs(3 * 86_400);
 
 /// The end of a claim, as it is to be stored.
 #[derive(Debug)]
@@ -67,7 +73,7 @@ impl RunResult {
     /// A claimed row that could not be read must not stay claimed.
     pub(crate) fn unreadable(rules: &Rules, row: &Malformed) -> Box<Self> {
         let (kind, message) = (rules.kind_index(&row.kind), format!("cannot decode the row: {}", row.why));
-        let settlement = undecodable(rules, row.id, kind, row.failure_count, message);
+        let settlement = undecodable(rules, row.id, kind, message);
         Box::new(Self { settlement, kind, counts_as: CountsAs::Settled, kept: false, parent: None })
     }
 
@@ -131,7 +137,9 @@ impl RunResult {
 
 /// The result to store for a run that has ended like this.
 fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settlement {
-    let RunReport { end, carry, attachment, degraded, waits, successor, failed_step, has_shared_error, .. } = report;
+    let RunReport {
+        end, carry, attachment, degraded, waits, successor, failed_step, has_shared_error, unreadable, ..
+    } = report;
     // The error of a whole batch may come from a step of another job.
     let failed_step = failed_step.filter(|_| !has_shared_error);
     let note = |text: Option<String>| join_notes(text, degraded.clone());
@@ -150,7 +158,10 @@ fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settleme
             let waits: Vec<Wait> =
                 waits.into_iter().map(|wait| wait.paused_after(run.ran.unwrap_or_default())).collect();
             let delay = waits.iter().filter_map(Wait::time).fold(resume_in.min(MAX_DELAY), Ord::min).as_secs_f64();
-            Settlement { delay, waits, attachment, carry, note: note(text), ..bare(id, JournalEvent::Paused) }
+            // Another worker may be able to read the signal that this run has passed over.
+            let reader_timeout = unreadable.filter(|_| !waits.is_empty()).map(|_| f64::INFINITY);
+            let retry = RetryTerms { reader_timeout, ..RetryTerms::default() };
+            Settlement { delay, waits, attachment, carry, retry, note: note(text), ..bare(id, JournalEvent::Paused) }
         }
         RunEnd::Failed { message, permanent: true } => {
             let terms = after_permanent_error(rules.policy_of(Some(run.kind)), run);
@@ -158,7 +169,11 @@ fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settleme
             Settlement { attachment, failed_step, retry: terms.unwrap_or_default(), ..failure }
         }
         RunEnd::Failed { message, permanent: false } => {
-            Settlement { attachment, carry, failed_step, ..retried(message) }
+            let failure = match unreadable {
+                Some(what) => of_unreadable(rules, id, run, what, note(Some(message))),
+                None => retried(message),
+            };
+            Settlement { attachment, carry, failed_step, ..failure }
         }
         RunEnd::Deferred { message, after } => {
             let failure = of_failure(rules, id, run, Some(after), note(Some(message.into())));
@@ -174,7 +189,7 @@ fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settleme
             let note = note(Some(format!("its batch {message}")));
             Settlement { note, suspect: true, ..bare(id, JournalEvent::Released) }
         }
-        RunEnd::Undecodable(message) => undecodable(rules, id, Some(run.kind), run.failure_count, message),
+        RunEnd::Undecodable(message) => undecodable(rules, id, Some(run.kind), message),
         RunEnd::Aborted if run.has_timed_out() => of_timeout(rules, id, run),
         // The server ends a released job as cancelled, if it knows of the cancel.
         RunEnd::Aborted if run.is_dropped_for_cancel() => {
@@ -211,11 +226,34 @@ fn failed(id: RunId, retry_in: Option<Duration>, note: Option<String>) -> Settle
     Settlement { delay: retry_in.unwrap_or_default().as_secs_f64(), note, ..bare(id, outcome) }
 }
 
-/// The job waits as long as its backoff allows. Most likely, workers that can read it are being deployed.
-fn undecodable(rules: &Rules, id: RunId, kind: Option<usize>, failures_before: i32, message: String) -> Settlement {
-    let policy = rules.policy_of(kind);
-    let retry = policy.retry_in(failures_before, id.job).filter(|_| rules.config.decode_policy == DecodePolicy::Retry);
-    failed(id, retry.map(|_| policy.backoff.cap()), join_notes(Some(message), None))
+/// The result for a job whose payload or carry this worker can't decode.
+fn undecodable(rules: &Rules, id: RunId, kind: Option<usize>, message: String) -> Settlement {
+    let note = join_notes(Some(message), None);
+    match rules.config.decode_policy {
+        DecodePolicy::Retry => Settlement { unstarted: true, ..left_to_others(rules, id, kind, note) },
+        DecodePolicy::Dead => failed(id, None, note),
+    }
+}
+
+/// Most likely a deployment is going on, so the job uses no attempt. Each other worker tries it at
+/// once (`promotion/`).
+fn left_to_others(rules: &Rules, id: RunId, kind: Option<usize>, note: Option<String>) -> Settlement {
+    let may_die = rules.policy_of(kind).attempts.is_some();
+    let reader_timeout = Some(if may_die { READER_TIMEOUT.as_secs_f64() } else { f64::INFINITY });
+    let retry = RetryTerms { is_spared: true, reader_timeout, ..RetryTerms::default() };
+    Settlement { retry, ..failed(id, Some(UNREADABLE_DELAY), note) }
+}
+
+/// The result for a run that has failed because it could not decode a value of its journal.
+fn of_unreadable(rules: &Rules, id: RunId, run: &Run, what: Unreadable, note: Option<String>) -> Settlement {
+    match what {
+        Unreadable::NeededValue => left_to_others(rules, id, Some(run.kind), note),
+        // The next run pauses, so that another signal or the timeout still wakes the job.
+        Unreadable::PassedSignal => {
+            let retry = RetryTerms { is_spared: true, ..RetryTerms::default() };
+            Settlement { retry, ..failed(id, Some(Duration::ZERO), note) }
+        }
+    }
 }
 
 fn bare(id: RunId, outcome: JournalEvent) -> Settlement {

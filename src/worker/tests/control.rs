@@ -322,7 +322,7 @@ fn a_worker_deletes_nothing_unless_it_is_told_to() {
     let mut world = World::new(1);
     let node = world.add(config(2), vec![kind("a")]);
     world.run_until(S(600));
-    assert_eq!(world.nodes[node].sent("cleanup"), 0);
+    assert_eq!(world.nodes[node].sent("sweep"), 0);
 }
 
 #[test]
@@ -331,7 +331,7 @@ fn a_cleanup_deletes_each_status_in_batches_and_then_rests() {
     world.server.to_delete = 1_200;
     let node = world.add(sweeper(Cleanup::new().completed(S(60)).dead(S(3_600))), vec![kind("a")]);
     world.run_until(S(3));
-    assert_eq!(world.nodes[node].sent("cleanup"), 0, "not while it starts");
+    assert_eq!(world.nodes[node].sent("sweep"), 0, "not while it starts");
     world.run_until(S(15));
     let sweeps = &world.server.sweeps;
     let wanted = [JobStatus::Completed, JobStatus::Completed, JobStatus::Completed, JobStatus::Dead];
@@ -345,6 +345,27 @@ fn a_cleanup_deletes_each_status_in_batches_and_then_rests() {
     world.run_until(S(3_600));
     let rounds = world.server.sweeps.iter().filter(|(_, batch)| batch.status == JobStatus::Dead).count();
     assert!((40..=120).contains(&rounds), "about one a minute: {rounds}");
+}
+
+#[test]
+fn ten_million_jobs_of_another_program_are_read_once_and_then_cost_one_batch_a_round() {
+    let mut world = World::new(1);
+    (world.server.foreign_history, world.server.to_delete) = (10_000_000, 1_200);
+    let first = world.add(sweeper(Cleanup::new().completed(S(60))), vec![kind("a")]);
+    world.run_until(S(60));
+    assert_eq!(world.server.to_delete, 0);
+
+    let before = world.nodes[first].sent("sweep");
+    let second = world.add(sweeper(Cleanup::new().completed(S(60))), vec![kind("a")]);
+    world.server.to_delete = 100;
+    world.run_until(S(660));
+    assert_eq!(world.server.to_delete, 0);
+    for batches in [world.nodes[first].sent("sweep") - before, world.nodes[second].sent("sweep")] {
+        assert!((6..=45).contains(&batches), "{batches} in ten minutes");
+    }
+    let early = world.server.sweeps.iter().filter(|(_, batch)| !batch.resumes);
+    let starts: std::collections::BTreeSet<_> = early.map(|(_, batch)| batch.from.to_bits()).collect();
+    assert!(starts.len() > 10, "each round reads another part for jobs that had to stay: {starts:?}");
 }
 
 #[test]
@@ -378,7 +399,7 @@ fn deleting_old_jobs_delays_no_claim() {
     world.server.to_delete = 1_000_000;
     let node = world.add(sweeper(Cleanup::new().completed(S(60))), vec![kind("a")]);
     world.run_until(S(15));
-    let before = world.nodes[node].sent("cleanup");
+    let before = world.nodes[node].sent("sweep");
     assert!(before > 0);
     for _ in 0..50 {
         let now = world.time;
@@ -387,7 +408,7 @@ fn deleting_old_jobs_delays_no_claim() {
         let started = world.starts.iter().find(|(_, run)| run.job == id).map(|(at, _)| *at - now);
         assert!(started.is_some_and(|took| took < ms(2)), "{started:?}");
     }
-    assert!(world.nodes[node].sent("cleanup") > before, "it goes on meanwhile");
+    assert!(world.nodes[node].sent("sweep") > before, "it goes on meanwhile");
 }
 
 #[test]
@@ -409,7 +430,7 @@ fn a_cleanup_that_fails_is_tried_again_later_with_fewer_jobs() {
     world.run_until(S(3));
     world.faults.refused = 1_000;
     world.run_until(S(300));
-    let failed = world.nodes[node].sent("cleanup");
+    let failed = world.nodes[node].sent("sweep");
     assert!((2..=12).contains(&failed), "{failed} in five minutes");
     world.faults.refused = 0;
     world.run_until(S(600));

@@ -29,7 +29,7 @@ const DUTIES: [&[&str]; 6] = [
     &["announce_schedules", "declared_schedules", "store_declared", "due_schedules", "fire_schedules"],
     &["promote"],
     &["wake"],
-    &["cleanup", "cleanup_once"],
+    &["sweep", "cleanup_once"],
     &["add_throughput"],
     &["declare", "heartbeat"],
 ];

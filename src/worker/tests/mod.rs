@@ -27,6 +27,7 @@ mod reliability;
 mod renaming;
 mod reporting;
 mod reserved;
+mod rollouts;
 #[cfg(feature = "schedules")]
 mod schedules;
 mod second_connection;

@@ -4,7 +4,7 @@ use std::time::Duration;
 use test_support::dice::Dice;
 
 use crate::events::observer::Event;
-use crate::features::retention::queries::CleanupBatch;
+use crate::features::retention::queries::Sweep;
 use crate::job::id::RunId;
 use crate::job::task::Priority;
 use crate::sql::notify::{Listen, Notify, ShowInterest};
@@ -638,7 +638,7 @@ fn statements_that_the_server_keeps_refusing_delay_no_renewal() {
                 || it.is::<Listen>()
                 || it.is::<Cancellations>()
                 || it.is::<NextReady>()
-                || it.is::<CleanupBatch>()
+                || it.is::<Sweep>()
                 || it.is::<Notify>()
         },
     ];

@@ -18,7 +18,7 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::value::RawValue;
 
-use crate::features::retention::queries::CleanupBatch;
+use crate::features::retention::queries::Sweep;
 use crate::features::throughput::queries::EndedRuns;
 use crate::handler::queries::wake::{Wake, Woken};
 use crate::handler::queries::{Checkpoint, History};
@@ -66,6 +66,7 @@ pub(crate) struct Row {
     pub(crate) losses: i16,
     pub(crate) deferred_run: Option<i32>,
     pub(crate) ahead_run: Option<i32>,
+    pub(crate) undecoded: Option<Undecoded>,
     pub(crate) batch_limit: Option<usize>,
     pub(crate) payload: String,
     pub(crate) carry: Option<String>,
@@ -80,9 +81,22 @@ pub(crate) struct Row {
     version: u64,
 }
 
+/// The columns of a job that workers could not read.
+#[derive(Clone, Debug)]
+pub(crate) struct Undecoded {
+    by: BTreeSet<String>,
+    since: Duration,
+    at: Duration,
+    until: Duration,
+}
+
 impl Row {
     fn is_claimed(&self) -> bool {
         matches!(self.state, State::Claimed { .. })
+    }
+
+    pub(crate) fn waits_for_reader(&self) -> bool {
+        self.state == State::Scheduled && self.undecoded.as_ref().is_some_and(|mark| mark.until == self.visible)
     }
 
     /// Empty if it has none.
@@ -168,7 +182,10 @@ pub(crate) struct Server {
     pub(crate) unreadable: BTreeSet<i64>,
     /// How many old finished jobs cleanups will find besides those in `finished`.
     pub(crate) to_delete: u64,
-    pub(crate) sweeps: Vec<(Duration, CleanupBatch)>,
+    pub(crate) sweeps: Vec<(Duration, Sweep)>,
+    /// How many old jobs another program keeps.
+    pub(crate) foreign_history: u32,
+    swept_until: Option<f64>,
     /// When claims looked for lost claims, and how many seconds back.
     pub(crate) glances: Vec<(Duration, f64)>,
     /// Jobs that have paused for a signal.
@@ -257,6 +274,7 @@ impl Server {
             failures: 0,
             losses: 0,
             deferred_run: None,
+            undecoded: None,
             ahead_run: None,
             batch_limit: None,
             payload: job.payload.get().to_owned(),
@@ -434,8 +452,34 @@ impl Server {
                 jobs.push((id, kind.to_string()));
             }
         }
-        let more_due = promote.kinds.iter().any(|kind| self.due(kind, promote.look_back).next().is_some());
-        Reply::new::<Promote>(Promoted { jobs, waiting: None, more_due, next_due: self.next_due(&promote.kinds) })
+        let mut untried = self.untried(&promote.kinds, &promote.worker, promote.look_back);
+        untried.retain(|id| !self.locked.contains(id));
+        untried.truncate(usize::try_from(promote.most_untried).unwrap());
+        for &id in &untried {
+            let version = self.next_version();
+            let row = self.live.get_mut(&id).unwrap();
+            (row.state, row.version, row.visible) = (State::Ready, version, row.undecoded.as_ref().unwrap().since);
+            jobs.push((id, row.kind.to_owned()));
+        }
+        let more_due = promote.kinds.iter().any(|kind| self.due(kind, promote.look_back).next().is_some())
+            || !self.untried(&promote.kinds, &promote.worker, promote.look_back).is_empty();
+        Reply::new::<Promote>(Promoted {
+            jobs,
+            untried,
+            waiting: None,
+            more_due,
+            next_due: self.next_due(&promote.kinds),
+        })
+    }
+
+    /// The jobs that other workers could not read, and this one has not tried.
+    fn untried(&self, kinds: &[&'static str], worker: &str, look_back: f64) -> Vec<i64> {
+        let is_untried = |row: &Row| {
+            let waits = kinds.contains(&row.kind) && row.state == State::Scheduled && row.visible > self.now;
+            let mark = row.undecoded.as_ref().filter(|mark| waits && mark.until == row.visible);
+            mark.is_some_and(|mark| !mark.by.contains(worker) && seconds_to(self.now, mark.at) <= look_back)
+        };
+        self.live.loose().filter(|(_, row)| is_untried(row)).map(|(id, _)| *id).collect()
     }
 
     /// The due jobs of a kind that a search finds which looks back this many seconds.
@@ -468,7 +512,8 @@ impl Server {
         let is_scheduled = |id| self.live.get(id).is_some_and(|row| row.state == State::Scheduled);
         WorkAhead {
             wakes: self.waiting.intersection(&self.signalled).any(is_scheduled),
-            due: loose().any(|row| asked.kinds.contains(&row.kind) && self.is_due(row, asked.look_back)),
+            due: loose().any(|row| asked.kinds.contains(&row.kind) && self.is_due(row, asked.look_back))
+                || !self.untried(&asked.kinds, &asked.worker, asked.look_back).is_empty(),
             stale: self.any_stale(&asked.worker, asked.look_back),
             next_due: self.next_due(&asked.kinds),
             next_expiry: loose().filter_map(expiry).min_by(f64::total_cmp),

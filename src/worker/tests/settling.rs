@@ -83,7 +83,7 @@ fn a_panic_is_retried_or_dead_as_the_policy_says() {
 }
 
 #[test]
-fn an_undecodable_job_waits_for_the_longest_backoff_or_is_dead_as_the_policy_says() {
+fn an_undecodable_job_is_tried_each_hour_or_is_dead_as_the_policy_says() {
     for (policy, claims) in [(DecodePolicy::Retry, 3), (DecodePolicy::Dead, 1)] {
         let mut world = World::new(1);
         world.behave(|_, _| Behaviour { end: RunEnd::Undecodable("cannot".into()), ..Behaviour::takes(ms(1)) });
@@ -92,7 +92,7 @@ fn an_undecodable_job_waits_for_the_longest_backoff_or_is_dead_as_the_policy_say
         let rule = KindRule { backoff: Backoff::new(ms(500), S(10)), ..kind("a") };
         world.enqueue("a", Priority::Normal, Duration::ZERO);
         world.add(rules, vec![rule]);
-        world.run_until(S(25));
+        world.run_until(S(9_000));
         assert_eq!(world.server.claims.len(), claims);
     }
 }

@@ -20,7 +20,7 @@ use crate::connection::state::StatementId;
 use crate::error::Error;
 use crate::events::observer::Event;
 use crate::features::fleet::queries::{Declare, Heartbeat, Leave};
-use crate::features::retention::queries::{CleanupBatch, CleanupOnce};
+use crate::features::retention::queries::{CleanupOnce, Sweep};
 use crate::features::schedule::queries::FindDueSchedules;
 use crate::features::throughput::queries::AddThroughput;
 use crate::handler::cancellation::CancelReason;
@@ -257,6 +257,8 @@ pub(super) struct World {
     pub(super) latency: Duration,
     pub(super) nodes: Vec<Node>,
     behaviour: Box<dyn Fn(&str, RunId) -> Behaviour>,
+    /// Says by node and job whether that worker's code is too old for the payload.
+    pub(super) cannot_decode: fn(usize, i64) -> bool,
     pub(super) faults: Faults,
     /// Faults that a script has ordered.
     pub(super) mishaps: Mishaps,
@@ -309,6 +311,7 @@ impl World {
             latency: Duration::ZERO,
             nodes: Vec::new(),
             behaviour: Box::new(|_, _| Behaviour::takes(ms(1))),
+            cannot_decode: |_, _| false,
             faults: Faults::default(),
             mishaps: Mishaps::default(),
             audit: None,
@@ -703,7 +706,7 @@ impl World {
     fn search_time(&self, statement: &AnyStatement) -> Duration {
         let is_unbounded = statement.get::<NextWork>().is_some_and(|poll| poll.look_back >= UNBOUNDED)
             || statement.get::<Promote>().is_some_and(|scan| scan.look_back >= UNBOUNDED)
-            || statement.get::<CleanupBatch>().is_some_and(|batch| batch.from.is_infinite());
+            || statement.get::<Sweep>().is_some_and(|batch| batch.from.is_infinite());
         if is_unbounded || claim_of(statement).is_some_and(is_full_scan) {
             self.full_searches_take
         } else {
@@ -905,7 +908,7 @@ fn writes(statement: &AnyStatement) -> bool {
         || statement.is::<ListPeers>()
         || statement.is::<HoldRank>()
         || statement.is::<FindDueSchedules>()
-        || statement.is::<CleanupBatch>()
+        || statement.is::<Sweep>()
         || statement.is::<CleanupOnce>()
         || statement.is::<AddThroughput>()
         || statement.is::<Declare>()

@@ -12,3 +12,4 @@ mod recommended;
 mod site;
 mod steps;
 mod throttling;
+mod warning;

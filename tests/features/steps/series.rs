@@ -96,7 +96,7 @@ fn a_pushed_signal_that_cannot_be_read_keeps_its_position() {
         let job = fixture.start(&[Op::Chat]);
         fixture.push(job, "message", "one", None);
         fixture.push(job, "message", 2, None);
-        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Retried; 3], vec![]));
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Retried], vec![]));
         assert_eq!(fixture.unread(job), ["message \"one\"", "message 2"]);
     });
 }

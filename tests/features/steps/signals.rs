@@ -20,7 +20,7 @@ fn a_signal_that_was_read_stays_when_its_type_changes_and_a_rollback_heals_the_j
             }
             fixture.deploy(job, &[Op::Approve(true)]);
             fixture.pass(MONTH + DAY);
-            assert_eq!(fixture.work(), FAILS);
+            assert_eq!(fixture.work(), [Retried]);
             assert!(
                 fixture.status(job).1.starts_with("cannot read the signal \"approved\""),
                 "{:?}",

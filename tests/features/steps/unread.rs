@@ -148,7 +148,7 @@ fn a_series_goes_on_behind_a_value_that_is_set_aside() {
         fixture.push(job, "message", 1, None);
         fixture.push(job, "message", "2", None);
         fixture.push(job, "message", 3, None);
-        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Retried; 3], vec!["1".to_owned()]));
+        assert_eq!((fixture.work(), fixture.take_notes()), (vec![Retried], vec!["1".to_owned()]));
         assert!(
             fixture.status(job).1.ends_with("set the unread signal with the number 2 aside"),
             "{:?}",

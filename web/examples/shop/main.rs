@@ -1,6 +1,7 @@
 //! A small shop with its dashboard. `scripts/demo --dashboard` runs it on a private server.
 //!
-//! It takes orders until Ctrl-C, and keeps its jobs in the schema `shop_demo` of `DATABASE_URL`.
+//! It takes orders until SIGTERM or Ctrl-C,
+//! and keeps its jobs in the schema `shop_demo` of `DATABASE_URL`.
 //! Its only argument is a port of loopback. Without one, it takes a free port.
 #![expect(clippy::print_stdout, reason = "it tells its user where the dashboard is")]
 
@@ -16,7 +17,7 @@ use std::time::Duration;
 use axum::http::header::HOST;
 use axum::http::request::Parts;
 use tokio::net::TcpListener;
-use tokio::signal::ctrl_c;
+use tokio_graceful::default_signal;
 use venturi::r#async::WorkerBuilder;
 use venturi::r#async::prelude::*;
 use venturi_web::Access;
@@ -45,7 +46,11 @@ async fn main() -> Result<(), Box<dyn Error>> {
     println!("The shop is open until Ctrl-C. Its dashboard is at http://{}/", listener.local_addr()?);
     let dashboard = axum::serve(listener, venturi_web::router(queue.clone(), access));
     let workers = async {
-        tokio::try_join!(first.run_until(ctrl_c()), second.run_until(ctrl_c()), warehouse.run_until(ctrl_c()))
+        tokio::try_join!(
+            first.run_until(default_signal()),
+            second.run_until(default_signal()),
+            warehouse.run_until(default_signal())
+        )
     };
     tokio::select! {
         stopped = workers => drop(stopped?),

@@ -38,3 +38,17 @@ fn history(row: &Row) -> Result<History, ReadError> {
         old_job: old_id.zip(old_seconds),
     })
 }
+
+/// Kinds whose finished jobs stay, while workers delete those of others.
+#[derive(Clone, Debug)]
+pub(crate) struct UncoveredKinds;
+
+impl Operation for UncoveredKinds {
+    type Output = Vec<String>;
+    const TEXT: Text = sql!("uncovered_kinds");
+    const DOING: &'static str = super::DOING;
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| get(row, "kind"))
+    }
+}

@@ -91,7 +91,8 @@ impl Presence {
         let version = format!("{} (schema {})", env!("CARGO_PKG_VERSION"), latest());
         let policies = batch.iter().map(|kind| (cx.rules.kind_name(*kind), cx.rules.policy_of(Some(*kind))));
         let policies = policies.filter(|(_, policy)| *policy != Policy::default()).collect();
-        let declare = Declare { heartbeat: self.heartbeat(cx), version, slots, names, kinds, policies };
+        let retains = cx.rules.config.retention.ages().next().is_some();
+        let declare = Declare { heartbeat: self.heartbeat(cx), version, slots, names, kinds, policies, retains };
         Call::new(declare, move |it: &mut Self, cx, _, reply| {
             let reply = reply.inspect_err(|_| it.batches.extend(halves(&batch)))?;
             it.renewed(cx, sent_at, reply.again_in);

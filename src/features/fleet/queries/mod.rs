@@ -23,6 +23,8 @@ pub(crate) struct Declare {
     pub(crate) kinds: Vec<DeclaredKind>,
     /// Kinds with the default policy are left out.
     pub(crate) policies: BTreeMap<&'static str, Policy>,
+    /// It deletes old jobs of its kinds.
+    pub(crate) retains: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -62,6 +64,7 @@ impl Operation for Declare {
             column(&kinds, |it| policy(it).is_some_and(|it| it.in_a_row)),
             column(&kinds, |it| policy(it).is_some_and(|it| it.replaces)),
             column(&kinds, |it| policy(it).is_some_and(|it| it.needs_key)),
+            param(self.retains),
         ]);
         params
     }

@@ -51,6 +51,54 @@ fn deleted(rows: &[Row]) -> Result<Deleted, ReadError> {
     Ok(Deleted { jobs: count(row, "deleted")?, reached: get(row, "reached")?, has_reports: false })
 }
 
+/// The oldest finished jobs of one status, as far as they have the kinds of a worker.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Sweep {
+    pub(crate) status: JobStatus,
+    /// Seconds since the end, at least.
+    pub(crate) age: f64,
+    /// Where an earlier batch stopped, in seconds since 1970.
+    pub(crate) from: f64,
+    pub(crate) most: i32,
+    pub(crate) kinds: Vec<&'static str>,
+    /// Skip what any worker has read for these kinds.
+    pub(crate) resumes: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Swept {
+    pub(crate) deleted: Deleted,
+    /// It has stopped behind many jobs that it may not delete. More may follow.
+    pub(crate) is_cut: bool,
+}
+
+impl Operation for Sweep {
+    type Output = Swept;
+    const TEXT: Text = sql!("sweep");
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        let most_read = i32::try_from(i64::from(self.most) * READ_PER_JOB).unwrap_or(i32::MAX);
+        vec![
+            param(self.status.code()),
+            param(seconds(self.age)),
+            param(self.from),
+            param(self.most),
+            param(&self.kinds),
+            param(most_read),
+            param(self.resumes),
+        ]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        Ok(Swept { deleted: deleted(rows)?, is_cut: get(only(rows)?, "is_cut")? })
+    }
+
+    fn is_batch(&self) -> bool {
+        true
+    }
+}
+
 /// The once keys that expired first.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct CleanupOnce {
@@ -133,8 +181,8 @@ fn status_count(row: &Row) -> Result<(JobStatus, u64), ReadError> {
     Ok((status(get(row, "status")?)?, count(row, "jobs")?))
 }
 
-/// How many finished jobs a batch for one kind reads for each job that it may delete. So the usual batch reads 20,000, which
-/// takes the server some 10 ms.
+/// How many finished jobs a batch for some kinds reads for each job that it may delete. So the
+/// usual batch reads 20,000, which takes the server some 10 ms.
 const READ_PER_JOB: i64 = 40;
 
 /// Finished jobs of one kind, among those with the next ids.
@@ -213,3 +261,6 @@ impl Operation for CleanupKindCount {
         true
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -139,9 +139,10 @@ pub(super) async fn report_unreadable(step: &Step, name: &str, unreadable: Vec<(
             result = Err(error);
         } else {
             step.warn(format!(
-                "this code can't read a stored value of the signal {name:?}; after a rollback, replay the job"
+                "this code can't read a stored value of the signal {name:?}, and leaves it to other workers"
             ));
         }
+        step.note_passed_signal(result.is_err());
     }
     step.decoded(result)
 }

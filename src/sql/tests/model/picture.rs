@@ -74,7 +74,9 @@ pub(super) fn answer(reply: &Reply) -> Vec<Line> {
         answers.iter().map(|(id, it)| plain(format!("{id} {it:?}"))).collect()
     } else if let Some(Requeued { answers, .. }) = reply.get::<Requeue>() {
         answers.iter().map(|(id, it)| plain(format!("{id} {it:?}"))).collect()
-    } else if let Some(Deleted { jobs, reached, .. }) = reply.get::<CleanupBatch>() {
+    } else if let Some(Swept { deleted: Deleted { jobs, .. }, .. }) = reply.get::<Sweep>() {
+        vec![plain(format!("deleted {jobs}"))]
+    } else if let Some(Deleted { jobs, reached, .. }) = reply.get::<CleanupOnce>() {
         vec![line(format!("deleted {jobs}"), *reached)]
     } else if let Some(runs) = reply.get::<Cancellations>() {
         runs.iter().map(|id| plain(format!("asked to end: {id}"))).collect()
@@ -215,7 +217,9 @@ pub(super) fn sorts(statement: &AnyStatement, reply: &Reply) -> Vec<&'static str
         answers.iter().map(|(_, it)| cancel_sort(it)).collect()
     } else if let Some(Requeued { answers, .. }) = reply.get::<Requeue>() {
         answers.iter().map(|(_, it)| requeue_sort(it)).collect()
-    } else if let Some(Deleted { jobs: 1.., .. }) = reply.get::<CleanupBatch>() {
+    } else if let Some(Swept { deleted: Deleted { jobs: 1.., .. }, .. }) = reply.get::<Sweep>() {
+        vec!["deleted"]
+    } else if let Some(Deleted { jobs: 1.., .. }) = reply.get::<CleanupOnce>() {
         vec!["deleted"]
     } else if let Some(runs) = reply.get::<Cancellations>() {
         runs.iter().map(|_| "found asked to end").collect()
@@ -252,6 +256,7 @@ fn settled_sort(answer: Settled) -> &'static str {
         Settled::Landed => "landed",
         Settled::Completed => "overruled",
         Settled::Cancelled => "cancelled by its run",
+        Settled::Dead => "unreadable for too long",
     }
 }
 

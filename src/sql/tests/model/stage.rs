@@ -93,9 +93,15 @@ impl Stage<'_> {
             },
             Step::Complete { worker, run } => self.complete(*worker, *run),
             Step::Checkpoint { worker, run, carry } => self.checkpoint(*worker, *run, *carry),
-            Step::Promote { kinds: bits, look_back, most } => {
-                self.both(&Promote { kinds: kinds(*bits), look_back: seconds(*look_back), most: (*most).into() }.into())
-            }
+            Step::Promote { kinds: bits, look_back, most } => self.both(
+                &Promote {
+                    kinds: kinds(*bits),
+                    look_back: seconds(*look_back),
+                    most: (*most).into(),
+                    ..Promote::default()
+                }
+                .into(),
+            ),
             Step::Stale { worker: number, look_back, most } => self
                 .both(&Stale { worker: worker(*number), look_back: seconds(*look_back), most: (*most).into() }.into()),
             Step::Recover(rows) => self.recover(rows),
@@ -305,6 +311,7 @@ impl Stage<'_> {
                 batch_limit: result.carry.is_some().then_some(7),
                 is_spared: result.suspect,
                 resets: result.unstarted,
+                reader_timeout: None,
             },
             suspect: result.suspect,
             ..bare(id, ending(result.end))
@@ -414,7 +421,15 @@ impl Stage<'_> {
             Step::ResumeKind { kind } => ResumeKind(KINDS[usize::from(*kind)].to_owned()).into(),
             Step::Cleanup { status, age } => {
                 let status = JobStatus::from_code((*status).into()).unwrap();
-                CleanupBatch { status, age: seconds(*age), from: f64::NEG_INFINITY, most: ALL }.into()
+                Sweep {
+                    status,
+                    age: seconds(*age),
+                    from: f64::NEG_INFINITY,
+                    most: ALL,
+                    kinds: kinds(0b011),
+                    resumes: false,
+                }
+                .into()
             }
             Step::CleanupOnce => CleanupOnce { from: f64::NEG_INFINITY, most: ALL }.into(),
             other => panic!("{other:?}"),

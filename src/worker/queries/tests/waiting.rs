@@ -4,7 +4,8 @@ use crate::job::submit::NewJob;
 use crate::sql::tests::*;
 
 fn promote(db: &mut Db, look_back: f64, most: i32) -> (u64, bool, Option<f64>) {
-    let Promoted { jobs, more_due, next_due, .. } = db.ask(Promote { kinds: vec!["a", "b"], look_back, most });
+    let Promoted { jobs, more_due, next_due, .. } =
+        db.ask(Promote { kinds: vec!["a", "b"], look_back, most, ..Promote::default() });
     (jobs.len() as u64, more_due, next_due)
 }
 
@@ -131,7 +132,7 @@ fn a_job_is_made_ready_at_its_due_time_and_not_a_microsecond_sooner() {
          UPDATE {{schema}}.live SET visible_at = now() + interval '1 microsecond' WHERE id = {}",
         ids[0], ids[1]
     ));
-    let promote = Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10 };
+    let promote = Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10, ..Promote::default() };
     let promoted = ask_inside(&mut db.client, &db.texts, &promote).unwrap();
     assert_eq!(promoted.jobs, [(ids[0], "a".to_owned())]);
 }

@@ -11,7 +11,7 @@ use crate::features::cooldown::queries::CoolDown;
 use crate::features::fleet::queries::{Declare, DeclareReply, Heartbeat, HeartbeatReply, Leave};
 use crate::features::lanes::queries::order::{FindStops, MarkNoLane};
 use crate::features::output::queries::StoreOutput;
-use crate::features::retention::queries::{CleanupBatch, CleanupOnce, Deleted};
+use crate::features::retention::queries::{CleanupOnce, Deleted, Sweep, Swept};
 use crate::features::retry::outcomes::RequeueOutcome;
 use crate::features::retry::queries::requeue::{Requeue, Requeued};
 use crate::features::schedule::queries::{
@@ -53,8 +53,8 @@ impl Server {
                 row.is_some_and(|row| row.cancel_requested && row.is_of(id.run, worker))
             };
             Reply::new::<Cancellations>(runs.iter().filter(asked).copied().collect())
-        } else if let Some(batch) = inquiry.get::<CleanupBatch>() {
-            Reply::new::<CleanupBatch>(self.cleanup(batch))
+        } else if let Some(batch) = inquiry.get::<Sweep>() {
+            Reply::new::<Sweep>(self.sweep(batch))
         } else if let Some(batch) = inquiry.get::<CleanupOnce>() {
             Reply::new::<CleanupOnce>(self.cleanup_once(batch))
         } else if let Some(output) = inquiry.get() {
@@ -152,13 +152,31 @@ impl Server {
         }
     }
 
-    fn cleanup(&mut self, batch: &CleanupBatch) -> Deleted {
+    /// The jobs of another program have ended in the seconds before 1970, one in each.
+    fn sweep(&mut self, batch: &Sweep) -> Swept {
         self.sweeps.push((self.now, batch.clone()));
+        let stored = self.swept_until.filter(|_| batch.resumes).unwrap_or(f64::NEG_INFINITY);
+        let reached = batch.from.max(stored).max(-f64::from(self.foreign_history)) + f64::from(batch.most * 40);
+        if reached > 0.0 {
+            let deleted = self.cleanup(batch);
+            let passed = (self.foreign_history > 0).then_some(0.0);
+            return Swept { deleted: Deleted { reached: deleted.reached.or(passed), ..deleted }, is_cut: false };
+        }
+        if batch.resumes {
+            self.swept_until = Some(reached);
+        }
+        Swept { deleted: Deleted { jobs: 0, reached: Some(reached), has_reports: false }, is_cut: true }
+    }
+
+    fn cleanup(&mut self, batch: &Sweep) -> Deleted {
         let most = u64::from(batch.most.unsigned_abs());
         let unknown = self.to_delete.min(most);
         self.to_delete -= unknown;
         let is_old = |row: &Row| row.ended.as_secs_f64() >= batch.from && seconds_to(self.now, row.ended) > batch.age;
-        let of_status = self.finished.iter().filter(|(_, (_, how))| *how == batch.status.as_str());
+        let of_status = self
+            .finished
+            .iter()
+            .filter(|(_, (row, how))| *how == batch.status.as_str() && batch.kinds.contains(&row.kind));
         let mut old: Vec<(Duration, i64)> =
             of_status.filter(|(_, (row, _))| is_old(row)).map(|(id, (row, _))| (row.ended, *id)).collect();
         old.sort_unstable();
@@ -257,6 +275,7 @@ impl Server {
             failures: 0,
             losses: 0,
             deferred_run: None,
+            undecoded: None,
             batch_limit: None,
             carry: row.carry.filter(|_| how != "completed"),
             cancel_requested: false,

@@ -7,7 +7,7 @@ use crate::job::journal::JournalEvent;
 use crate::job::wait::Wait;
 use crate::worker::queries::settle::{Settle, Settled, Settlement};
 
-use super::{Entry, Flaw, Row, Server, State};
+use super::{Entry, Flaw, Row, Server, State, Undecoded};
 
 impl Server {
     pub(super) fn settle(&mut self, settle: &Settle) -> Vec<(RunId, Settled)> {
@@ -33,6 +33,7 @@ impl Server {
         let outcome = match it.outcome {
             JournalEvent::Completed => JournalEvent::Completed,
             _ if row.cancel_requested => JournalEvent::Cancelled,
+            _ if self.has_waited_too_long(row, it) => JournalEvent::Dead,
             other => other,
         };
         self.journal.push(Entry { id: it.id, by: settle.worker.to_string(), what: outcome.as_str() });
@@ -46,10 +47,30 @@ impl Server {
                 } else {
                     self.waiting.remove(&it.id.job);
                 }
+                self.mark_undecoded(it, &settle.worker);
                 self.put_back(it, outcome);
             }
         }
-        if outcome == JournalEvent::Cancelled { Settled::Cancelled } else { Settled::Accepted }
+        match outcome {
+            JournalEvent::Cancelled => Settled::Cancelled,
+            JournalEvent::Dead if it.outcome != outcome => Settled::Dead,
+            _ => Settled::Accepted,
+        }
+    }
+
+    fn has_waited_too_long(&self, row: &Row, it: &Settlement) -> bool {
+        let waited = earlier_mark(row).map(|mark| self.now.saturating_sub(mark.since).as_secs_f64());
+        waited.zip(it.retry.reader_timeout).is_some_and(|(waited, timeout)| waited >= timeout)
+    }
+
+    fn mark_undecoded(&mut self, it: &Settlement, worker: &str) {
+        let (now, row) = (self.now, self.live.get_mut(&it.id.job).unwrap());
+        let earlier = earlier_mark(row);
+        let mut by = earlier.map(|mark| mark.by.clone()).unwrap_or_default();
+        by.insert(worker.to_owned());
+        let since = earlier.filter(|_| it.outcome == JournalEvent::Retried).map_or(now, |mark| mark.since);
+        let until = now + Duration::from_secs_f64(it.delay);
+        row.undecoded = it.retry.reader_timeout.map(|_| Undecoded { by, since, at: now, until });
     }
 
     /// The reply to a result whose worker no longer has the claim.
@@ -58,6 +79,7 @@ impl Server {
         match self.entry(it.id, &settle.worker) {
             Some("cancelled") if it.outcome != JournalEvent::Completed => Settled::Cancelled,
             Some(what) if what == it.outcome.as_str() => Settled::Landed,
+            Some("dead") if it.retry.reader_timeout.is_some() => Settled::Dead,
             Some("completed") => Settled::Completed,
             None if settle.discard && it.outcome == JournalEvent::Completed && !there => Settled::Landed,
             _ => Settled::Refused,
@@ -115,4 +137,9 @@ impl Server {
         self.finish_as(id.job, row, "completed");
         true
     }
+}
+
+/// The mark of a claimed job, unless the job has got another due time since.
+fn earlier_mark(row: &Row) -> Option<&Undecoded> {
+    row.undecoded.as_ref().filter(|mark| [mark.since, mark.until].contains(&row.visible))
 }

@@ -447,7 +447,19 @@ fn running(world: &World) -> impl Iterator<Item = usize> + use<'_> {
 }
 
 fn settle(world: &mut World) {
-    let settled = world.run_while(world.time + TIMEOUT, |world| !world.all_finished());
+    let end = world.time + TIMEOUT;
+    let has_unreadable = |world: &World| world.server.live.values().any(|row| row.waits_for_reader());
+    while world.run_while(end, |world| !world.all_finished() && !has_unreadable(world)) && has_unreadable(world) {
+        // An operator lets them run now, because they would wait for an hour.
+        let now = world.server.now;
+        let mut kinds = Vec::new();
+        for row in world.server.live.values_mut().filter(|row| row.waits_for_reader()) {
+            (row.visible, row.undecoded) = (now, None);
+            kinds.push(row.kind);
+        }
+        kinds.into_iter().for_each(|kind| world.announce(kind, ms(1)));
+    }
+    let settled = world.all_finished();
     assert!(settled, "everything settles when nothing goes wrong: {:?} are left", world.server.live);
     world.server.full_look = 0.0;
     // First a worker may finish what it began after the last fault.

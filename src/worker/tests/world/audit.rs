@@ -7,6 +7,7 @@ use super::keeping::Troubles;
 use super::lost_commits::LostCommits;
 use super::{World, ms};
 use crate::events::observer::Event;
+use crate::handler::report::RunEnd;
 use crate::job::id::{JobId, RunId};
 use crate::worker::shutdown_report::ShutdownReport;
 use crate::worker::tests::server::Entry;
@@ -197,7 +198,8 @@ impl World {
             Event::Expired { job, run, .. } => {
                 audit.result(&self.lost, *job, *run, "cancelled");
                 // A requeued job may start before this worker learns of the reply.
-                let begun = self.starts.iter().any(|(_, id)| id.job == job.get() && id.run_count() <= *run);
+                let mut earlier = self.starts.iter().filter(|(_, id)| id.job == job.get() && id.run_count() <= *run);
+                let begun = earlier.any(|(_, id)| !matches!((self.behaviour)("", *id).end, RunEnd::Undecodable(_)));
                 assert!(!begun || self.lost.has_run_of(job.get()), "a job that has started never expires: {job} has");
                 audit.count("jobs expired");
             }

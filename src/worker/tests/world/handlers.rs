@@ -161,6 +161,10 @@ impl World {
     fn behaviour_of(&self, node: usize, id: RunId) -> Option<Behaviour> {
         let kind = self.nodes[node].handlers.get(&id)?.kind;
         let rules = &self.nodes[node].engine.as_ref()?.context().rules;
+        if (self.cannot_decode)(node, id.job) {
+            let end = RunEnd::Undecodable("cannot decode".into());
+            return Some(Behaviour { end, ..Behaviour::takes(Duration::from_micros(100)) });
+        }
         Some((self.behaviour)(rules.kinds[kind].kind, id))
     }
 
