@@ -1,6 +1,6 @@
 //! A kind of which only two jobs run at once, beside a kind without a limit.
 //!
-//! Run it with `DATABASE_URL=… cargo run --example capped --features blocking`.
+//! Run it with `DATABASE_URL=… cargo run --example capped --features blocking,tls-ring`.
 //!
 //! Resizing takes much memory, so this process allows two at once. Mails may use all other slots. The limit belongs to
 //! one worker, so three workers run up to six resizes.

@@ -1,4 +1,5 @@
-//! An order as one function: `DATABASE_URL=… cargo run --example checkout --features blocking`.
+//! An order as one function:
+//! `DATABASE_URL=… cargo run --example checkout --features blocking,tls-ring`.
 //!
 //! The goods are reserved, the bank charges, a clerk approves, 20 pictures are resized at once, and a mail is sent. Kill the
 //! program at any moment with `kill -9`, and start it again. After some ten seconds the order goes on where it was.

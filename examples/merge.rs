@@ -1,4 +1,5 @@
-//! Many changes become one job: `DATABASE_URL=… cargo run --example merge --features async`.
+//! Many changes become one job:
+//! `DATABASE_URL=… cargo run --example merge --features async,tls-ring`.
 //!
 //! Each changed line of a page enqueues an index job for the page. While that job is pending, further lines join it. A
 //! change after its start makes a new job.

@@ -1,4 +1,5 @@
-//! A long job that goes on where it stopped: `DATABASE_URL=… cargo run --example progress --features blocking`.
+//! A long job that goes on where it stopped:
+//! `DATABASE_URL=… cargo run --example progress --features blocking,tls-ring`.
 //!
 //! The carry counts the lines that are done. After a few lines the job pauses, so that others get its slot. A job that fails
 //! or whose worker stops also keeps its carry. The carry is for the job itself, and the progress for those who watch it, such as

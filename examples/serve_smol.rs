@@ -1,4 +1,5 @@
-//! A service with async handlers on smol: `DATABASE_URL=… cargo run --example serve_smol --features async`.
+//! A service with async handlers on smol:
+//! `DATABASE_URL=… cargo run --example serve_smol --features async,tls-ring`.
 //!
 //! SIGTERM and Ctrl-C stop it in good order. A second signal ends it at once, and its jobs run again after their
 //! leases.

@@ -1,4 +1,5 @@
-//! A service with blocking handlers: `DATABASE_URL=… cargo run --example serve_threads --features blocking`.
+//! A service with blocking handlers:
+//! `DATABASE_URL=… cargo run --example serve_threads --features blocking,tls-ring`.
 //!
 //! SIGTERM and Ctrl-C stop it in good order. A second signal ends it at once, and its jobs run again after their
 //! leases.

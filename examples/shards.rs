@@ -1,6 +1,6 @@
 //! One program with two schemas. Each customer's jobs are always in the same one, and both share four slots.
 //!
-//! Run it with `DATABASE_URL=… cargo run --example shards --features blocking`.
+//! Run it with `DATABASE_URL=… cargo run --example shards --features blocking,tls-ring`.
 //!
 //! The schemas could as well be in two databases: only the connection strings would differ.
 

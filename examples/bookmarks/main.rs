@@ -1,7 +1,8 @@
 //! A bookmark service. It fetches each new bookmark, stores the title of the page, and sends a mail.
 //!
-//! Run it with `DATABASE_URL=… cargo run --example bookmarks --features blocking,async`. It starts a small web server
-//! to fetch from. SIGTERM and Ctrl-C stop it in good order.
+//! Run it with
+//! `DATABASE_URL=… cargo run --example bookmarks --features blocking,async,tls-ring`.
+//! It starts a small web server to fetch from. SIGTERM and Ctrl-C stop it in good order.
 //!
 //! Fetching blocks, so it runs on threads. Sending a mail waits, so it is a future. One worker does both. One
 //! transaction stores the title, completes the job and enqueues the mail.

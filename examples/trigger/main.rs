@@ -1,7 +1,9 @@
 //! A trigger enqueues a job for each row that is written, and a worker runs the jobs.
 //!
-//! Run it with `DATABASE_URL=postgres://… cargo run --features blocking --example trigger`. It writes pages with plain
-//! SQL. Then it checks that each page was indexed once and at once, and that a page which was rolled back was not.
+//! Run it with
+//! `DATABASE_URL=postgres://… cargo run --features blocking,tls-ring --example trigger`.
+//! It writes pages with plain SQL. Then it checks that each page was indexed once and at once, and
+//! that a page which was rolled back was not.
 
 #![allow(clippy::disallowed_methods, clippy::print_stdout, reason = "a program of its own")]
 

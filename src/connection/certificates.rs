@@ -36,6 +36,8 @@ pub(super) struct TlsSettings {
     /// `sslmode=allow`.
     pub(super) is_plain_first: bool,
     pub(super) roots: Roots,
+    /// `ssl_system_roots=1`: the platform's authorities count beside those of `sslrootcert`.
+    pub(super) has_system_roots: bool,
     /// `root.crl` in the home folder. We can't obey it, and must not ignore it.
     pub(super) revocation_list: Option<PathBuf>,
     /// `sslaccept=strict`.
@@ -92,6 +94,7 @@ impl Default for TlsSettings {
             check: Check::Usual,
             is_plain_first: false,
             roots: Roots::Unnamed,
+            has_system_roots: false,
             revocation_list: None,
             is_strict: false,
             identity: None,
@@ -129,6 +132,7 @@ impl TlsSettings {
         let is_identity_chosen =
             sends_identity && matches!(options.origin("sslcert"), Some(Origin::Text | Origin::Service));
         let sends_name = options.choice("sslsni", &[("0", false), ("1", true)])?.unwrap_or(true);
+        let has_system_roots = options.choice("ssl_system_roots", &[("0", false), ("1", true)])?.unwrap_or(false);
         let oldest = options.choice("ssl_min_protocol_version", &VERSIONS)?.unwrap_or(0);
         let versions = oldest..=options.choice("ssl_max_protocol_version", &VERSIONS)?.unwrap_or(u16::MAX);
         let revocation_list = options.bytes("sslcrl").map(path);
@@ -136,6 +140,7 @@ impl TlsSettings {
             check,
             is_plain_first,
             roots,
+            has_system_roots,
             revocation_list,
             is_strict,
             identity,
@@ -186,6 +191,7 @@ pub(super) fn tidy(pem: &[u8]) -> Vec<u8> {
 
 /// The provider that the process has installed, or else the one that comes with our feature.
 #[cfg(feature = "tls-ring")]
+#[allow(deprecated, reason = "rustls 0.23.48 deprecates `default_provider`, and older ones have no successor")]
 pub(super) fn provider() -> Result<Arc<CryptoProvider>, Error> {
     Ok(CryptoProvider::get_default().cloned().unwrap_or_else(|| Arc::new(rustls::crypto::ring::default_provider())))
 }

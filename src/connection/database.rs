@@ -30,14 +30,16 @@ const MAX_SCHEMA: usize = 63;
 
 /// Where the jobs are: a PostgreSQL server, a database, and a schema.
 ///
-/// Creating a `Database` does not connect. The connection string can change these defaults: `connect_timeout` 10 s,
-/// `keepalives_idle` 30 s, `keepalives_interval` 10 s, `keepalives_count` 3, `tcp_user_timeout` 30 s,
-/// `application_name` venturi.
+/// Creating a `Database` does not connect. The connection string can change these defaults:
+/// `connect_timeout` 10 s, `keepalives_idle` 30 s, `keepalives_interval` 10 s,
+/// `keepalives_count` 3, `tcp_user_timeout` 60 s, `application_name` venturi.
 ///
 /// If you give several hosts, the one that accepts writes is used, and `target_session_attrs` is ignored. If all hosts
 /// are standbys, a queue can still read from one.
 ///
-/// To encrypt connections, switch on the feature `tls-ring`, and put `sslmode=require` into the connection string.
+/// To encrypt connections, switch on the feature `tls-ring`, and put `sslmode=verify-full` into
+/// the connection string. A build without TLS refuses a remote server that offers TLS, unless the
+/// string says `sslmode=disable`.
 /// `docs/operate/connecting.md` has examples.
 ///
 /// ```
@@ -70,7 +72,11 @@ pub struct Database {
 }
 
 impl Database {
-    /// Creates a database from a connection string: a URL, or `key=value` pairs. It reads no environment variable.
+    /// Creates a database from a connection string: a URL, or `key=value` pairs.
+    ///
+    /// The string alone says where to connect, and as whom. From the environment it takes only
+    /// protection that the string is silent about, such as `PGSSLMODE=verify-full`, so that
+    /// venturi's connections are no weaker than those of libpq or sqlx with the same string.
     ///
     /// The string means what it means to libpq. Harmless options of sqlx, Prisma and JDBC are understood or ignored.
     /// The main difference is that `sslmode=require` verifies the server. The tables below have the others.
@@ -143,7 +149,10 @@ impl Database {
         }
         match environment {
             Some(environment) => environment.fill(&mut options, inherited)?,
-            None => options.fill(inherited),
+            None => {
+                options.fill(inherited);
+                Environment::new(std::env::vars_os()).protect(&mut options)?;
+            }
         }
         let database = Self::of(Server::of_options(&options)?)?;
         Ok(Self { passed_on: options.passed_on(), environment: environment.cloned(), ..database })
@@ -200,8 +209,9 @@ impl Database {
 
     /// Gives a worker another way to the same database, for listening and for renewing its leases.
     ///
-    /// You need it with a pooler in transaction mode, because such a pooler does not support listening. Name the server
-    /// itself here. The worker then keeps one connection to the pooler and one to the server.
+    /// A pooler in transaction mode does not support listening, so a worker behind it polls each
+    /// second. To start jobs at once, name the server itself here. The worker then keeps one
+    /// connection to the pooler and one to the server.
     ///
     /// The schema, the TLS settings, the password callback and `connect_timeout` stay those of this database. So do the
     /// certificates and the password file, unless this connection string names others. All other settings come from the
@@ -229,7 +239,7 @@ impl Database {
     /// server's process id at the login.
     ///
     /// Such a pooler lends a server connection for one transaction only. So each statement becomes a transaction with
-    /// its own settings, and nothing is prepared. A worker polls every `poll_max`, unless
+    /// its own settings, and nothing is prepared. A worker polls each second, unless
     /// [`listen_on`](Self::listen_on) says where it can listen.
     ///
     /// This mode sends more data, and the server plans each statement again.
@@ -271,6 +281,10 @@ impl Database {
 
     pub(crate) fn schema_name(&self) -> &SchemaName {
         &self.schema
+    }
+
+    pub(crate) fn wants_to_listen(&self) -> bool {
+        self.listen
     }
 
     /// `false` over a pooler in transaction mode, because it may give our LISTEN to another client.

@@ -93,8 +93,11 @@ impl Fault {
         let is_forbidden = cause.is_some_and(|cause| cause.is::<ForbiddenMethod>());
         // In TLS 1.3 the server refuses our certificate only after the handshake.
         let is_alert = cause.is_some_and(|cause| cause.to_string().starts_with("received fatal alert"));
+        let refusal = error.as_db_error().map(of_refused_log_in);
         let fault = Self::from_postgres(error).not_sent();
-        if is_forbidden {
+        if let Some(kind) = refusal {
+            Self { kind, ..fault }
+        } else if is_forbidden {
             Self { kind: FaultKind::Fatal(ErrorKind::Authentication), ..fault }
         } else if is_alert {
             let message = format!("{}; check sslcert and sslkey, and read the server's log", fault.message);
@@ -107,7 +110,12 @@ impl Fault {
     /// `true` when the server may accept the same login with or without TLS. A wrong password is not sent again.
     pub(crate) fn may_depend_on_tls(&self) -> bool {
         let is_refusal = self.kind == FaultKind::Fatal(ErrorKind::Authentication);
-        self.code.is_none() || is_refusal && self.code != Some(SqlState::INVALID_PASSWORD)
+        // Poolers have no code of their own for it.
+        let is_password = self.code == Some(SqlState::INVALID_PASSWORD)
+            || ["password authentication failed", "SASL authentication failed"]
+                .iter()
+                .any(|it| self.message.contains(it));
+        self.code.is_none() || is_refusal && !is_password
     }
 
     /// Joins the faults of the attempts with and without TLS. If one of them may pass, it is worth trying again.
@@ -166,6 +174,15 @@ impl Fault {
     pub(crate) fn takes_no_writes() -> Self {
         let fault = Self::connection("the server rejects writes (it is a standby, or was set to read-only)").not_sent();
         Self { code: Some(SqlState::READ_ONLY_SQL_TRANSACTION), ..fault }
+    }
+
+    /// The server offers TLS, and this build has none.
+    pub(crate) fn lacks_tls() -> Self {
+        let fault = Self::connection(
+            "the server offers TLS, but venturi was built without it; switch on its feature `tls-ring`, or ask for \
+             plain text with sslmode=disable",
+        );
+        Self { kind: FaultKind::Fatal(ErrorKind::Tls), ..fault.not_sent() }
     }
 
     /// Citus has the schema on another server. A new connection finds it.
@@ -354,8 +371,8 @@ fn hides_rows(refusal: &DbError) -> bool {
 /// What Citus says before version 13.1, when a migration grants a role some columns.
 const NO_COLUMN_GRANTS: &str = "grant/revoke on column list is currently unsupported";
 
-/// The words of PgBouncer and Supavisor for a login that will be refused again.
-const REFUSED_LOG_INS: [&str; 8] = [
+/// The words of PgBouncer, Supavisor and Neon's proxy for a login that will be refused again.
+const REFUSED_LOG_INS: [&str; 11] = [
     "authentication failed",
     "no such user",
     "login rejected",
@@ -364,7 +381,28 @@ const REFUSED_LOG_INS: [&str; 8] = [
     "TLS client certificate required",
     "Tenant or user not found",
     "(ENOTFOUND) tenant/user",
+    "no tenant identifier provided",
+    "SSL connection is required",
+    "connection is insecure",
 ];
+
+/// The meaning of a refusal at the login. No statement has run, so it is about the login itself.
+fn of_refused_log_in(refusal: &DbError) -> FaultKind {
+    let code = refusal.code();
+    match refused(refusal).0 {
+        fatal @ FaultKind::Fatal(_) => fatal,
+        // The server has refused a setting in `options`, or a proxy such as RDS Proxy lacks a
+        // feature that the login asks for.
+        _ if matches!(class(code), "22" | "42" | "0A") || *code == SqlState::CANT_CHANGE_RUNTIME_PARAM => {
+            FaultKind::Fatal(ErrorKind::Config)
+        }
+        // Neon's proxy gives its refusals the severity ERROR.
+        _ if REFUSED_LOG_INS.iter().any(|words| refusal.message().contains(words)) => {
+            FaultKind::Fatal(ErrorKind::Authentication)
+        }
+        _ => FaultKind::Connection,
+    }
+}
 
 /// The meaning of a refusal by a pooler. Each uses one code for many faults, so we read the message.
 fn by_pooler(refusal: &DbError) -> Option<FaultKind> {
@@ -382,8 +420,9 @@ fn by_pooler(refusal: &DbError) -> Option<FaultKind> {
 
 /// The advice when a pooler or missing encryption may have caused the fault.
 fn hint(code: &SqlState, said: &str) -> &'static str {
+    let asking_for_tls = ["no encryption", "SSL off", "SSL required", "SSL connection is required"];
     match code.code() {
-        "28000" | "08P01" if ["no encryption", "SSL off", "SSL required"].iter().any(|it| said.contains(it)) => {
+        "28000" | "08P01" | "XX000" if asking_for_tls.iter().any(|it| said.contains(it)) => {
             "; the server may insist on TLS, so try sslmode=require"
         }
         "26000" | "42P05" => {

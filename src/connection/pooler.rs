@@ -15,12 +15,6 @@
 
 use std::time::Duration;
 
-/// A worker logs this problem and its remedy, and the doctor reports them.
-pub(crate) const CANNOT_LISTEN: &str =
-    "workers can't listen through a pooler that seems to be in transaction mode, so a job starts at their next poll";
-pub(crate) const LISTEN_ELSEWHERE: &str = "Set Database::listen_on to an address past the pooler. Or set \
-                                           Database::pooled(true) and poll more often (poll_max). See docs/operate/connecting.md.";
-
 /// The time before each look at the second client.
 pub(crate) const PAUSE: Duration = Duration::from_millis(20);
 /// How many looks the pooler has to serve the second client, or to reset its session. That is at

@@ -37,9 +37,10 @@ const KEEPALIVES_RETRIES: u32 = 3;
 /// The value that `tokio_postgres` reports when the option is missing.
 const UNSET_KEEPALIVES_IDLE: Duration = Duration::from_secs(2 * 60 * 60);
 
-/// If the server does not acknowledge data for this long, the connection is dead. The system's own limit is a quarter
-/// of an hour.
-const TCP_USER_TIMEOUT: Duration = Duration::from_secs(30);
+/// The bounds of the default `tcp_user_timeout`. If the server does not acknowledge data for that
+/// long, the connection is dead. The system's own limit is a quarter of an hour.
+const MIN_DEFAULT_TCP_USER_TIMEOUT: Duration = Duration::from_secs(60);
+const MAX_DEFAULT_TCP_USER_TIMEOUT: Duration = Duration::from_secs(86_400);
 /// `tokio_postgres` reads seconds here, but libpq reads milliseconds. A value above this must be meant as milliseconds.
 const LONGEST_TCP_USER_TIMEOUT: Duration = Duration::from_secs(600);
 
@@ -191,9 +192,6 @@ fn set_defaults(config: &mut Config) {
     if config.get_connect_timeout().is_none_or(Duration::is_zero) {
         config.connect_timeout(DEFAULT_CONNECT_TIMEOUT);
     }
-    if config.get_tcp_user_timeout().is_none_or(Duration::is_zero) {
-        config.tcp_user_timeout(TCP_USER_TIMEOUT);
-    }
     if config.get_keepalives_idle() == UNSET_KEEPALIVES_IDLE {
         config.keepalives_idle(KEEPALIVES_IDLE);
     }
@@ -203,4 +201,16 @@ fn set_defaults(config: &mut Config) {
     if config.get_keepalives_retries().is_none() {
         config.keepalives_retries(KEEPALIVES_RETRIES);
     }
+    if config.get_tcp_user_timeout().is_none_or(Duration::is_zero) {
+        config.tcp_user_timeout(time_for_all_keepalives(config));
+    }
+}
+
+/// On Linux, `tcp_user_timeout` replaces the number of keepalives. With a shorter one, a single
+/// lost packet would end a connection that waits for a long statement.
+fn time_for_all_keepalives(config: &Config) -> Duration {
+    let interval = config.get_keepalives_interval().unwrap_or(KEEPALIVES_INTERVAL);
+    let retries = interval.saturating_mul(config.get_keepalives_retries().unwrap_or(KEEPALIVES_RETRIES));
+    let time = config.get_keepalives_idle().saturating_add(retries);
+    time.clamp(MIN_DEFAULT_TCP_USER_TIMEOUT, MAX_DEFAULT_TCP_USER_TIMEOUT)
 }

@@ -140,6 +140,10 @@ impl<'a> HostConnector<'a> {
             Err(fault) => (fault, true),
         };
         let Some(second) = second.filter(|_| was_in_mode && fault.may_depend_on_tls()) else { return Err(fault) };
+        // A fault without a code is one of TLS itself, which the application's client may not have.
+        if second == SslMode::Disable && self.host.is_remote && fault.code.is_none() {
+            return Err(Fault { message: format!("{}; for plain text, set sslmode=disable", fault.message), ..fault });
+        }
         let again = async { self.in_mode(second).await?.open_address(address, listening).await };
         match (again.await, second) {
             (Ok(connection), SslMode::Disable) => {
@@ -193,6 +197,9 @@ impl<'a> HostConnector<'a> {
     /// Sends no statement. The session counts as shared until we know better.
     async fn log_in(&self, address: &Address) -> Result<Connection, Fault> {
         let mut stream = Stream::connect(address, &self.config).await.map_err(|error| unreachable(&error))?;
+        if self.host.lacks_tls && stream.is_offered_tls().await.map_err(|error| unreachable(&error))? {
+            return Err(Fault::lacks_tls());
+        }
         let methods = self.database.server().auth_methods;
         stream.screen = match (self.config.get_ssl_mode(), self.config.get_ssl_negotiation()) {
             (SslMode::Disable, _) => Screen::new(methods),
@@ -346,5 +353,29 @@ impl Traffic {
             }
         })
         .await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_lite::future::block_on;
+    use test_support::cluster::Cluster;
+
+    use super::*;
+
+    #[test]
+    fn a_build_without_tls_refuses_a_server_as_soon_as_that_offers_it() {
+        let server = Cluster::start().unwrap();
+        let database = Database::new(&format!("{}?sslmode=disable", server.url())).unwrap();
+        let mut host = Host::all(&database).pop().unwrap();
+        host.lacks_tls = true;
+        let open = || block_on(HostConnector::open(&host, &database, false, false)).map(drop);
+        open().unwrap();
+
+        let own = rcgen::generate_simple_self_signed([]).unwrap();
+        server.present("own", &own.cert.pem(), &own.signing_key.serialize_pem()).unwrap();
+        let error = open().unwrap_err().to_error("connecting");
+        assert_eq!(error.kind(), ErrorKind::Tls);
+        assert!(["`tls-ring`", "sslmode=disable"].iter().all(|it| error.to_string().contains(it)), "{error}");
     }
 }

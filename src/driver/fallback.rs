@@ -1,4 +1,5 @@
-//! Warns when `sslmode=prefer` continues in plain text although the server offers TLS.
+//! Warns when `sslmode=prefer` continues in plain text although a server on this machine offers
+//! TLS.
 
 use std::collections::BTreeSet;
 

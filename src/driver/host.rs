@@ -12,7 +12,7 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use async_io::{Async, Timer};
-use futures_lite::{AsyncRead as _, AsyncWrite as _, future};
+use futures_lite::{AsyncRead as _, AsyncReadExt as _, AsyncWrite as _, AsyncWriteExt as _, future};
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_postgres::Config;
@@ -22,6 +22,9 @@ use crate::connection::auth_methods::Screen;
 use crate::connection::database::Database;
 use crate::connection::server::DEFAULT_PORT;
 
+/// The message `SSLRequest` of the protocol: its length, and its code.
+const TLS_REQUEST: [u8; 8] = [0, 0, 0, 8, 4, 210, 22, 47];
+
 /// One host of the connection settings.
 #[derive(Debug)]
 pub(super) struct Host {
@@ -29,6 +32,10 @@ pub(super) struct Host {
     pub(super) port: u16,
     /// The mode to try first, and the one to try if that is refused.
     pub(super) ssl_modes: (SslMode, Option<SslMode>),
+    /// Its data may leave this machine, so plain text is no way out if TLS fails.
+    pub(super) is_remote: bool,
+    /// It is refused if it offers TLS, because this build has none.
+    pub(super) lacks_tls: bool,
     /// The name that the server's certificate must have.
     pub(super) server_name: String,
     /// The name may be a part of the password.
@@ -69,8 +76,15 @@ impl Host {
             (_, number) => number.map(ToString::to_string).unwrap_or_default(),
         };
         let host = |nth| {
-            let (ssl_modes, is_hidden) = (database.ssl_modes(nth), database.server().is_ambiguous);
-            Some(Self { name: name(nth)?, port: port(nth), ssl_modes, server_name: server_name(nth), is_hidden })
+            Some(Self {
+                name: name(nth)?,
+                port: port(nth),
+                ssl_modes: database.ssl_modes(nth),
+                is_remote: database.is_remote(nth),
+                lacks_tls: database.lacks_tls_for(nth),
+                server_name: server_name(nth),
+                is_hidden: database.server().is_ambiguous,
+            })
         };
         (0..names.len().max(numbers.len())).filter_map(host).collect()
     }
@@ -165,6 +179,24 @@ impl Stream {
             Address::Unix(path) => Socket::Unix(Async::<UnixStream>::connect(path).await?),
         };
         Ok(Self { socket, screen: Screen::default() })
+    }
+
+    /// Asks the server for TLS. If it has none, the login can follow on this socket.
+    pub(super) async fn is_offered_tls(&mut self) -> Result<bool> {
+        let mut answer = [0];
+        match &mut self.socket {
+            Socket::Tcp(stream) => {
+                stream.write_all(&TLS_REQUEST).await?;
+                stream.read_exact(&mut answer).await?;
+            }
+            #[cfg(unix)]
+            Socket::Unix(_) => return Ok(false),
+        }
+        match &answer {
+            b"S" => Ok(true),
+            b"N" => Ok(false),
+            _ => Err(Error::other("the server has sent an error instead of saying whether it has TLS")),
+        }
     }
 
     fn shut_down(&self) -> Result<()> {

@@ -8,7 +8,6 @@ use async_channel::{Receiver, Sender};
 use log::Level;
 
 use crate::connection::database::Database;
-use crate::connection::pooler::{CANNOT_LISTEN, LISTEN_ELSEWHERE};
 use crate::error::Error;
 use crate::events::observer::EventSource;
 use crate::features::registry;
@@ -137,7 +136,6 @@ pub(crate) fn start<S: Send + Sync + 'static>(
                 ConnectionDriver::new(database.clone()),
                 ConnectionDriver::watching(&database),
             ],
-            wants_to_listen: database.listens(),
             inputs: Inputs::new(receiver),
             new_runs: Vec::new(),
             messages: own_outbox,
@@ -188,7 +186,6 @@ struct WorkerDriver<S> {
     engine: Engine,
     /// In the order of [`ConnectionId::ALL`].
     connections: [ConnectionDriver; 3],
-    wants_to_listen: bool,
     inputs: Inputs<Input>,
     /// Dropped before the pool, so that handlers are told to end.
     runs: RunHandles,
@@ -244,9 +241,6 @@ impl<S: Send + Sync + 'static> WorkerDriver<S> {
                 match input {
                     Input::Finished(id, _) => self.runs.remove(id),
                     Input::Abandoned => self.is_abandoned = true,
-                    Input::Connected(ConnectionId::Watch, _, route) if self.wants_to_listen && !route.can_listen() => {
-                        log_safely(Level::Warn, format_args!("{CANNOT_LISTEN}. {LISTEN_ELSEWHERE}"));
-                    }
                     _ => {}
                 }
                 self.engine.input(now, input);

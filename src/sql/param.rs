@@ -11,6 +11,8 @@ use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::limits::MAX_DELAY;
 
+use super::text_form::NULL_ELEMENT;
+
 pub(crate) type Param<'a> = Box<dyn Parameter + 'a>;
 
 pub(crate) trait Parameter: ToSql + Send + Sync {
@@ -26,7 +28,8 @@ pub(crate) trait Value {
     const ONE: Type;
     const MANY: Type;
 
-    /// The text that a cast to its type reads, whatever the session has set. `None` means NULL.
+    /// The text that the text form of a statement reads, whatever the session has set. `None`
+    /// means NULL.
     fn literal(&self) -> Option<String>;
 }
 
@@ -150,7 +153,7 @@ impl<T: Value> Value for Vec<T> {
 
     fn literal(&self) -> Option<String> {
         let element = |value: &T| match value.literal() {
-            None => "NULL".to_owned(),
+            None => NULL_ELEMENT.to_string(),
             Some(array) if T::ONE == T::MANY => array,
             Some(text) => format!("\"{}\"", text.replace('\\', r"\\").replace('"', "\\\"")),
         };

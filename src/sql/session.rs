@@ -16,6 +16,9 @@ use crate::connection::pooler::Route;
 /// timeouts. All of these settings exist in PostgreSQL 14 to 18, and every role may set them. The timeout comes
 /// first, because the role's own timeout limits the statement that lifts it. Without `row_security` the server refuses
 /// a statement whose rows row-level security would hide.
+///
+/// The last five make the text of a value exact, and a day 24 hours long. The cursor of a claim
+/// through lanes, for example, travels as the text of arrays of floats.
 pub(crate) const SESSION: &str = include_str!("parts/session.sql");
 
 /// How long a statement waits for a lock. Its connection sends nothing else meanwhile.
@@ -74,11 +77,20 @@ const READ_ONLY_DEFAULT: &str = "FROM pg_show_all_settings() \
 /// it to fence a server off.
 const IS_OURS_TO_UNDO: &str = "source IN ('user', 'database user', 'client', 'session')";
 
+/// PostgreSQL has `transaction_timeout` since 17, and refuses a SET of what it does not know.
+fn lift_transaction_timeout(is_local: bool) -> String {
+    format!(
+        "SELECT set_config('transaction_timeout', '0', {is_local}) \
+         WHERE current_setting('transaction_timeout', true) <> '0';\n"
+    )
+}
+
 /// All settings for a connection of our own. Usually they leave the read-only default alone, so a later change of the
 /// server's configuration reaches the session.
 pub(crate) fn settings() -> &'static str {
     static SETTINGS: LazyLock<String> = LazyLock::new(|| {
-        format!("{SESSION}SELECT set_config(name, 'off', false) {READ_ONLY_DEFAULT} AND {IS_OURS_TO_UNDO}")
+        let lift = lift_transaction_timeout(false);
+        format!("{SESSION}{lift}SELECT set_config(name, 'off', false) {READ_ONLY_DEFAULT} AND {IS_OURS_TO_UNDO}")
     });
     &SETTINGS
 }
@@ -87,8 +99,10 @@ pub(crate) fn settings() -> &'static str {
 pub(crate) const IS_READ_ONLY: &str = "SHOW transaction_read_only";
 
 /// The settings for one transaction where a standby will do.
-static READING: LazyLock<String> =
-    LazyLock::new(|| format!("BEGIN ISOLATION LEVEL READ COMMITTED;\n{}", SESSION.replace("SET ", "SET LOCAL ")));
+static READING: LazyLock<String> = LazyLock::new(|| {
+    let (settings, lift) = (SESSION.replace("SET ", "SET LOCAL "), lift_transaction_timeout(true));
+    format!("BEGIN ISOLATION LEVEL READ COMMITTED;\n{settings}{lift}")
+});
 
 /// The same for writing. It fails on a standby. Each transaction looks for a fence, because a pooler keeps our
 /// connection when it replaces its own.

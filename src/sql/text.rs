@@ -116,7 +116,7 @@ impl Text {
 
     /// The same for clients that only pass text.
     pub(super) fn render_text_form(self, schema: &SchemaName) -> String {
-        let sql = with_parts((self.template)());
+        let sql = text_form::with_null_elements(&with_parts((self.template)()));
         let template = match self.call_columns {
             Some(columns) => text_form::of_call(&sql, columns),
             None => text_form::of_query(&sql),

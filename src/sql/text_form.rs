@@ -17,6 +17,27 @@ use crate::connection::fault::ReadError;
 const ENCODE: &str = "SELECT to_json(names)::text AS value FROM (SELECT r.* FROM (SELECT) one LEFT JOIN result r ON false) names\n\
                       UNION ALL SELECT encode(record_send(r.*), 'hex') FROM result r";
 
+/// Stands for NULL in the text of an array, because a session with `array_nulls = off` would read
+/// the word NULL as a string. No name, key or JSON value is this control character.
+pub(super) const NULL_ELEMENT: char = '\u{1}';
+
+/// Lets each parameter such as `$3::float8[]` turn [`NULL_ELEMENT`] into NULL before its cast.
+pub(super) fn with_null_elements(sql: &str) -> String {
+    let is_in_type = |letter: char| letter.is_ascii_alphanumeric();
+    let mut pieces = sql.split('$');
+    let mut rewritten = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        let (number, cast) = piece.split_once("::").unwrap_or_default();
+        if number.parse::<u16>().is_ok() && cast.trim_start_matches(is_in_type).starts_with("[]") {
+            let marker = u32::from(NULL_ELEMENT);
+            rewritten += &format!("array_replace(${number}::text[], chr({marker}), NULL)::{cast}");
+        } else {
+            rewritten += &format!("${piece}");
+        }
+    }
+    rewritten
+}
+
 pub(super) fn of_query(sql: &str) -> String {
     let (head, main) = with_room_for_result(sql);
     format!("{head} result AS MATERIALIZED ({main}\n)\n{ENCODE}")

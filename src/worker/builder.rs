@@ -106,6 +106,7 @@ macro_rules! builder_setters {
         /// The longest time between two polls of an idle queue. Default: 30 seconds; at least 1 ms.
         ///
         /// Usually a notification starts a job. If it gets lost, the job waits for the next poll.
+        /// A worker that can't listen, as behind a pooler, polls at least once a second.
         #[must_use]
         #[doc(alias = "poll interval")]
         pub fn poll_max(mut self, poll_max: std::time::Duration) -> Self {
@@ -386,7 +387,7 @@ pub(crate) fn assemble(
         kinds,
         worker: worker.into(),
         channel: database.schema_name().as_str().to_owned(),
-        listen: database.listens(),
+        listen: database.wants_to_listen(),
         seed,
         installed_at: InstalledAt::default(),
         config,

@@ -114,6 +114,11 @@ impl Connections {
         self.get(connection).used_at
     }
 
+    /// False if the application has told this worker only to poll.
+    pub(super) fn wants_to_listen(&self) -> bool {
+        self.wants_to_listen
+    }
+
     /// False if this worker hears no notifications, for example behind a pooler.
     pub(super) fn listens(&self) -> bool {
         self.wants_to_listen && self.get(ConnectionId::Watch).route.can_listen()

@@ -124,11 +124,11 @@ const COST: &str = "
 
 const COSTLIEST: &str = "
     SELECT format('%s buffers in %s calls: %s', sum(shared_blks_hit + shared_blks_read), sum(calls),
-                  left(regexp_replace(query, '\\s+', ' ', 'g'), 100))
+                  left(regexp_replace(query, '[[:space:]]+', ' ', 'g'), 100))
     FROM pg_stat_statements JOIN pg_database d ON d.oid = dbid WHERE d.datname = current_database()
     GROUP BY query ORDER BY sum(shared_blks_hit + shared_blks_read) DESC LIMIT 5";
 const CALLS: &str = "
-    SELECT left(regexp_replace(query, '\\s+', ' ', 'g'), 100), sum(calls)::float8
+    SELECT left(regexp_replace(query, '[[:space:]]+', ' ', 'g'), 100), sum(calls)::float8
     FROM pg_stat_statements JOIN pg_database d ON d.oid = dbid WHERE d.datname = current_database() GROUP BY 1";
 
 impl Views {

@@ -18,7 +18,7 @@ const ROLES_PAGE: &str = include_str!("../../docs/operate/security.md");
 const ROLES: &str = "
     CREATE ROLE owner LOGIN; CREATE ROLE producer LOGIN; CREATE ROLE worker LOGIN;
     CREATE ROLE reader LOGIN; CREATE ROLE operator LOGIN; CREATE ROLE caller LOGIN;
-    GRANT producer, reader TO operator;
+    GRANT producer, reader TO operator; GRANT producer TO caller;
     GRANT CREATE ON DATABASE venturi TO owner;";
 
 /// A table of the application.

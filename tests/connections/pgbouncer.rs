@@ -9,6 +9,7 @@ macro_rules! pooling {
     () => {
         crate::suite::bodies! { tests: pooling: [
             over_a_pooler_everything_works_by_polling,
+            over_a_pooler_jobs_start_and_are_cancelled_without_a_setting,
             over_a_pooler_lanes_keep_their_order_and_limits,
             over_a_pooler_a_migration_is_judged_the_same_whatever_others_have_set,
             over_a_pooler_jobs_are_merged_controlled_and_asked_about,

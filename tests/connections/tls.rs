@@ -16,6 +16,7 @@ macro_rules! encryption {
             required_tls_holds_for_the_connection_that_listens,
             the_connection_string_alone_says_how_to_encrypt,
             a_client_certificate_is_read_for_each_connection,
+            a_remote_server_with_tls_gets_no_plain_text_after_a_failed_handshake,
             tls_settings_that_panic_are_a_connection_that_fails,
         ] }
     };
@@ -42,4 +43,30 @@ mod futures_only {
 
 async_front::executors! {
     tokio: TokioThreads, Spawned, encryption!();
+}
+
+/// libpq and sqlx obey these variables, so the application's own pool does.
+#[test]
+fn a_connection_string_gets_the_protection_that_the_environment_asks_for() {
+    const NAME: &str = "connections::tls::a_connection_string_gets_the_protection_that_the_environment_asks_for";
+    const SERVER: &str = "VENTURI_TEST_SERVER_WITHOUT_TLS";
+    if let Ok(url) = std::env::var(SERVER) {
+        let connected = venturi::Database::new(&url).and_then(|it| venturi::blocking::migrate(&it));
+        return println!("result: {:?}", connected.map(drop).map_err(|error| error.kind()));
+    }
+    let server = test_support::cluster::Cluster::start().expect("a server");
+    for (variable, value, option, expected) in [
+        ("PGSSLMODE", "verify-full", "", "Err("),
+        ("PGSSLMODE", "require", "", "Err(Tls)"),
+        ("PGREQUIRESSL", "1", "", "Err(Tls)"),
+        ("PGCHANNELBINDING", "require", "", "Err(Authentication)"),
+        ("PGREQUIREAUTH", "md5", "", "Err(Authentication)"),
+        ("PGSSLMODE", "verify-full", "?sslmode=disable", "Ok"),
+        ("PGOPTIONS", "nonsense", "", "Ok"),
+    ] {
+        let mut child = std::process::Command::new(std::env::current_exe().expect("a path"));
+        child.args(["--exact", NAME, "--nocapture"]).env(SERVER, server.url() + option).env(variable, value);
+        let said = String::from_utf8(child.output().expect("it runs").stdout).expect("text");
+        assert!(said.contains(&format!("result: {expected}")), "{variable}={value} {option}: {said}");
+    }
 }

@@ -385,3 +385,20 @@ fn the_trace_of_a_prepared_job_reaches_no_other() {
     let traces: Vec<String> = site.value("SELECT array_agg(coalesce(trace, 'none') ORDER BY id) FROM {schema}.live");
     assert_eq!(traces, ["own", "none", "own", "outer"]);
 }
+
+#[test]
+fn a_missing_option_stays_missing_in_a_session_whose_arrays_have_no_nulls() {
+    let site = Site::new();
+    for (key, mut app) in ["a", "NULL"].into_iter().zip(site.apps()) {
+        app.sql("SET array_nulls = off; BEGIN");
+        let plain = app.enqueue_many(vec![line("1"), line("2").lane("NULL")]).unwrap();
+        let keyed = app.enqueue_many(vec![line("3"), line("4").dedup_key(key).lane("NULL")]).unwrap();
+        // A notification names fewer jobs than these.
+        app.enqueue_many((0..17).map(|_| line("5")).collect()).unwrap();
+        app.sql("COMMIT");
+        let options = |it: &Enqueued| (site.job(it.id).lane, site.job(it.id).dedup_key);
+        let (lane, key) = (Some("NULL".to_owned()), Some(key.to_owned()));
+        let expected = [(None, None), (lane.clone(), None), (None, None), (lane, key)];
+        assert_eq!(Vec::from_iter(plain.iter().chain(&keyed).map(options)), expected);
+    }
+}

@@ -144,10 +144,11 @@ fn assert_a_reader_finds_no_damage(frozen: &Frozen, version: i32) {
     }
 }
 
-/// The privileges that `docs/operate/security.md` names today.
+/// The privileges that `docs/operate/security.md` names today, and those of earlier callers.
 fn privileges_of_the_manual(fresh: &mut Frozen) -> BTreeSet<String> {
     let page = file("docs/operate/security.md");
-    for grants in page.split("```").filter_map(|block| block.strip_prefix("sql\n")) {
+    let of_callers = include_str!("caller_grants.sql").splitn(3, '\n').last();
+    for grants in page.split("```").filter_map(|block| block.strip_prefix("sql\n")).chain(of_callers) {
         for grant in grants.split(';').filter(|it| it.trim_start().starts_with("GRANT") && it.contains("venturi")) {
             fresh.run(&grant.replace("venturi", "frozen_schema").replace(" TO ", " TO frozen_schema_"));
         }

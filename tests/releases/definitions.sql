@@ -10,7 +10,8 @@ UNION
 -- Views. Those of older releases have other aliases.
 SELECT relname, translate(regexp_replace(
   pg_get_viewdef(oid),
-  CASE relname WHEN 'jobs' THEN '^$' ELSE '\m(entry|job|chunk|item|[jfoi])\M' END, '', 'g'), '()', '')
+  CASE relname WHEN 'jobs' THEN '^$' ELSE E'\\m(entry|job|chunk|item|[jfoi])\\M' END,
+  '', 'g'), '()', '')
 FROM relation
 WHERE relkind = 'v'
 UNION

@@ -1,4 +1,4 @@
-//! Tests passwords that change, and databases that are set to read-only.
+//! Tests passwords that change, odd settings, and databases that are set to read-only.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -8,12 +8,12 @@ use std::time::Duration;
 
 use test_support::cluster::Cluster;
 use test_support::wait::eventually;
-use venturi::{Database, ErrorKind, Event, JobFilter, Login};
+use venturi::{Database, ErrorKind, Event, JobFilter, Limits, Login};
 
 use super::migrating::Role;
 use crate::harness::fixture::{self, Fixture};
 use crate::harness::front::{Front, WorkerSpec, refusals};
-use crate::harness::probe::job;
+use crate::harness::probe::{Kind, job};
 use crate::harness::stage::Stage;
 
 /// A role that may work in the stage's schema, and a connection string for it without a password.
@@ -187,5 +187,20 @@ pub(crate) fn a_database_or_server_that_is_set_to_read_only_gets_no_writes(front
         .expect("a superuser");
     for queue in connect() {
         queue.enqueue(job("c")).expect("enqueueing");
+    }
+}
+
+pub(crate) fn jobs_with_limits_need_no_poll_whatever_the_server_has_set(front: &dyn Front) {
+    let stage = Stage::new(front);
+    let odd = ["extra_float_digits%3D-15", "array_nulls%3Doff", "default_transaction_isolation%3Dserializable"];
+    let dsn = stage.fixture.url_with(&format!("options=-c{}", odd.join("%20-c")));
+    let database = database(&stage.fixture, &dsn);
+    let queue = front.connect(&database).expect("connecting");
+    queue.set_limits("plain", None, Limits::none().in_all(3).per_lane(2)).expect("limits");
+    stage.work_on(&WorkerSpec::without_polls(), database);
+    for _ in 0..3 {
+        let jobs = (0..40).map(|nth| job("a").in_lane(&(nth % 3).to_string()));
+        queue.enqueue_many(Kind::Plain, jobs.collect()).expect("stored");
+        stage.fixture.wait_all_finished();
     }
 }

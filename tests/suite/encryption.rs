@@ -222,6 +222,18 @@ pub(crate) fn a_server_that_cannot_be_trusted_is_refused_with_what_to_do(front: 
     assert_eq!(encrypted(fixture), (0, 0));
 }
 
+pub(crate) fn a_remote_server_with_tls_gets_no_plain_text_after_a_failed_handshake(front: &dyn Front) {
+    let server = Encrypted::start();
+    // ring lacks this curve.
+    server.cluster.set("ssl_ecdh_curve", "secp521r1").expect("a superuser");
+    let stage = server.stage(front);
+    let to = |host: &str| database(&stage.fixture, &server.dsn(&stage.fixture, host));
+    let remote = format!("host={NAME} hostaddr=127.0.0.1");
+    refuse(front, &to(&remote), ErrorKind::Tls, &["P-521", "sslmode=disable"]);
+    front.migrate(&to(&format!("{remote} sslmode=disable"))).expect("plain text is asked for");
+    front.migrate(&to("host=127.0.0.1")).expect("the data stays on this machine");
+}
+
 fn foreign(name: &str) -> RootCertStore {
     trusting(&authority(name).pem())
 }
@@ -237,6 +249,7 @@ fn long_after(trusted: RootCertStore) -> ClientConfig {
     settings_by(Arc::new(LongAfter), trusted)
 }
 
+#[allow(deprecated, reason = "rustls 0.23.48 deprecates `default_provider`, and older ones have no successor")]
 fn settings_by(clock: Arc<dyn TimeProvider>, trusted: RootCertStore) -> ClientConfig {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     ClientConfig::builder_with_details(provider, clock)

@@ -275,6 +275,7 @@ pub(crate) mod history;
 pub(crate) mod hostile;
 pub(crate) mod lanes;
 pub(crate) mod leases;
+pub(crate) mod logins;
 pub(crate) mod lost_replies;
 pub(crate) mod merging;
 pub(crate) mod migrating;

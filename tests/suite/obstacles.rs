@@ -44,9 +44,9 @@ pub(crate) fn a_job_that_cannot_be_read_is_named_and_keeps_no_other_from_running
     let stage = Stage::at(front, cluster.url_of("bytes"));
     let bad = stage.enqueue(job("bad"));
     // This is not valid UTF-8, so the server cannot send it.
-    stage
-        .fixture
-        .run(&format!(r#"UPDATE live SET payload = convert_from('\x22ff22', 'SQL_ASCII')::json WHERE id = {bad}"#));
+    stage.fixture.run(&format!(
+        r#"UPDATE live SET payload = convert_from(decode('22ff22', 'hex'), 'SQL_ASCII')::json WHERE id = {bad}"#
+    ));
     let good = stage.enqueue_many(Kind::Plain, (0..20).map(|nth| job(format!("{nth}"))));
     stage.work(&WorkerSpec::default());
     good.into_iter().for_each(|id| _ = stage.fixture.wait_job(id, "run", |row| row.run_count == 1));

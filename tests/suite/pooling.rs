@@ -122,6 +122,25 @@ pub(crate) fn over_a_pooler_everything_works_by_polling(front: &dyn Front) {
     pooler.assert_nothing_is_left_behind();
 }
 
+/// Neither `poll_max` nor a renewal comes during this test.
+pub(crate) fn over_a_pooler_jobs_start_and_are_cancelled_without_a_setting(front: &dyn Front) {
+    let Some((_pooler, stage, database)) = polling(front) else { return };
+    let queue = front.connect(&database).expect("connecting");
+    let spec = WorkerSpec { lease: Some(Duration::from_secs(3_600)), ..WorkerSpec::without_polls() };
+    for (name, database) in [("noticed", database.clone()), ("stated", database.pooled(true))] {
+        let worker = stage.work_on(&spec, database);
+        for nth in 0..2 {
+            let tag = format!("{name} {nth}");
+            let held = job(&tag).run([Step::WaitForSignal, Step::Fail("no".into())]);
+            let id = queue.enqueue(held).expect("stored").id.get();
+            stage.wait_start(&tag, 1);
+            assert_eq!(queue.cancel(id).expect("an answer"), CancelOutcome::Requested);
+            stage.fixture.wait_status(id, "cancelled");
+        }
+        worker.stop();
+    }
+}
+
 pub(crate) fn over_a_pooler_lanes_keep_their_order_and_limits(front: &dyn Front) {
     let Some((pooler, stage, database)) = polling(front) else { return };
     let (fixture, queue) = (&stage.fixture, front.connect(&database).expect("connecting"));
@@ -270,7 +289,7 @@ pub(crate) fn the_doctor_reports_an_unexpected_pooler(front: &dyn Front) {
         // This also opens all connections of the pool.
         pooler.assert_nothing_is_left_behind();
         let database = pooler.database(&stage.fixture);
-        assert_eq!(diagnosis(front, &database), Some(("pooler", Severity::Warning)), "{extra}");
+        assert_eq!(diagnosis(front, &database), Some(("listener_off", Severity::Note)), "{extra}");
         pooler.assert_nothing_is_left_behind();
     }
 }
@@ -280,7 +299,7 @@ pub(crate) fn listen_on_has_to_lead_past_the_pooler(front: &dyn Front) {
     let database = database.pooled(true);
     let listening_on = |url: &str| diagnosis(front, &database.clone().listen_on(url).expect("a proper DSN"));
     assert_eq!(listening_on(&stage.fixture.url), None);
-    assert_eq!(listening_on(&pooler.url()), Some(("pooler", Severity::Warning)));
+    assert_eq!(listening_on(&pooler.url()), Some(("listener_off", Severity::Note)));
     assert_eq!(diagnosis(front, &database), Some(("listener_off", Severity::Note)));
     pooler.assert_nothing_is_left_behind();
 }
@@ -309,7 +328,7 @@ pub(crate) fn poolers_behind_a_load_balancer_keep_nothing_either(front: &dyn Fro
         }
     });
     let database = stage.fixture.database().listen_on(&url).expect("a proper DSN");
-    assert_eq!(diagnosis(front, &database), Some(("pooler", Severity::Warning)));
+    assert_eq!(diagnosis(front, &database), Some(("listener_off", Severity::Note)));
     first.assert_nothing_is_left_behind();
     second.assert_nothing_is_left_behind();
 }

@@ -11,7 +11,8 @@ use venturi::{Database, Error};
 /// add [`Database::password_with`]. The pool's hooks, such as `after_connect`, don't run for it.
 ///
 /// The server's certificate is checked exactly if sqlx checks it, which is with `verify-ca` and `verify-full`. To
-/// encrypt, venturi needs its own feature `tls-ring`. Without it, the default mode `prefer` means plain text.
+/// encrypt, venturi needs its own feature `tls-ring`. Without it, a remote server that offers TLS
+/// is refused, unless the pool has `sslmode=disable`.
 ///
 /// # Errors
 /// [`ErrorKind::Config`](venturi::ErrorKind::Config) when the pool requires TLS, and that feature is off.
@@ -54,6 +55,8 @@ fn settings(options: &PgConnectOptions) -> Vec<(&'static str, String)> {
         ("application_name", options.get_application_name().map(str::to_owned)),
         ("sslmode", Some(mode.to_owned())),
         ("sslrootcert", in_url("sslrootcert").filter(|_| checks_server)),
+        // sqlx adds the certificates of `sslrootcert` to the public authorities.
+        ("ssl_system_roots", Some("1".to_owned())),
         ("sslcert", in_url("sslcert")),
         ("sslkey", in_url("sslkey")),
     ];

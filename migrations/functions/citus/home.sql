@@ -85,7 +85,7 @@ BEGIN
     namespace CONSTANT regnamespace := to_regnamespace(E'{schema_in_text}');
     -- The schema's name as we write it, inside a literal, and as the server writes it.
     spellings CONSTANT text[] := ARRAY[
-      E'{schema_in_text}', replace(E'{schema_in_text}', E'\'', E'\'\''), namespace::text];
+      E'{schema_in_text}', replace(E'{schema_in_text}', '''', ''''''), namespace::text];
     -- One expression finds all names, because compiling one takes longer than the rest.
     pattern   CONSTANT text := (
       SELECT format(E'((?:%s)[.])(\\w+)(\\W)',
@@ -94,7 +94,7 @@ BEGIN
     used      record;
   BEGIN
     -- Programs of schema 42 reserve IDs in this way.
-    sql := replace(sql, format(E'nextval(E\'%s.job_id\'::regclass)', spellings[2]),
+    sql := replace(sql, format('nextval(E''%s.job_id''::regclass)', spellings[2]),
                    namespace || '.take_id()') || E'\n';
     FOR used IN
       SELECT DISTINCT parts, rtrim(pg_get_viewdef(view.oid), ';') AS body

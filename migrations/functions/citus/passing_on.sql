@@ -184,7 +184,8 @@ BEGIN
   ALTER FUNCTION {schema}.demand_from_coordinator SET DateStyle = ISO;
   -- As a session has them.
   FOREACH script IN ARRAY '{plan_cache_mode=force_generic_plan,enable_seqscan=off,enable_bitmapscan=off,enable_hashjoin=off,
-      enable_mergejoin=off,enable_memoize=off,jit=off,lock_timeout=5000}'::text[] LOOP
+      enable_mergejoin=off,enable_memoize=off,jit=off,lock_timeout=5000,
+      extra_float_digits=1,array_nulls=on,standard_conforming_strings=on,TimeZone=UTC}'::text[] LOOP
     EXECUTE format('ALTER FUNCTION %s.run_on_node SET %s', E'{schema_in_text}', script);
     EXECUTE format('ALTER FUNCTION %s.do_on_node SET %s', E'{schema_in_text}', script);
   END LOOP;

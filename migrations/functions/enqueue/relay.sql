@@ -25,7 +25,8 @@ SET enable_bitmapscan = off
 AS $venturi_announce_ids$
 DECLARE
   channel CONSTANT text := (current_schemas(false))[2];
-  ids     CONSTANT bigint[] := CASE WHEN cardinality(jobs) <= 16 THEN jobs ELSE '{NULL}' END;
+  ids     CONSTANT bigint[] :=
+    CASE WHEN cardinality(jobs) <= 16 THEN jobs ELSE ARRAY[NULL::bigint] END;
   earlier CONSTANT bigint :=
     coalesce(nullif(current_setting('venturi.announced', true), '')::bigint, 0);
   total   CONSTANT bigint := earlier + cardinality(ids);

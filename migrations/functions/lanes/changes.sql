@@ -115,6 +115,8 @@ CREATE OR REPLACE FUNCTION {schema}.rules_changed() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
+-- The rows are compared as JSON, in which fewer digits would make two periods equal.
+SET extra_float_digits = 1
 AS $venturi_rules_changed$
 DECLARE
   -- These columns of `limits` take no lane out of the round, so new values need no check of lanes.

@@ -190,6 +190,11 @@ BEGIN
     took := NULL;
   END IF;
 
+  -- Some turn is not due yet, perhaps only because the server's clock was ahead.
+  IF heads.opens_at IS NOT NULL AND recall_future_turns(heads.queues, at => began) THEN
+    heads := survey_queues(claim, start => reached, at => began);
+  END IF;
+
   -- Step 2: lock the lanes that have changes.
   changed := take_all_changes(heads.queues, quotas => heads.room, lanes => vacated);
   limited := heads.limited;

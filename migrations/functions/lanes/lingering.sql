@@ -306,7 +306,7 @@ BEGIN
     SELECT job.*
     FROM unnest(kinds) own (kind),
       generate_series(0, 2) level (priority),
-      unnest('{"",NULL}'::text[]) scope (lane),
+      unnest(ARRAY['', NULL]) scope (lane),
       first_ready_jobs(own.kind, level.priority, scope.lane, size => enough) job
     WHERE ids IS NULL
     UNION ALL

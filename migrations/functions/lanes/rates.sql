@@ -15,6 +15,10 @@
 -- While workers declare different rates, all of them apply. The slowest sets the pace, and the
 -- others are `windows`: pairs of starts and seconds, for which only the count is checked.
 --
+-- A start that lies more than 5 s in the future was stored while the server's clock was ahead.
+-- Waiting for it could take hours. So the checks leave it out, and the next start gives it its own
+-- time, from which it counts again.
+--
 -- An empty `lane` stands for the whole kind. A shared lane, whose name begins with a slash, stores
 -- its starts under the empty kind. A claim calls room_in_rate and then count_starts, both under the
 -- lock of the lane or the kind.
@@ -124,7 +128,8 @@ LANGUAGE plpgsql STABLE
 AS $venturi_starts_of$
 #variable_conflict use_variable
 DECLARE
-  name CONSTANT text := CASE WHEN lane ^@ '/' THEN '' ELSE names[1] END;
+  name   CONSTANT text := CASE WHEN lane ^@ '/' THEN '' ELSE names[1] END;
+  future CONSTANT timestamptz := clock_timestamp() + interval '5 s';
 BEGIN
   IF names[2] IS NULL OR lane ^@ '/' THEN
     SELECT stored.times, stored.starts, stored.debt, stored.memory,
@@ -133,6 +138,10 @@ BEGIN
        WHERE cooldown.kind = name AND cooldown.lane = lane)
     INTO state.times, state.starts, state.debt, state.memory, state.cools_until
     FROM stored_starts(name, lane) stored;
+    WHILE state.times[1] > future LOOP
+      state.times  := state.times[2:];
+      state.starts := state.starts[2:];
+    END LOOP;
   ELSE
     -- Merge the buckets of all names. The name that has started a job last has the current debt.
     SELECT
@@ -142,7 +151,8 @@ BEGIN
     INTO state.times, state.starts, state.debt
     FROM unnest(names) own (kind)
     CROSS JOIN LATERAL stored_starts(own.kind, lane) stored
-    CROSS JOIN LATERAL unnest(stored.times, stored.starts) bucket (last, jobs);
+    CROSS JOIN LATERAL unnest(stored.times, stored.starts) bucket (last, jobs)
+    WHERE bucket.last <= future;
   END IF;
 END
 $venturi_starts_of$;
@@ -284,8 +294,11 @@ BEGIN
   INTO stored, state.debt, state.memory, state.times, state.starts
   FROM stored_starts(name, lane) latest;
 
+  IF state.times[1] > clock_timestamp() + interval '5 s' THEN
+    state.times := ARRAY(SELECT least(bucket.last, at) FROM unnest(state.times) bucket (last));
+    state.debt  := debt_of(starts_of(names, lane), pace, since, at) + jobs;
   -- The buckets belong to one name, but the debt to all names together.
-  IF names[2] IS NULL THEN
+  ELSIF names[2] IS NULL THEN
     state.debt := debt_of(state, pace, since, at) + jobs;
   ELSE
     state.debt := debt_of(starts_of(names, lane), pace, since, at) + jobs;

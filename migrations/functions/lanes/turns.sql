@@ -111,6 +111,49 @@ BEGIN
 END
 $venturi_take_turns$;
 
+-- A turn that was checked more than 5 s in the future was stored while the server's clock was
+-- ahead, so its lane might wait for hours. If a queue begins with such a turn, this makes up to 100
+-- of them due. Their visits then find out whether they still have to wait.
+CREATE OR REPLACE FUNCTION {schema}.recall_future_turns(
+  queues {schema}.claim_queue[], at timestamptz, OUT has_moved boolean)
+LANGUAGE plpgsql VOLATILE
+AS $venturi_recall_future_turns$
+DECLARE
+  future CONSTANT timestamptz := clock_timestamp() + interval '5 s';
+  queue  claim_queue;
+BEGIN
+  has_moved := false;
+  FOREACH queue IN ARRAY queues LOOP
+    CONTINUE WHEN (queue.first_turn > future) IS NOT TRUE;
+    -- Usually the first turn just waits for a slow rate, or for the end of a cooldown.
+    CONTINUE WHEN future >= (
+      SELECT own.checked_at
+      FROM turn own
+      WHERE own.kind = queue.kind AND own.priority = queue.priority AND own.due >= queue.first_turn
+      ORDER BY own.due
+      LIMIT 1);
+
+    UPDATE turn stale
+    SET due = at, checked_at = at
+    WHERE stale.ctid = ANY (ARRAY(
+      SELECT front.tid
+      FROM (
+        SELECT own.ctid AS tid, own.lane, own.checked_at
+        FROM turn own
+        WHERE own.kind = queue.kind
+          AND own.priority = queue.priority
+          AND own.due >= queue.first_turn
+        ORDER BY own.due
+        LIMIT 100) front
+      -- CASE fixes the order of evaluation, so a lane is only locked if it passes the test.
+      WHERE CASE
+        WHEN front.checked_at > future THEN lock_lane(queue.kind, queue.names, front.lane)
+      END));
+    has_moved := has_moved OR FOUND;
+  END LOOP;
+END
+$venturi_recall_future_turns$;
+
 -- For a claim with a priority floor, which is meant for less urgent jobs. Locks the lanes in which
 -- a more urgent job is about to take the capacity, although a priority that this claim may take has
 -- kept its position in the round (`kept_at`, see store_turns).

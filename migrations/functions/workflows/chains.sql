@@ -93,8 +93,8 @@ DECLARE
     LIMIT 1) IS NOT NULL;
 BEGIN
   INSERT INTO chain_link (job_id, first_id, stored_at, check_at, has_open_family)
-  VALUES (job, first, at, at + interval '1 day', is_open),
-         (successor, first, at, at + interval '1 day', false)
+  VALUES (job, first, at, at + interval '24 h', is_open),
+         (successor, first, at, at + interval '24 h', false)
   ON CONFLICT (job_id) DO UPDATE
   SET first_id = first, check_at = excluded.check_at, has_open_family = excluded.has_open_family;
 END

@@ -55,7 +55,8 @@ AS $venturi_remember_signal_ids$
 #variable_conflict use_variable
 DECLARE
   -- Webhooks are repeated for some days, and by hand for up to a month.
-  period CONSTANT interval := '30 days';
+  -- 30 days. In hours, because the length of a day depends on the session's time zone.
+  period CONSTANT interval := '720 h';
 BEGIN
   INSERT INTO kept_signal_id AS kept (kind, digest, binds_next_job, expires_at)
   SELECT own.kind, signal_id_digest(own.key, sent.note), binds_next_job, now() + period

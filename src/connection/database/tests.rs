@@ -35,7 +35,7 @@ fn what_the_user_left_out_is_filled_in() {
     let database = database(LOCAL);
     let config = database.config();
     assert_eq!(config.get_connect_timeout(), Some(&Duration::from_secs(10)));
-    assert_eq!(config.get_tcp_user_timeout(), Some(&Duration::from_secs(30)));
+    assert_eq!(config.get_tcp_user_timeout(), Some(&Duration::from_secs(60)));
     assert_eq!(config.get_keepalives_idle(), Duration::from_secs(30));
     assert_eq!(config.get_keepalives_interval(), Some(Duration::from_secs(10)));
     assert_eq!(config.get_keepalives_retries(), Some(3));
@@ -72,6 +72,15 @@ fn a_time_out_in_libpqs_milliseconds_is_understood() {
         |text: &str| database(&format!("{LOCAL}?tcp_user_timeout={text}")).config().get_tcp_user_timeout().copied();
     assert_eq!(timeout("30000"), Some(Duration::from_secs(30)));
     assert_eq!(timeout("600"), Some(Duration::from_secs(600)));
+}
+
+/// Linux ignores the number of keepalives if this timeout is set.
+#[test]
+fn the_default_time_out_leaves_time_for_all_keepalives() {
+    let timeout = |options: &str| database(&format!("{LOCAL}?{options}")).config().get_tcp_user_timeout().copied();
+    assert_eq!(timeout("keepalives_idle=120&keepalives_count=5"), Some(Duration::from_secs(170)));
+    assert_eq!(timeout("keepalives_idle=1"), Some(Duration::from_secs(60)));
+    assert_eq!(timeout(&format!("keepalives_interval={}", i64::MAX)), Some(Duration::from_secs(86_400)));
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Decides whether connections are encrypted, and has the methods of `Database` for that.
 
+use std::net::IpAddr;
 #[cfg(feature = "tls")]
 use std::path::Path;
 #[cfg(feature = "tls")]
@@ -152,14 +153,30 @@ impl Database {
     pub(crate) fn ssl_modes(&self, nth: usize) -> (SslMode, Option<SslMode>) {
         let (mode, tls) = (self.config().get_ssl_mode(), &self.server.tls);
         let is_asked_for = self.needs_tls().is_some() || self.has_trust();
-        // Without `tls-ring` there may be no crypto provider, and asking rustls for one would panic.
-        let can_encrypt = cfg!(feature = "tls-ring") || cfg!(feature = "tls") && (is_asked_for || tls.is_plain_first);
+        // Without `tls-ring` there may be no crypto provider, so rustls is only asked for one if
+        // plain text won't do.
+        let is_needed = is_asked_for || tls.is_plain_first || self.is_remote(nth);
+        let can_encrypt = cfg!(feature = "tls-ring") || cfg!(feature = "tls") && is_needed;
         match mode {
             _ if is_local(self.config(), nth) || !can_encrypt => (SslMode::Disable, None),
             SslMode::Prefer if tls.is_plain_first => (SslMode::Disable, Some(SslMode::Require)),
             SslMode::Prefer if !is_asked_for => (SslMode::Prefer, Some(SslMode::Disable)),
             mode => (mode, None),
         }
+    }
+
+    /// `true` when the data for the nth host may leave this machine. A name such as `db` counts
+    /// even with a loopback `hostaddr`, because that is how a tunnel is used.
+    pub(crate) fn is_remote(&self, nth: usize) -> bool {
+        let config = self.config();
+        let is_named_remote = matches!(config.get_hosts().get(nth), Some(Host::Tcp(name)) if !names_this_machine(name));
+        is_named_remote || config.get_hostaddrs().get(nth).is_some_and(|address| !is_this_machine(*address))
+    }
+
+    /// `true` when the nth host has to be refused if it offers TLS. This build has none, while the
+    /// application's own client would use it.
+    pub(crate) fn lacks_tls_for(&self, nth: usize) -> bool {
+        cfg!(not(feature = "tls")) && self.is_remote(nth) && self.config().get_ssl_mode() != SslMode::Disable
     }
 
     /// How the server's certificate is checked. Where plain text would do, any certificate does too, unless the
@@ -224,6 +241,15 @@ impl Database {
 /// With `hostaddr`, the connection goes there even if `host` is a folder.
 fn is_local(config: &Config, nth: usize) -> bool {
     config.get_hostaddrs().is_empty() && !matches!(config.get_hosts().get(nth), None | Some(Host::Tcp(_)))
+}
+
+fn names_this_machine(name: &str) -> bool {
+    let name = name.trim_end_matches('.').to_ascii_lowercase();
+    name == "localhost" || name.ends_with(".localhost") || name.parse().is_ok_and(is_this_machine)
+}
+
+fn is_this_machine(address: IpAddr) -> bool {
+    address.to_canonical().is_loopback() || address.is_unspecified()
 }
 
 fn all_local(config: &Config) -> bool {

@@ -156,6 +156,14 @@ fn what_a_pooler_refuses_at_the_log_in_is_fatal_whatever_its_code() {
 }
 
 #[test]
+fn a_password_that_a_pooler_refuses_is_not_sent_again_in_plain_text() {
+    for (code, said) in [("08P01", "SASL authentication failed"), ("XX000", "password authentication failed")] {
+        assert!(!refusal("FATAL", code, said).may_depend_on_tls(), "{said}");
+    }
+    assert!(refusal("FATAL", "XX000", "SSL connection is required").may_depend_on_tls());
+}
+
+#[test]
 fn a_standby_is_known_by_its_refusal_of_a_transaction_that_writes() {
     let text = "kann den Read-Write-Modus der Transaktion nicht während der Wiederherstellung setzen";
     let fault = refusal_by("call_bool_check_hook", "ERROR", "0A000", text);

@@ -18,6 +18,9 @@ const URL: &str = "DATABASE_URL";
 /// local server.
 const LOCATION_VARIABLES: [&str; 4] = ["PGHOST", "PGHOSTADDR", "PGDATABASE", "PGSERVICE"];
 
+/// The options that say how a server is checked, beside `sslmode` and `channel_binding`.
+const PROTECTING: [&str; 5] = ["gssencmode", "require_auth", "ssl_min_protocol_version", "sslcrl", "sslrootcert"];
+
 /// The variable with the home folder, and in it the password file, the service file and the folder of certificates.
 const HOME: [&str; 4] = if cfg!(windows) {
     ["APPDATA", "postgresql/pgpass.conf", "postgresql/.pg_service.conf", "postgresql"]
@@ -67,6 +70,31 @@ impl Environment {
         options.fill(&variables);
         options.values.remove("service");
         self.add_files(options);
+        Ok(())
+    }
+
+    /// Fills only the gaps that protect the connection, because the application's own client
+    /// probably obeys them. The environment can neither redirect nor weaken such a connection.
+    pub(in crate::connection) fn protect(&self, options: &mut Options) -> Result<(), Error> {
+        // Such a string is refused, with advice.
+        if options.values.contains_key("service") {
+            return Ok(());
+        }
+        let mut found = Options::default();
+        self.fill(&mut found, &Options::default())?;
+        let (requires_tls, is_bound) = (found.requires_tls(), found.bytes("channel_binding") == Some(b"require"));
+        found.values.retain(|name, _| match *name {
+            "sslmode" => requires_tls,
+            "channel_binding" => is_bound,
+            name => PROTECTING.contains(&name),
+        });
+        // Unlike ours, the `require` of other clients accepts any certificate unless a file of
+        // authorities is named. The variable was set for them, and their servers must stay usable.
+        let has_roots = found.bytes("sslrootcert").or(options.bytes("sslrootcert")).is_some();
+        if let Some((mode, _)) = found.values.get_mut("sslmode").filter(|(mode, _)| mode == b"require" && !has_roots) {
+            *mode = b"no-verify".to_vec();
+        }
+        options.fill(&found);
         Ok(())
     }
 

@@ -106,8 +106,10 @@ impl Options {
     pub(super) fn check_for_passwords(&self) -> Result<(), Error> {
         for (name, (value, _)) in self.values.iter().filter(|(name, _)| **name != "password") {
             let value = String::from_utf8_lossy(value).to_ascii_lowercase();
+            // PEM in the place of a file's name is never shown, and its comments may have links.
+            let is_pem = name.starts_with("ssl") && value.contains("-----begin");
             // The server may quote or log the other values.
-            let is_shown = SHOWN.contains(name);
+            let is_shown = SHOWN.contains(name) && !is_pem;
             if value.starts_with("password=") || is_shown && (value.contains("password=") || value.contains("://")) {
                 return Err(
                     self.invalid(name, "it holds another option or a URL; check for a missing value or separator")

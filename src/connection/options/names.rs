@@ -1,7 +1,7 @@
 //! The names of options: those of libpq with their variables, and those of other clients.
 
 /// The options that we read, each with its environment variable if it has one.
-pub(super) const OPTIONS: [(&str, &str); 33] = [
+pub(super) const OPTIONS: [(&str, &str); 34] = [
     ("application_name", "PGAPPNAME"),
     ("channel_binding", "PGCHANNELBINDING"),
     ("connect_timeout", "PGCONNECT_TIMEOUT"),
@@ -24,6 +24,8 @@ pub(super) const OPTIONS: [(&str, &str); 33] = [
     ("service", "PGSERVICE"),
     ("ssl_max_protocol_version", "PGSSLMAXPROTOCOLVERSION"),
     ("ssl_min_protocol_version", "PGSSLMINPROTOCOLVERSION"),
+    // Our own.
+    ("ssl_system_roots", ""),
     // Prisma's.
     ("sslaccept", ""),
     ("sslcert", "PGSSLCERT"),
@@ -54,7 +56,7 @@ const ALIASES: [(&str, &str); 11] = [
 ];
 
 /// These change neither where a connection leads nor how safe it is.
-const IGNORED: [&str; 31] = [
+const IGNORED: [&str; 32] = [
     // libpq
     "client_encoding",
     "gssdelegation",
@@ -74,6 +76,7 @@ const IGNORED: [&str; 31] = [
     "socket_timeout",
     "statement_cache_size",
     "supa",
+    "workaround",
     // JDBC
     "assumeMinServerVersion",
     "autosave",

@@ -50,8 +50,12 @@ fn verifier(database: &Database, host: &str, files: &impl Files, provider: &Cryp
     let (check, own, platform) = match (database.trust(), &database.server().tls.roots) {
         (Some(Trust::Roots(roots)), _) => (check, roots.to_vec(), Vec::new()),
         (trust, _) if trust.is_some() || check == Check::Nothing => (Check::Nothing, Vec::new(), Vec::new()),
-        (_, Roots::Chosen(pem) | Roots::OfVariable(pem)) => (check, of(pem)?, Vec::new()),
-        (_, Roots::InHome(pem)) => (check, of(pem)?, files.platform_authorities()),
+        (_, Roots::Chosen(pem) | Roots::OfVariable(pem)) if !database.server().tls.has_system_roots => {
+            (check, of(pem)?, Vec::new())
+        }
+        (_, Roots::Chosen(pem) | Roots::OfVariable(pem) | Roots::InHome(pem)) => {
+            (check, of(pem)?, files.platform_authorities())
+        }
         (_, Roots::System | Roots::Unnamed) => (check, Vec::new(), files.platform_authorities()),
     };
     if check != Check::Nothing && own.is_empty() && platform.is_empty() {
@@ -113,6 +117,44 @@ fn load<T>(
         Pem::File(path) => {
             let loaded = files.read(path).map_err(|error| error.to_string()).and_then(|text| parse(&text));
             loaded.map_err(|why| refused(format!("{option} {}: {why}", path.display())))
+        }
+    }
+}
+
+#[cfg(all(test, feature = "tls-ring"))]
+mod tests {
+    use std::path::Path;
+
+    use rustls::pki_types::{CertificateDer, UnixTime};
+
+    use super::*;
+
+    struct Platform(CertificateDer<'static>);
+
+    impl Files for Platform {
+        fn read(&self, _: &Path) -> std::io::Result<Vec<u8>> {
+            Err(ErrorKind::NotFound.into())
+        }
+
+        fn platform_authorities(&self) -> Vec<CertificateDer<'static>> {
+            vec![self.0.clone()]
+        }
+    }
+
+    #[test]
+    fn the_authorities_of_the_platform_count_beside_a_file_only_on_request() {
+        let mut params = rcgen::CertificateParams::default();
+        params.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
+        params.distinguished_name.push(rcgen::DnType::CommonName, "public");
+        let public = rcgen::CertifiedIssuer::self_signed(params, rcgen::KeyPair::generate().unwrap()).unwrap();
+        let server = rcgen::CertificateParams::new(["db".to_owned()]).unwrap();
+        let server = server.signed_by(&rcgen::KeyPair::generate().unwrap(), &public).unwrap();
+        let private = rcgen::generate_simple_self_signed([]).unwrap().cert.pem();
+        for (option, is_accepted) in [("", false), ("ssl_system_roots=0", false), ("ssl_system_roots=1", true)] {
+            let database = Database::new(&format!("host=db sslmode=verify-full sslrootcert='{private}' {option}"));
+            let verifier = verifier(&database.unwrap(), "db", &Platform(public.der().clone()), &provider().unwrap());
+            let now = UnixTime::since_unix_epoch(std::time::Duration::from_secs(1_800_000_000));
+            assert_eq!(verifier.unwrap().verify(server.der(), &[], now).is_ok(), is_accepted, "{option}");
         }
     }
 }

@@ -41,6 +41,7 @@ pub(crate) trait Files {
 
 /// For `tests/fuzzing/`: `true` when `sslmode=verify-full` accepts the server, with `trusted` in the user's file.
 #[cfg(all(any(test, fuzzing), feature = "tls-ring"))]
+#[allow(deprecated, reason = "rustls 0.23.48 deprecates `default_provider`, and older ones have no successor")]
 pub(crate) fn accepts(
     server: &[u8],
     intermediates: &[rustls::pki_types::CertificateDer<'_>],

@@ -40,7 +40,7 @@ impl QueueHandle {
         let (Connection { client, mut traffic, route }, _) =
             schema_node::open(watched, true).await.map_err(in_words)?;
         if !route.can_listen() {
-            return Ok(ListenResult::Shared);
+            return Ok(ListenResult::Off);
         }
         traffic.drive(client.batch_execute(&texts.sql(Listen::TEXT))).await.map_err(in_words)?;
         self.run(test.announcement()).await?;

@@ -8,7 +8,6 @@
 use std::time::Duration;
 
 use crate::connection::database::Database;
-use crate::connection::pooler::{CANNOT_LISTEN, LISTEN_ELSEWHERE};
 use crate::sql::notification;
 use crate::sql::notify::{Naming, Notify};
 
@@ -22,12 +21,10 @@ pub(crate) struct ListenTest {
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum ListenResult {
-    /// Workers with these settings don't listen.
+    /// Workers don't listen, because of their settings or because a pooler may share the session.
     Off,
     /// The connection could not be opened, or was lost.
     Failed(String),
-    /// A pooler may share the session, so workers don't listen.
-    Shared,
     Ended {
         heard: bool,
         pooled: bool,
@@ -61,11 +58,11 @@ impl ListenResult {
     pub(super) fn findings(&self) -> Vec<Finding> {
         match self {
             Self::Off => {
-                let evidence =
-                    "workers with these settings don't listen, so a job starts at their next poll".to_owned();
-                let remedy =
-                    "Behind a pooler in transaction mode, set Database::listen_on. Or poll more often (poll_max).";
-                vec![found(Severity::Note, "listener_off", evidence, remedy)]
+                let evidence = "workers with these settings poll instead of listening, each second behind a pooler in \
+                                transaction mode";
+                let remedy = "Nothing is needed. To start jobs at once, set Database::listen_on to an address past the \
+                              pooler.";
+                vec![found(Severity::Note, "listener_off", evidence.to_owned(), remedy)]
             }
             Self::Failed(why) => {
                 let evidence = format!("workers can't connect to listen and to renew leases: {why}");
@@ -73,7 +70,6 @@ impl ListenResult {
                               database's own.";
                 vec![found(Severity::Error, "listener_unreachable", evidence, remedy)]
             }
-            Self::Shared => vec![found(Severity::Warning, "pooler", CANNOT_LISTEN.to_owned(), LISTEN_ELSEWHERE)],
             Self::Ended { heard, pooled } => ended(*heard, *pooled),
         }
     }
@@ -110,7 +106,6 @@ mod tests {
         assert_eq!(codes(&ended(true, false)), []);
         assert_eq!(codes(&ended(true, true)), [("pooler", Severity::Note)]);
         assert_eq!(codes(&ended(false, true)), [("listener_silent", Severity::Warning)]);
-        assert_eq!(codes(&ListenResult::Shared), [("pooler", Severity::Warning)]);
         assert_eq!(codes(&ListenResult::Off), [("listener_off", Severity::Note)]);
         assert_eq!(codes(&ListenResult::Failed("no".to_owned())), [("listener_unreachable", Severity::Error)]);
     }

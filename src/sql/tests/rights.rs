@@ -14,6 +14,7 @@ fn become_role(db: &mut Db, role: &str, parts: &[&str]) {
         let named = format!("TO {part};");
         let block = PAGE.split("```").find(|block| block.starts_with("sql\n") && block.contains(&named)).unwrap();
         let grants = block.strip_prefix("sql\n").unwrap().replace("venturi", &schema);
+        let grants = grants.replace("mail_api", &format!("{schema}_mail_api"));
         let grants = parts.iter().fold(grants, |sql, it| {
             sql.replace(&format!("TO {it};"), &format!("TO {schema}_{it};"))
                 .replace(&format!("GRANT {it}, "), &format!("GRANT {schema}_{it}, "))
@@ -135,9 +136,32 @@ fn clean(db: &mut Db, status: JobStatus) -> Deleted {
 }
 
 #[test]
-fn a_caller_of_the_function_needs_no_more_than_the_page_says() {
+fn an_sql_caller_enqueues_but_reaches_no_payload() {
     let mut db = Db::new();
+    let other = NewJob { dedup_key: Some("k".into()), payload: large(), ..job("a") };
+    db.enqueue(vec![other]);
     become_role(&mut db, "caller", &["caller"]);
+    for table in ["live", "payload", "finished", "journal", "output", "jobs"] {
+        assert!(is_denied(&mut db, &format!("TABLE {{schema}}.{table}")), "{table}");
+    }
+    for rewrite in [
+        "UPDATE {schema}.live SET payload = '1'",
+        "UPDATE {schema}.payload SET body = '1'",
+        "SELECT {schema}.enqueue('a', '1', dedup_key => 'k', on_duplicate => 'replace')",
+    ] {
+        assert!(is_denied(&mut db, rewrite), "{rewrite}");
+    }
+    let api = format!("{}_mail_api", db.schema.as_str());
+    let id: i64 = db.value(&format!("SELECT {api}.enqueue_email('ada')"));
+    end(&mut db, &["caller"]);
+    assert_eq!(db.job(id).status, "pending");
+    db.run(&format!("DROP SCHEMA {api} CASCADE"));
+}
+
+#[test]
+fn a_producer_may_call_the_functions_in_sql() {
+    let mut db = Db::new();
+    become_role(&mut db, "producer", &["producer"]);
     db.rows("SELECT {schema}.enqueue('a', to_json(pg_catalog.repeat('x', 2000)), delay => 5)");
     for payload in ["'1'", "to_json(pg_catalog.repeat('x', 2000))", "to_json(pg_catalog.repeat('y', 2000))", "'2'"] {
         for way in ["keep", "replace"] {
@@ -151,7 +175,7 @@ fn a_caller_of_the_function_needs_no_more_than_the_page_says() {
         db.rows("SELECT {schema}.enqueue('a', dedup_key => 'k', debounce => 1, debounce_at_most => 2)");
         db.rows("SELECT {schema}.push_or_start('a', '1', 'chat', 'message', '1', id => 'i')");
     }
-    end(&mut db, &["caller"]);
+    end(&mut db, &["producer"]);
 }
 
 #[test]
@@ -298,7 +322,7 @@ fn only_a_role_that_may_send_signals_can_lock_a_dead_job() {
     let run = db.claimed_one(ME);
     db.settle_one(ME, bare(run, JournalEvent::Dead));
     let signal = format!("SELECT {{schema}}.signal({}, 'paid', '1')", run.job);
-    for (role, locks) in [("reader", false), ("caller", true)] {
+    for (role, locks) in [("reader", false), ("producer", true)] {
         become_role(&mut db, role, &[role]);
         assert_eq!(is_denied(&mut db, &signal), !locks, "{role}");
         end(&mut db, &[role]);
@@ -346,12 +370,12 @@ fn a_function_of_the_owners_enqueues_for_its_role_and_no_other() {
     let mut db = Db::new();
     let schema = db.schema.as_str().to_owned();
     let named = |sql: &str| {
-        let own = ["mail_api", "mailer", "anon", "exposed"].into_iter();
+        let own = ["mail_api", "caller", "anon", "exposed"].into_iter();
         own.fold(sql.replace("venturi", &schema), |sql, name| sql.replace(name, &format!("{schema}_{name}")))
     };
     // Supabase sets up the schema `public` like this.
     db.run(&named(
-        "CREATE ROLE mailer; CREATE ROLE anon; CREATE SCHEMA exposed; GRANT USAGE ON SCHEMA exposed TO anon;
+        "CREATE ROLE caller; CREATE ROLE anon; CREATE SCHEMA exposed; GRANT USAGE ON SCHEMA exposed TO anon;
          ALTER DEFAULT PRIVILEGES IN SCHEMA exposed GRANT EXECUTE ON FUNCTIONS TO anon; SET search_path = exposed, mail_api",
     ));
     let block = PAGE.split("```").find(|block| block.contains("SECURITY DEFINER SET")).unwrap();
@@ -360,15 +384,15 @@ fn a_function_of_the_owners_enqueues_for_its_role_and_no_other() {
     let enqueue = format!("SELECT {home}.enqueue_email('ada')");
     db.run(&named("SET ROLE anon"));
     assert!(is_denied(&mut db, &enqueue));
-    db.run(&named("SET ROLE mailer"));
+    db.run(&named("SET ROLE caller"));
     let id: i64 = db.value(&enqueue);
     // The outbox is open only for a second at a time.
     test_support::wait::until("the wrapper uses the outbox", || {
-        let as_mailer = named("RESET ROLE; SELECT {schema}.relay_news(1, true); SET ROLE mailer");
-        db.run(&format!("{as_mailer}; {enqueue}; RESET ROLE"));
+        let as_caller = named("RESET ROLE; SELECT {schema}.relay_news(1, true); SET ROLE caller");
+        db.run(&format!("{as_caller}; {enqueue}; RESET ROLE"));
         db.value("SELECT EXISTS (TABLE {schema}.outbox) OR to_regclass('pg_dist_node') IS NOT NULL")
     });
-    end(&mut db, &["mailer", "anon"]);
+    end(&mut db, &["caller", "anon"]);
     assert_eq!(db.job(id).status, "pending");
     db.run(&named("DROP SCHEMA exposed, mail_api CASCADE"));
 }

@@ -8,9 +8,10 @@ use tokio_postgres::types::{Json as AsJson, Type};
 use super::*;
 use crate::sql::client::Statement as ForClient;
 use crate::sql::rows::{get, json};
+use crate::sql::text_form::with_null_elements;
 
 const ODD_SETTINGS: &str = "SET DateStyle = 'German, YMD'; SET TimeZone = 'Asia/Kathmandu'; SET extra_float_digits = -10; \
-                            SET bytea_output = escape";
+                            SET bytea_output = escape; SET array_nulls = off";
 
 #[test]
 fn each_parameter_reaches_the_server_unchanged() {
@@ -35,7 +36,9 @@ fn each_parameter_reaches_the_server_unchanged() {
         param(vec![Some(AsJson(&*raw)), None]),
     ];
     for param in &params {
-        let sql = format!("SELECT record_send(ROW($1)), record_send(ROW($2::{}))", param.ty().name());
+        let name = param.ty().name().to_owned();
+        let cast = name.strip_prefix('_').map_or(name.clone(), |element| format!("{element}[]"));
+        let sql = with_null_elements(&format!("SELECT record_send(ROW($1)), record_send(ROW($2::{cast}))"));
         let row = client.query_typed_one(&sql, &[(param.as_sql(), param.ty()), (&param.text(), Type::TEXT)]).unwrap();
         assert_eq!(row.get::<_, Vec<u8>>(0), row.get::<_, Vec<u8>>(1), "{param:?}");
     }

@@ -143,6 +143,26 @@ fn a_transaction_over_a_pooler_has_the_settings_of_a_session_and_takes_them_with
 }
 
 #[test]
+fn a_timeout_for_transactions_is_lifted() {
+    let mut client = session();
+    // PostgreSQL has it since 17. Before that, a setting of our own stands in for it.
+    let exists = "SELECT current_setting('transaction_timeout', true) IS NOT NULL";
+    let exists: bool = client.query_one(exists, &[]).unwrap().get(0);
+    let name = if exists { "transaction_timeout" } else { "test.transaction_timeout" };
+    let mut timeout_after = |sql: &str| -> String {
+        client.batch_execute(&sql.replace("'transaction_timeout'", &format!("'{name}'"))).unwrap();
+        client.query_one("SELECT current_setting($1)", &[&name]).unwrap().get(0)
+    };
+    assert_eq!(timeout_after(&format!("SET {name} = '1h'")), "1h");
+    let database = crate::connection::database::Database::new("host=localhost").unwrap();
+    for database in [database.clone(), database.for_reading()] {
+        assert_eq!(timeout_after(database.begin(crate::connection::pooler::Route::Pooler)), "0");
+        assert_eq!(timeout_after("COMMIT"), "1h");
+    }
+    assert_eq!(timeout_after(settings()), "0");
+}
+
+#[test]
 fn absurd_seconds_are_brought_into_range() {
     let mut db = Db::new();
     let claim = Claim { leases: vec![f64::INFINITY, f64::NAN], look_back: f64::MAX, ..claim(ME) };

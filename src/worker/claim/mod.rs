@@ -300,7 +300,7 @@ impl Claimer {
         // These only lead to claims. A worker without a free slot need not wake up for them.
         if cx.can_start_jobs() {
             let of_jobs = self.readiness.timers().chain(self.quarantine.timers()).chain([self.unreadable.timer()]);
-            deadline = sooner(deadline, cx.soonest(of_jobs.chain([self.poll.timer(), self.throttle.timer()])));
+            deadline = sooner(deadline, cx.soonest(of_jobs.chain(self.poll.timers()).chain([self.throttle.timer()])));
         }
         deadline
     }

@@ -6,6 +6,8 @@
 //! lease has expired. With a `poll_max` of 30 s, a lost notification thus delays a job by up to
 //! about 30 s.
 //!
+//! A worker that wants to listen but can't, as behind a pooler, polls each second instead.
+//!
 //! A busy worker's claims check for expired leases, too, once a second. While an old snapshot keeps
 //! deleted rows in the index, each check steps over them (measured: 1.3 ms for 15,000 rows, beside
 //! a claim of 0.2 ms). So most claims only look back to the last check. If polls get slow, most of
@@ -22,6 +24,9 @@ use crate::worker::queries::next_work::NextWork;
 /// The shortest time between two claims that also check for expired leases.
 const CHECK_LEASES_EVERY: Duration = Duration::from_secs(1);
 
+/// The longest time between two polls while the worker can't listen.
+const INTERVAL_WITHOUT_NOTIFICATIONS: Duration = Duration::from_secs(1);
+
 /// The shortest time between two polls of a busy worker. Otherwise a very short `poll_max` would
 /// leave no time for jobs.
 const BUSY_INTERVAL: Duration = Duration::from_millis(50);
@@ -31,13 +36,15 @@ enum Urgency {
     NotDue,
     /// Another part wants a poll, but claims and results go first.
     WhenIdle,
-    /// `poll_max` has passed.
+    /// The time between two polls has passed.
     Due,
 }
 
 pub(in crate::worker) struct Poll {
     urgency: Urgency,
     interval: Timer,
+    /// Runs only while the worker can't listen.
+    short_interval: Timer,
     busy_interval: Timer,
     /// How far polls look back while they are slow. `None`: without a bound.
     slow: Option<LookBack>,
@@ -51,6 +58,7 @@ impl Poll {
         Self {
             urgency: Urgency::WhenIdle,
             interval: Timer::at(cx.after(cx.rules.config.poll_max)),
+            short_interval: Timer::default(),
             busy_interval: Timer::default(),
             slow: None,
             leases: LookBack::default(),
@@ -113,17 +121,23 @@ impl Poll {
         Ok(())
     }
 
-    pub(super) fn timer(&self) -> Timer {
-        self.interval
+    pub(super) fn timers(&self) -> [Timer; 2] {
+        [self.interval, self.short_interval]
     }
 
-    /// Returns true if `poll_max` has passed.
+    /// Returns true if the time between two polls has passed.
     pub(super) fn tick(&mut self, cx: &WorkerContext) -> bool {
-        let has_passed = self.interval.has_expired(cx.now);
+        let has_passed = self.interval.has_expired(cx.now) || self.short_interval.has_expired(cx.now);
         if has_passed {
             self.urgency = Urgency::Due;
             // Workers that have started together should not all search at the same moment.
             self.interval.set(cx.ranks.in_fleet.once_in(cx, cx.rules.config.poll_max));
+            self.short_interval.stop();
+        }
+        if cx.hears_notifications() || !cx.connections.wants_to_listen() {
+            self.short_interval.stop();
+        } else if !self.short_interval.is_set() {
+            self.short_interval.set(cx.ranks.in_fleet.once_in(cx, INTERVAL_WITHOUT_NOTIFICATIONS));
         }
         has_passed
     }

@@ -1,7 +1,8 @@
 //! Finds out which running jobs were cancelled.
 //!
 //! The job's row says so. A notification only names jobs to check, and costs nothing if none of them runs here. If it is
-//! lost, the next renewal finds out. A worker without notifications checks all its jobs as often as it polls.
+//! lost, the next renewal finds out. A worker that can't listen checks all its jobs each second,
+//! and one that was told not to listen as often as it polls.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -65,7 +66,8 @@ impl Duty for Cancelling {
             self.name_all(cx);
         }
         if !cx.connections.listens() && !cx.runs.is_empty() {
-            self.poll.set_sooner(cx.after(cx.rules.config.poll_max.max(MIN_INTERVAL)));
+            let chosen = cx.rules.config.poll_max.max(MIN_INTERVAL);
+            self.poll.set_sooner(cx.after(if cx.connections.wants_to_listen() { MIN_INTERVAL } else { chosen }));
         }
     }
 }

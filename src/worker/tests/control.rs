@@ -270,6 +270,24 @@ fn a_worker_that_hears_nothing_looks_for_cancellations_as_often_as_it_polls() {
 }
 
 #[test]
+fn behind_a_pooler_a_job_starts_and_is_cancelled_within_a_second() {
+    let mut world = World::new(1);
+    world.route = crate::connection::pooler::Route::Pooler;
+    let (mut world, node, _) = busy_in(world, config(1), 0, S(2));
+    for nth in 1..=20 {
+        world.run_until(world.time + ms(137) * nth);
+        let id = world.enqueue("a", Priority::Normal, Duration::ZERO);
+        assert!(world.run_while(world.time + ms(1_050), |world| world.handlers(node) == 0), "start {nth}");
+        world.run_until(world.time + ms(61) * nth);
+        world.request_cancel(&[id]);
+        assert!(world.run_while(world.time + ms(1_050), |world| !world.all_finished()), "cancel {nth}");
+    }
+    let before = world.nodes[node].sent_for_jobs();
+    world.run_until(world.time + S(100));
+    assert!(world.nodes[node].sent_for_jobs() - before <= 2 * 101, "a claim and a poll each second");
+}
+
+#[test]
 fn a_worker_that_listens_again_looks_for_jobs_that_it_missed() {
     let (mut world, node, ids) = busy(2);
     world.unreachable.insert(node);

@@ -73,6 +73,7 @@ fn the_server_is_checked_exactly_if_the_pool_checks_it() {
     server.present("own", &own.cert.pem(), &own.signing_key.serialize_pem()).unwrap();
     let file = std::env::temp_dir().join(format!("venturi root+{}.pem", std::process::id()));
     std::fs::write(&file, own.cert.pem()).unwrap();
+    let with_link = format!("# From https://example.org/ca.pem\n{}", own.cert.pem());
     for (options, expected) in [
         (with(PgSslMode::Disable), Some("plain")),
         (with(PgSslMode::Prefer), Some("tls")),
@@ -82,6 +83,7 @@ fn the_server_is_checked_exactly_if_the_pool_checks_it() {
         (with(PgSslMode::VerifyCa).ssl_root_cert_from_pem(other.cert.pem().into()), None),
         (with(PgSslMode::VerifyFull).ssl_root_cert(&file), None),
         (with(PgSslMode::VerifyFull).host("localhost").ssl_root_cert_from_pem(own.cert.pem().into()), Some("tls")),
+        (with(PgSslMode::VerifyCa).ssl_root_cert_from_pem(with_link.into()), Some("tls")),
         (with(PgSslMode::VerifyFull).host("localhost"), None),
     ] {
         let (case, found) = (format!("{:?} {expected:?}", options.get_ssl_mode()), way(options));

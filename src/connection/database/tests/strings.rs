@@ -43,6 +43,7 @@ fn other_spellings_mean_the_same_as_those_of_libpq() {
         ),
         ("postgres://db?options=-cx%3D1&options[y]=a%20b", r"host=db options='-cx=1 -c y=a\\ b'"),
         ("postgres://a@db:5432/app?sslmode=prefer&statement-cache-capacity=100", "host=db user=a dbname=app"),
+        ("postgres://db/app?workaround=supabase-pooler.vercel", "host=db dbname=app"),
         ("host=db fallback_application_name=x", "host=db application_name=x"),
         // Nothing connects here.
         ("postgres:///app", &format!("host={DEFAULT_HOST} dbname=app")),
@@ -101,4 +102,32 @@ fn the_connection_that_listens_makes_the_checks_that_its_string_or_service_asks_
     std::fs::remove_file(file).unwrap();
     assert_eq!(checks, [Check::Nothing, Check::Usual, Check::Usual, Check::Full]);
     assert!(matches!(&of_service.server().tls.roots, Roots::Chosen(Pem::File(path)) if path.ends_with("own")));
+}
+
+#[test]
+#[cfg(feature = "tls")]
+fn a_certificate_in_the_string_may_have_a_comment_with_a_link() {
+    let pem = "# From https://example.org/ca?password=none\n-----BEGIN CERTIFICATE-----\n-----END CERTIFICATE-----";
+    for option in ["sslrootcert", "sslcert", "sslkey"] {
+        let shown = format!("{:?}", database(&format!("host=db {option}='{pem}'")));
+        assert!(!shown.contains("example.org"), "{shown}");
+        assert!(refusal(&format!("host=db {option}=postgres://ada:secret@db")).contains("another option or a URL"));
+    }
+}
+
+#[test]
+fn a_plain_string_takes_only_protection_from_the_environment() {
+    let mode = |dsn: &str, variables: &[(&str, &str)]| {
+        let mut options = Options::parse(dsn).unwrap();
+        let environment = Environment::new(variables.iter().map(|(name, value)| (name.into(), value.into())));
+        environment.protect(&mut options).unwrap();
+        assert_eq!((options.bytes("port"), options.bytes("channel_binding")), (None, None));
+        options.text("sslmode").unwrap().unwrap_or_default().to_owned()
+    };
+    assert_eq!(mode("host=db", &[("PGSSLMODE", "disable"), ("PGCHANNELBINDING", "disable"), ("PGPORT", "1")]), "");
+    assert_eq!(mode("host=db", &[("PGSSLMODE", "verify-full")]), "verify-full");
+    assert_eq!(mode("host=db", &[("PGSSLMODE", "require")]), "no-verify");
+    assert_eq!(mode("host=db", &[("PGSSLMODE", "require"), ("PGSSLROOTCERT", "ca.pem")]), "require");
+    assert_eq!(mode("host=db sslrootcert=ca.pem", &[("PGSSLMODE", "require")]), "require");
+    assert_eq!(mode("host=db sslmode=require", &[("PGSSLMODE", "no-verify")]), "require");
 }

@@ -32,7 +32,7 @@ fn without_the_feature_what_needs_tls_is_refused_and_the_rest_is_plain() {
 fn only_a_string_that_asks_for_nothing_falls_back_to_plain_text() {
     use SslMode::{Disable, Prefer, Require};
     let modes = |options: &str| database(&format!("host=db {options}")).ssl_modes(0);
-    assert_eq!(modes(""), if cfg!(feature = "tls-ring") { (Prefer, Some(Disable)) } else { (Disable, None) });
+    assert_eq!(modes(""), (Prefer, Some(Disable)));
     assert_eq!(modes("sslmode=allow"), (Disable, Some(Require)));
     for asking in ["sslrootcert=ca.pem", "sslcert=own.pem", "channel_binding=require"] {
         assert_eq!(modes(asking), (Prefer, None), "{asking}");
@@ -40,6 +40,26 @@ fn only_a_string_that_asks_for_nothing_falls_back_to_plain_text() {
     for requiring in ["sslrootcert=system", "sslmode=no-verify", "ssl=true", "host=/run hostaddr=::1 sslmode=require"] {
         assert_eq!(modes(requiring), (Require, None), "{requiring}");
     }
+}
+
+#[test]
+fn a_host_is_remote_unless_its_name_and_address_are_of_this_machine() {
+    for local in
+        ["/run/pg", "localhost", "LocalHost.", "db.localhost", "127.0.0.2", "::1", "::ffff:127.0.0.1", "0.0.0.0"]
+    {
+        let database = database(&format!("host={local}"));
+        assert!(!database.is_remote(0) && !database.lacks_tls_for(0), "{local}");
+    }
+    for remote in ["db", "10.0.0.1", "localhost.example", "db hostaddr=127.0.0.1", "localhost hostaddr=10.0.0.1"] {
+        let with = |mode| database(&format!("host={remote} sslmode={mode}"));
+        assert!(with("prefer").is_remote(0), "{remote}");
+        let lacks_tls = cfg!(not(feature = "tls"));
+        assert_eq!(
+            ["prefer", "allow", "disable"].map(|mode| with(mode).lacks_tls_for(0)),
+            [lacks_tls, lacks_tls, false]
+        );
+    }
+    assert_eq!([0, 1].map(|nth| database("host=localhost,db").is_remote(nth)), [false, true]);
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Handshakes and chains in memory, for what a real server can't do or does slowly.
 //! `cli/tests/command/like_psql/` has the real ones.
+#![allow(deprecated, reason = "rustls 0.23.48 deprecates `default_provider`, and older ones have no successor")]
 
 use std::sync::Arc;
 

@@ -51,7 +51,7 @@ family AS MATERIALIZED (
   SELECT e.entry, (e.attachment ->> 0)::bigint AS first_id, (e.attachment ->> 1)::bigint AS last_id
   FROM entry e
   WHERE e.event = {event.children} AND e.entry > $2::bigint
-    AND e.attachment::text ~ '^\[\d{1,18}, ?\d{1,18},'
+    AND e.attachment::text ~ '^[[][0-9]{1,18}, ?[0-9]{1,18},'
   ORDER BY e.entry DESC LIMIT $5::int)
 SELECT e.entry, e.run_no, e.event, e.at, e.claimed_by, left(e.note, 2000) AS note, e.waits, e.part_of,
   CASE WHEN e.part_of IS NULL OR e.event = {event.signal} OR e.attachment::text ^@ '{"forgotten"' THEN left(e.attachment::text, 2000) END AS result,

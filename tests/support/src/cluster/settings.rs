@@ -2,9 +2,30 @@
 
 use std::time::{Duration, Instant};
 
-use super::{Cluster, ClusterError, RESTART_WITHIN};
+use super::{Cluster, ClusterError, DATABASE, RESTART_WITHIN};
+use crate::NONSTANDARD_STRINGS;
+
+/// Defaults that change how the server reads or writes values. No result may depend on them.
+const ODD_DEFAULTS: [(&str, &str); 9] = [
+    ("array_nulls", "off"),
+    ("backslash_quote", "off"),
+    ("bytea_output", "escape"),
+    ("DateStyle", "SQL, DMY"),
+    ("extra_float_digits", "-3"),
+    ("IntervalStyle", "sql_standard"),
+    ("TimeZone", "Pacific/Chatham"),
+    ("timezone_abbreviations", "Australia"),
+    ("transform_null_equals", "on"),
+];
 
 impl Cluster {
+    /// Gives new sessions in [`DATABASE`] unusual settings for numbers, times, strings and arrays.
+    pub fn use_odd_defaults(&self) -> Result<(), ClusterError> {
+        let alter = format!("ALTER DATABASE {DATABASE} SET");
+        let odd = ODD_DEFAULTS.map(|(name, value)| format!("{alter} {name} = '{value}';")).concat();
+        self.psql(&format!("{odd} {NONSTANDARD_STRINGS}; {alter} standard_conforming_strings FROM CURRENT")).map(drop)
+    }
+
     /// Changes a setting. Returns when new sessions have it, and the server has read all its files again.
     pub fn set(&self, name: &str, value: &str) -> Result<(), ClusterError> {
         self.psql(&format!("ALTER SYSTEM SET {name} = '{value}'; SELECT pg_reload_conf()"))?;

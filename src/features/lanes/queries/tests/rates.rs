@@ -208,3 +208,49 @@ fn a_rate_holds_while_a_slower_one_with_a_shorter_period_comes_and_goes() {
         assert_eq!(db.start().len(), 3);
     }
 }
+
+/// Leaves the records of a moment in which the server's clock was two hours ahead.
+fn clock_was_ahead(db: &mut Db) {
+    db.run(
+        "UPDATE {schema}.rate_state SET times = ARRAY(SELECT unnest(times) + interval '2 h');
+         UPDATE {schema}.turn SET due = due + interval '2 h', checked_at = checked_at + interval '2 h'",
+    );
+}
+
+#[test]
+fn a_rate_goes_on_and_holds_after_the_clock_was_ahead() {
+    for rate in RATES {
+        for names in [&["a"][..], &["a", "former"]] {
+            let mut db = Db::new();
+            db.ask(declaration(ME, names, rate(Limits::none(), 1, 600 * SECOND)));
+            db.enqueue(vec![in_lane("x"); 5]);
+            assert_eq!(db.start().len(), 1);
+            clock_was_ahead(&mut db);
+            assert_eq!(db.start().len(), 1, "{names:?}");
+            let wait = db.claim(in_lanes(ME)).lanes.unwrap().free_in.unwrap();
+            assert!((300.0..=601.0).contains(&wait), "{names:?}: {wait}");
+        }
+    }
+}
+
+#[test]
+fn starts_that_were_stored_while_the_clock_was_ahead_still_count() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().rate_in_all(3, 600 * SECOND).burst(3));
+    for expected in [1, 1, 1, 0] {
+        db.enqueue(vec![in_lane("x")]);
+        assert_eq!(db.start().len(), expected);
+        if db.value("SELECT count(*) = 1 FROM {schema}.live") {
+            clock_was_ahead(&mut db);
+        }
+    }
+}
+
+#[test]
+fn lanes_without_limits_go_on_after_the_clock_was_ahead() {
+    let mut db = Db::new();
+    db.enqueue(["x", "y", "x", "y", "x", "y"].map(in_lane).into());
+    assert_eq!(db.lanes(2).len(), 2);
+    clock_was_ahead(&mut db);
+    assert_eq!(db.start().len(), 4);
+}

@@ -233,3 +233,18 @@ fn the_buffers_of_claims_by_id_stay_flat_in_a_lane() {
         assert!(2 * last <= 3 * first, "{lane}: {buffers:?}");
     }
 }
+
+#[test]
+fn a_cursor_hides_no_job_whatever_the_server_has_set() {
+    for setting in ["extra_float_digits = -15", "array_nulls = off"] {
+        let mut db = Db::new();
+        db.client.batch_execute(&format!("SET {setting}; {SESSION}")).unwrap();
+        let mut cursor = Some(r#"("{0,NULL,0,0}",,,,,,,)"#.to_owned());
+        for _ in 0..3 {
+            db.enqueue(vec![job("a")]);
+            let reply = db.claim(from(cursor, 2));
+            assert_eq!(reply.jobs.len(), 1, "{setting}");
+            cursor = reply.lanes.unwrap().cursor;
+        }
+    }
+}

@@ -1,5 +1,6 @@
 //! Runs the tests of all packages in one schedule. `scripts/test` builds and starts it:
-//! `run-tests FOLDER [--full] [--nocapture] [--skip NAME]… [NAME]…`, with an empty folder for its files.
+//! `run-tests FOLDER [--full] [--odd-defaults] [--nocapture] [--skip NAME]… [NAME]…`, with an empty
+//! folder for its files.
 //!
 //! Each test is a process of its own, so the tests of all programs can share the threads. They also
 //! share a server and a pool of schemas. `tests/schedule/` says which tests belong to the full
@@ -48,7 +49,7 @@ fn run() -> Result<bool> {
     let mut arguments = env::args().skip(1);
     let folder = PathBuf::from(arguments.next().ok_or("start this program with scripts/test")?);
     let selection = Selection::parse(arguments)?;
-    let plan = Plan::new(listing::all_tests()?, &selection)?;
+    let mut plan = Plan::new(listing::all_tests()?, &selection)?;
 
     let users_url = env::var(URL_VARIABLE).ok().filter(|url| !url.is_empty());
     let is_users_server = users_url.is_some();
@@ -60,10 +61,20 @@ fn run() -> Result<bool> {
     Client::connect(&url, NoTls).map_err(|error| format!("cannot use the server in {URL_VARIABLE}: {error:?}"))?;
     let pool = folder.join("pool");
     fs::create_dir(&pool)?;
-    let variables = variables(&url, &pool, &selection)?;
+    let usual = variables(&url, &pool, &selection)?;
+    // A server of the user's stays the only one, because that is what they want to test.
+    let odd_server = (selection.has_odd_defaults && !is_users_server).then(start_server).transpose()?;
+    if let Some(server) = &odd_server {
+        server.use_odd_defaults()?;
+        let odd_pool = folder.join("odd_pool");
+        fs::create_dir(&odd_pool)?;
+        plan.set_variables(&variables(&server.url(), &odd_pool, &selection)?, &usual);
+    } else {
+        plan.set_variables(&usual, &usual);
+    }
 
     let mut report = Report::new(selection.shows_output);
-    running::run(plan, threads(is_users_server)?, &variables, &folder, &mut report);
+    running::run(plan, threads(is_users_server)?, &folder, &mut report);
     let has_passed = report.conclude();
     if is_users_server {
         spare_schemas::drop_all(&mut Client::connect(&url, NoTls)?, &pool);

@@ -1,6 +1,7 @@
 //! Chooses the tests of a run and their order, by the arguments and the files in `tests/schedule/`.
 
 use std::cmp::Reverse;
+use std::ffi::OsString;
 use std::fs;
 
 use crate::Result;
@@ -13,6 +14,8 @@ pub(crate) const LONG: &str = "tests/schedule/long.txt";
 #[derive(Default)]
 pub(crate) struct Selection {
     pub(crate) is_full: bool,
+    /// The tests of the short tier get a server with odd defaults.
+    pub(crate) has_odd_defaults: bool,
     pub(crate) shows_output: bool,
     /// Parts of names. These tests run whatever their tier.
     pub(crate) names: Vec<String>,
@@ -24,7 +27,8 @@ impl Selection {
         let mut selection = Self::default();
         while let Some(argument) = arguments.next() {
             match argument.as_str() {
-                "--full" => selection.is_full = true,
+                "--full" => (selection.is_full, selection.has_odd_defaults) = (true, true),
+                "--odd-defaults" => selection.has_odd_defaults = true,
                 "--nocapture" => selection.shows_output = true,
                 // `cargo test` needs it before its own `--nocapture`, so people type it.
                 "--" => {}
@@ -55,7 +59,10 @@ pub(crate) struct Estimate {
 }
 
 /// The tests that have yet to start, the longest first.
-pub(crate) struct Plan(Vec<(Test, Estimate)>);
+pub(crate) struct Plan {
+    tests: Vec<(Test, Estimate)>,
+    full_tier: Vec<String>,
+}
 
 impl Plan {
     pub(crate) fn new(mut tests: Vec<Test>, selection: &Selection) -> Result<Self> {
@@ -77,13 +84,21 @@ impl Plan {
         };
         let mut planned: Vec<_> = tests.into_iter().map(with_estimate).collect();
         planned.sort_by_key(|(_, estimate)| Reverse(estimate.seconds));
-        Ok(Self(planned))
+        Ok(Self { tests: planned, full_tier })
+    }
+
+    /// Gives each test the environment of its tier.
+    pub(crate) fn set_variables(&mut self, short: &[(&str, OsString)], full: &[(&str, OsString)]) {
+        for (test, _) in &mut self.tests {
+            let is_full = self.full_tier.iter().any(|part| test.name.contains(part));
+            test.command.envs(if is_full { full } else { short }.iter().cloned());
+        }
     }
 
     /// Takes the longest test for which `fits` is true.
     pub(crate) fn take(&mut self, fits: impl Fn(Estimate) -> bool) -> Option<(Test, Estimate)> {
-        let position = self.0.iter().position(|(_, estimate)| fits(*estimate))?;
-        Some(self.0.remove(position))
+        let position = self.tests.iter().position(|(_, estimate)| fits(*estimate))?;
+        Some(self.tests.remove(position))
     }
 }
 

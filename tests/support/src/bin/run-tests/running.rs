@@ -1,6 +1,5 @@
 //! Starts the tests of a plan as threads become free.
 
-use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io;
 use std::path::Path;
@@ -32,21 +31,14 @@ impl Threads {
     }
 }
 
-pub(crate) fn run(
-    mut plan: Plan,
-    threads: Threads,
-    variables: &[(&str, OsString)],
-    folder: &Path,
-    report: &mut Report,
-) {
+pub(crate) fn run(mut plan: Plan, threads: Threads, folder: &Path, report: &mut Report) {
     let mut running = Vec::new();
     let mut started = 0;
     let (sender, ends) = channel();
     loop {
-        while let Some((mut test, estimate)) = plan.take(|next| threads.have_capacity(next, &running)) {
+        while let Some((test, estimate)) = plan.take(|next| threads.have_capacity(next, &running)) {
             started += 1;
             running.push((test.name.clone(), estimate));
-            test.command.envs(variables.iter().cloned());
             let (sender, log) = (sender.clone(), folder.join(format!("{started}.log")));
             thread::spawn(move || sender.send(run_one(test, estimate, &log)));
         }
