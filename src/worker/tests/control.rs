@@ -284,7 +284,8 @@ fn behind_a_pooler_a_job_starts_and_is_cancelled_within_a_second() {
     }
     let before = world.nodes[node].sent_for_jobs();
     world.run_until(world.time + S(100));
-    assert!(world.nodes[node].sent_for_jobs() - before <= 2 * 101, "a claim and a poll each second");
+    let sent = world.nodes[node].sent_for_jobs() - before;
+    assert!(sent <= 2 * 100 + 10, "a claim and a poll each second, and some heartbeats: {sent}");
 }
 
 #[test]
