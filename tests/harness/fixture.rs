@@ -305,5 +305,6 @@ fn observer(url: &str, schema: &str) -> Client {
     config.application_name("observer");
     let mut client = config.connect(NoTls).expect("the server is there");
     client.batch_execute(&format!("SET search_path = \"{schema}\"")).expect("a search path");
+    client.batch_execute("SET standard_conforming_strings = on").expect("a setting");
     client
 }

@@ -76,12 +76,14 @@ impl Fixture {
 
     pub(crate) fn value<T: for<'a> FromSql<'a>>(&self, sql: &str) -> T {
         let mut client = Client::connect(&self.url, NoTls).expect("a connection");
+        client.batch_execute("SET standard_conforming_strings = on").expect("a setting");
         let row = client.query_one(&sql.replace("{schema}", &self.quoted()), &[]);
         row.expect("the test's own statements are right").get(0)
     }
 
     pub(crate) fn run(&self, sql: &str) {
         let mut client = Client::connect(&self.url, NoTls).expect("a connection");
+        client.batch_execute("SET standard_conforming_strings = on").expect("a setting");
         client.batch_execute(&sql.replace("{schema}", &self.quoted())).expect("the test's own statements are right");
     }
 

@@ -68,6 +68,7 @@ impl Fixture {
         // The blocking client has a runtime of its own.
         block_in_place(|| {
             let mut client = Client::connect(&self.url, NoTls).expect("a connection");
+            client.batch_execute("SET standard_conforming_strings = on").expect("a setting");
             client.batch_execute(&sql.replace("{schema}", &self.schema)).expect("the test's own statements are right");
         });
     }
