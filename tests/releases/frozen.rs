@@ -77,7 +77,10 @@ impl Frozen {
         let mut this = Self::with_roles(vacant.unwrap_or_else(migrated), true);
         this.run("DROP SCHEMA IF EXISTS frozen_schema CASCADE");
         this.run("CREATE SCHEMA frozen_schema AUTHORIZATION frozen_schema_owner");
-        this.run_as("owner", &recorded(version, "database.sql"));
+        let mut owner = Client::connect(&this.url("owner"), NoTls).expect("a connection");
+        // The dump has this setting, too. But the server reads all of one batch before it runs any.
+        owner.batch_execute("SET standard_conforming_strings = on").expect("a setting");
+        owner.batch_execute(&this.named(&recorded(version, "database.sql"))).expect("the dump");
         this.run(TO_THE_PRESENT);
         this
     }
