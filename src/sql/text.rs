@@ -17,7 +17,7 @@ use crate::connection::database::SchemaName;
 pub(crate) const KNOWN_NEEDS: i32 = 0;
 
 /// Parts that several texts have. A part may contain those below it.
-const PARTS: [(&str, &str); 21] = [
+const PARTS: [(&str, &str); 22] = [
     // It has other parts in it, so it comes before them.
     ("{retrying}", include_str!("parts/retrying.sql")),
     ("{erased_kinds}", include_str!("parts/erased_kinds.sql")),
