@@ -275,13 +275,13 @@ impl Scheduler {
 
 /// Decides which times have a job, and which time is the next one.
 fn fire(schedule: DueSchedule, at: SystemTime) -> Firing {
-    let DueSchedule { name, rule, merges, progress } = schedule;
-    let (counts_from, next_at) = (progress.counts_from, progress.next_at);
+    let DueSchedule { name, rule, merges, timing } = schedule;
+    let (counts_from, next_at) = (timing.counts_from, timing.next_at);
     let decide = || {
         let rule = rule?;
         // Several jobs at once would overlap, or be merged.
         let most = if merges || rule.overlap == Overlap::Skip { 1 } else { rule.missed.most() };
-        let Occurrences { due, following } = progress.occurrences(&rule, at, most)?;
+        let Occurrences { due, following } = timing.occurrences(&rule, at, most)?;
         Ok((due, following.ok_or_else(|| "it has no more times".to_owned())))
     };
     // The expression may be anything, and what reads it is not ours.

@@ -7,7 +7,7 @@ use super::{Missed, Rule};
 
 /// How far the jobs of a schedule are stored.
 #[derive(Clone, Debug)]
-pub(crate) struct Progress {
+pub(crate) struct Timing {
     /// The times of the schedule apply from then on.
     pub(crate) counts_from: SystemTime,
     /// The first occurrence without a job. `None` means that it has to be calculated.
@@ -31,7 +31,7 @@ pub(crate) struct Occurrences {
     pub(crate) following: Option<SystemTime>,
 }
 
-impl Progress {
+impl Timing {
     /// The occurrences at the time `at`, of which no more than `most` get a job.
     pub(crate) fn occurrences(&self, rule: &Rule, at: SystemTime, most: u32) -> Result<Occurrences, String> {
         let timetable = rule.timetable()?;

@@ -11,7 +11,7 @@ use tokio_postgres::types::Json as AsJson;
 
 use self::declared::FleetState;
 use crate::error::Error;
-use crate::features::schedule::occurrences::{FormerTimes, Progress};
+use crate::features::schedule::occurrences::{FormerTimes, Timing};
 use crate::features::schedule::{Overlap, Rule, Schedule, ScheduleInfo};
 use crate::job::id::JobId;
 use crate::job::submit::NewJob;
@@ -51,7 +51,7 @@ pub(crate) struct DueSchedule {
     pub(crate) rule: Result<Rule, String>,
     /// Its jobs have a dedup key.
     pub(crate) merges: bool,
-    pub(crate) progress: Progress,
+    pub(crate) timing: Timing,
 }
 
 impl Operation for FindDueSchedules {
@@ -77,14 +77,14 @@ impl Operation for FindDueSchedules {
 
 fn due_schedule(row: &Row) -> Result<DueSchedule, ReadError> {
     let merges = get::<Option<String>>(row, "dedup_key")?.is_some();
-    Ok(DueSchedule { name: get(row, "name")?, rule: rule(row)?, merges, progress: progress(row)? })
+    Ok(DueSchedule { name: get(row, "name")?, rule: rule(row)?, merges, timing: timing(row)? })
 }
 
-fn progress(row: &Row) -> Result<Progress, ReadError> {
+fn timing(row: &Row) -> Result<Timing, ReadError> {
     let (times, from): (Option<String>, Option<SystemTime>) = (get(row, "former_times")?, get(row, "former_from")?);
     let gap_from = get(row, "gap_from")?;
     let former = times.zip(from).map(|(times, from)| FormerTimes { times, from, gap_from });
-    Ok(Progress { counts_from: get(row, "counts_from")?, next_at: get(row, "next_at")?, former })
+    Ok(Timing { counts_from: get(row, "counts_from")?, next_at: get(row, "next_at")?, former })
 }
 
 /// The inner error says which word of a person is not understood.
@@ -232,13 +232,13 @@ fn info(row: &Row) -> Result<ScheduleInfo, ReadError> {
     let rule = rule(row)?;
     let paused_at: Option<SystemTime> = get(row, "paused_at")?;
     let mut problem: Option<String> = get(row, "problem")?;
-    let progress = progress(row)?;
-    let mut next_at = progress.next_at;
+    let timing = timing(row)?;
+    let mut next_at = timing.next_at;
     let is_over = get::<Option<bool>>(row, "is_over")?;
-    if paused_at.is_none() && (is_over.is_none() || progress.former.is_some()) {
+    if paused_at.is_none() && (is_over.is_none() || timing.former.is_some()) {
         // No worker has calculated it yet.
         match rule.as_ref().map_err(String::clone).and_then(Rule::timetable) {
-            Ok(timetable) => next_at = progress.next(&timetable),
+            Ok(timetable) => next_at = timing.next(&timetable),
             Err(why) => problem = problem.or(Some(why)),
         }
     }

@@ -5,7 +5,7 @@ use std::thread;
 use std::time::Duration;
 
 use crate::features::schedule::Overlap;
-use crate::features::schedule::occurrences::Progress;
+use crate::features::schedule::occurrences::Timing;
 use crate::job::id::JobId;
 use crate::sql::notification;
 use crate::sql::tests::*;
@@ -33,7 +33,7 @@ impl Db {
 }
 
 fn fired(due: &DueSchedule) -> Firing {
-    let DueSchedule { name, progress: Progress { counts_from, next_at, .. }, .. } = due.clone();
+    let DueSchedule { name, timing: Timing { counts_from, next_at, .. }, .. } = due.clone();
     let following = Some(next_at.unwrap() + Duration::from_secs(86_400));
     Firing { name, counts_from, next_at, times: next_at.into_iter().collect(), following, problem: None }
 }
@@ -147,7 +147,7 @@ fn times_that_a_worker_has_chosen_before_a_change_are_chosen_again() {
         let times = [0, 1, 2].map(|nth| firing.times[0] + Duration::from_secs(nth));
         db.run(&format!("UPDATE {{schema}}.schedule SET {change}"));
         assert_eq!(db.ask(FireSchedules([Firing { times: times.into(), ..firing }].into())), [], "{change}");
-        assert_eq!(db.due()[0].progress.next_at, Some(times[0]), "{change}");
+        assert_eq!(db.due()[0].timing.next_at, Some(times[0]), "{change}");
     }
 }
 
@@ -170,7 +170,7 @@ fn a_worker_does_not_stop_a_schedule_that_was_repaired_since_it_read_it() {
 
 fn rejected(due: &DueSchedule) -> FireSchedules {
     let firing =
-        Firing { times: Vec::new(), following: due.progress.next_at, problem: Some("rejected".into()), ..fired(due) };
+        Firing { times: Vec::new(), following: due.timing.next_at, problem: Some("rejected".into()), ..fired(due) };
     FireSchedules([firing].into())
 }
 
@@ -197,10 +197,10 @@ fn a_schedule_that_an_older_worker_has_stopped_keeps_its_time_until_a_newer_one_
     db.set(schedule("s"));
     for is_valid in [true, false] {
         db.next_at("now()");
-        let time = db.due()[0].progress.next_at;
+        let time = db.due()[0].timing.next_at;
         db.next_at("'infinity', problem = 'not valid'");
         let due = db.due();
-        assert_eq!(due[0].progress.next_at, time);
+        assert_eq!(due[0].timing.next_at, time);
         let jobs = if is_valid { db.fire(&due[0]).len() } else { db.ask(stopped(&due[0])).len() };
         assert_eq!((jobs, db.due().len()), (usize::from(is_valid), 0));
         assert_eq!(db.value::<bool>("SELECT problem IS NULL FROM {schema}.schedule"), is_valid);

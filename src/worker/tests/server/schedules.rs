@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use crate::features::schedule::definition::Declaration;
-use crate::features::schedule::occurrences::Progress;
+use crate::features::schedule::occurrences::Timing;
 use crate::features::schedule::queries::declared::{
     Fate, FleetState, Life, Peer, Step, Stored, StoredSchedules, Version,
 };
@@ -139,7 +139,7 @@ impl Server {
             name: row.new.name.clone(),
             rule: Ok(row.new.rule.clone()),
             merges: row.new.job.dedup_key.is_some(),
-            progress: Progress { counts_from: time(row.counts_from), next_at: next(row).map(time), former: None },
+            timing: Timing { counts_from: time(row.counts_from), next_at: next(row).map(time), former: None },
         });
         let ahead = served.filter_map(next).filter(|at| *at > self.now);
         let next_in = ahead.map(|at| seconds_to(at, self.now)).min_by(f64::total_cmp);
