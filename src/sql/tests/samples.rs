@@ -238,8 +238,6 @@ fn inquiries() -> Vec<AnyStatement> {
         ResumeLane { kind: "a".into(), lane: "x".into() }.into(),
         ResumeKind("a".into()).into(),
         CleanupBatch { status: JobStatus::Dead, age: 1.0, from: f64::NEG_INFINITY, most: 1 }.into(),
-        Sweep { status: JobStatus::Dead, age: 1.0, from: f64::NEG_INFINITY, most: 1, kinds: vec!["a"], resumes: true }
-            .into(),
         CleanupOnce { from: f64::NEG_INFINITY, most: 1 }.into(),
         CleanupCount(vec![(JobStatus::Dead, 1.0)]).into(),
         CleanupKind(old_of("a")).into(),
@@ -278,6 +276,7 @@ fn interventions() -> Vec<AnyStatement> {
     let touch = Touch { ids: vec![1], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None };
     vec![
         ChangePending { touch, change: PendingChange::Priority(Priority::High) }.into(),
+        sweep().into(),
         EndLeases(OTHER.into()).into(),
         cool_down(0).into(),
         LiftCooldown::new("a", Some("x")).unwrap().into(),
@@ -603,6 +602,10 @@ pub(crate) fn firing(name: &str) -> Firing {
 
 pub(crate) fn heartbeat(worker: &str) -> Heartbeat {
     Heartbeat { worker: worker.into(), lifetime: Duration::from_secs(3_600), after_outage: false }
+}
+
+fn sweep() -> Sweep {
+    Sweep { status: JobStatus::Dead, age: 1.0, from: f64::NEG_INFINITY, most: 1, kinds: vec!["a"], resumes: true }
 }
 
 /// A worker with one kind, which has these names.

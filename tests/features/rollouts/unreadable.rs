@@ -190,7 +190,7 @@ fn one_new_worker_among_three_old_ones_gets_each_job() {
             enqueue(site, Mail(New::LoginCode));
             enqueue(site, NewOnce(New::LoginCode));
             enqueue(site, Bulk(New::LoginCode));
-            site.queue.enqueue(Submit::new(&Mail(New::LoginCode)).lane("acme")).unwrap();
+            site.queue.enqueue(Submit::new(Mail(New::LoginCode)).lane("acme")).unwrap();
         }
         wait_until_all_have_completed(site);
         assert_eq!(take_handled(site).len(), 40);
@@ -278,7 +278,7 @@ fn a_later_task_with_the_key_replaces_the_job_and_keeps_its_own_time() {
     on_both(|site: &Site| {
         let job = enqueue(site, NewKeyed(New::LoginCode));
         drain(site, old);
-        let later = Submit::new(&NewKeyed(New::LoginCode)).delay(HOUR / 2);
+        let later = Submit::new(NewKeyed(New::LoginCode)).delay(HOUR / 2);
         assert_eq!(site.queue.enqueue(later).unwrap().id, job);
         drain(site, new);
         assert_eq!(state(site, job), (JobStatus::Pending, 0), "it is not due");
@@ -294,7 +294,7 @@ fn a_later_task_with_the_key_replaces_the_job_and_keeps_its_own_time() {
 #[test]
 fn the_job_keeps_its_deadline_and_obeys_a_cancel() {
     on_both(|site: &Site| {
-        let late = site.queue.enqueue(Submit::new(&Mail(New::LoginCode)).start_within(HOUR / 4)).unwrap().id;
+        let late = site.queue.enqueue(Submit::new(Mail(New::LoginCode)).start_within(HOUR / 4)).unwrap().id;
         let cancelled = enqueue(site, Mail(New::LoginCode));
         drain(site, old);
         site.queue.cancel(cancelled).unwrap();
@@ -372,7 +372,7 @@ fn the_counts_tell_failed_and_unreadable_jobs_from_delayed_ones() {
         enqueue(site, Flow);
         drain(site, old);
         enqueue(site, Mail(New::Welcome));
-        site.queue.enqueue(Submit::new(&Mail(New::Welcome)).delay(DAY)).unwrap();
+        site.queue.enqueue(Submit::new(Mail(New::Welcome)).delay(DAY)).unwrap();
         let failing = blocking::Worker::recommended(())
             .database(site.schema.database())
             .backoff(venturi::Backoff::exponential(HOUR, HOUR));
