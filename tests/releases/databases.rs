@@ -393,7 +393,10 @@ fn views_triggers_and_calls_of_users_keep_working() {
     for version in releases_of_tier() {
         let mut frozen = Frozen::of(version);
         frozen.run_as("owner", objects);
+        // The functions of the releases up to schema 50 depend on this setting.
+        frozen.run("SET array_nulls = on");
         frozen.run(calls);
+        frozen.run("RESET array_nulls");
         let entries = frozen.rows("TABLE frozen_schema.own_entries");
         frozen.migrate();
         assert_same(&frozen.rows("TABLE frozen_schema.own_entries"), &entries, version);

@@ -78,8 +78,8 @@ impl Frozen {
         this.run("DROP SCHEMA IF EXISTS frozen_schema CASCADE");
         this.run("CREATE SCHEMA frozen_schema AUTHORIZATION frozen_schema_owner");
         let mut owner = Client::connect(&this.url("owner"), NoTls).expect("a connection");
-        // The dump has this setting, too. But the server reads all of one batch before it runs any.
-        owner.batch_execute("SET standard_conforming_strings = on").expect("a setting");
+        // The literals of a dump need these, and the server reads a whole batch before it runs it.
+        owner.batch_execute("SET standard_conforming_strings = on; SET array_nulls = on").expect("settings");
         owner.batch_execute(&this.named(&recorded(version, "database.sql"))).expect("the dump");
         this.run(TO_THE_PRESENT);
         this
