@@ -148,7 +148,7 @@ pub(crate) fn samples() -> Vec<AnyStatement> {
         Listen.into(),
     ]
     .into_iter()
-    .chain(inquiries().into_iter().chain(interventions()))
+    .chain(inquiries().into_iter().chain(of_schedules()).chain(interventions()))
     .chain(erasures())
     .chain(inspections())
     .chain(workflows())
@@ -247,6 +247,16 @@ fn inquiries() -> Vec<AnyStatement> {
         CheckWindow { worker: ME.into(), runs: vec![id], kinds: vec!["a"] }.into(),
         RecordStarts { worker: ME.into(), runs: vec![id] }.into(),
         RecordWait { worker: ME.into(), id }.into(),
+        throughput(vec![ended("a")]).into(),
+        ReadThroughput.into(),
+        CountJobsUpTo(1).into(),
+        ListLanes.into(),
+        ListCooldowns.into(),
+    ]
+}
+
+fn of_schedules() -> Vec<AnyStatement> {
+    vec![
         ListSchedules.into(),
         SetSchedule(schedule("s")).into(),
         ChangeSchedule { given: crate::features::schedule::ScheduleChange::default(), whole: schedule("s") }.into(),
@@ -264,11 +274,6 @@ fn inquiries() -> Vec<AnyStatement> {
         RemoveSchedule("s".into()).into(),
         FindDueSchedules { worker: ME.into(), most: 1, skip: vec!["s".into()], served: vec!["t".into()] }.into(),
         FireSchedules([firing("s")].into()).into(),
-        throughput(vec![ended("a")]).into(),
-        ReadThroughput.into(),
-        CountJobsUpTo(1).into(),
-        ListLanes.into(),
-        ListCooldowns.into(),
     ]
 }
 

@@ -14,9 +14,6 @@ use crate::features::output::queries::StoreOutput;
 use crate::features::retention::queries::{CleanupOnce, Deleted, Sweep, Swept};
 use crate::features::retry::outcomes::RequeueOutcome;
 use crate::features::retry::queries::requeue::{Requeue, Requeued};
-use crate::features::schedule::queries::{
-    AnnounceSchedules, ChangeDeclared, FindDeclared, FindDueSchedules, FireSchedules,
-};
 use crate::features::throughput::queries::AddThroughput;
 use crate::handler::queries::children::StoreChildren;
 use crate::handler::queries::claims::{CheckClaims, ClaimState};
@@ -69,16 +66,8 @@ impl Server {
         } else if let Some(AddThroughput { runs, .. }) = inquiry.get() {
             self.throughput.extend(runs.iter().map(|runs| (self.now, runs.clone())));
             Reply::new::<AddThroughput>(())
-        } else if let Some(announcement) = inquiry.get::<AnnounceSchedules>() {
-            self.announce_schedules(announcement)
-        } else if let Some(find) = inquiry.get::<FindDeclared>() {
-            self.find_declared(find)
-        } else if let Some(change) = inquiry.get::<ChangeDeclared>() {
-            self.change_declared(change)
-        } else if let Some(find) = inquiry.get::<FindDueSchedules>() {
-            self.due_schedules(find)
-        } else if let Some(FireSchedules(firings)) = inquiry.get() {
-            self.fire(firings)
+        } else if let Some(reply) = self.answer_scheduler(inquiry) {
+            reply
         } else if let Some(Cancel(cancel)) = inquiry.get() {
             let ids: BTreeSet<i64> = cancel.ids.iter().copied().collect();
             Reply::new::<Cancel>(ids.into_iter().map(|id| (id, self.cancel(id, cancel))).collect())

@@ -17,7 +17,7 @@ use crate::features::schedule::queries::{
 use crate::features::schedule::{Overlap, Rule};
 use crate::job::id::JobId;
 use crate::job::submit::NewJob;
-use crate::sql::statement::Reply;
+use crate::sql::statement::{AnyStatement, Reply};
 
 use super::{Server, new_job, seconds_to};
 
@@ -73,7 +73,22 @@ impl Server {
         }
     }
 
-    pub(super) fn announce_schedules(&mut self, AnnounceSchedules { worker, schedules }: &AnnounceSchedules) -> Reply {
+    /// `None` means that the statement is not about schedules.
+    pub(super) fn answer_scheduler(&mut self, inquiry: &AnyStatement) -> Option<Reply> {
+        if let Some(announcement) = inquiry.get::<AnnounceSchedules>() {
+            Some(self.announce_schedules(announcement))
+        } else if let Some(find) = inquiry.get::<FindDeclared>() {
+            Some(self.find_declared(find))
+        } else if let Some(change) = inquiry.get::<ChangeDeclared>() {
+            Some(self.change_declared(change))
+        } else if let Some(find) = inquiry.get::<FindDueSchedules>() {
+            Some(self.due_schedules(find))
+        } else {
+            inquiry.get().map(|FireSchedules(firings)| self.fire(firings))
+        }
+    }
+
+    fn announce_schedules(&mut self, AnnounceSchedules { worker, schedules }: &AnnounceSchedules) -> Reply {
         if self.workers.contains_key(&**worker) {
             let schedules: BTreeMap<_, _> = schedules.iter().map(|it| (it.name.clone(), hash(it))).collect();
             self.announced.insert(worker.to_string(), schedules);
@@ -81,7 +96,7 @@ impl Server {
         Reply::new::<AnnounceSchedules>(())
     }
 
-    pub(super) fn find_declared(&self, find: &FindDeclared) -> Reply {
+    fn find_declared(&self, find: &FindDeclared) -> Reply {
         let stored = |row: &ScheduleRow| {
             let own = Declaration::from(&row.new);
             let (declared, counts_from) = (row.declarer_kinds.is_some(), SystemTime::UNIX_EPOCH + row.counts_from);
@@ -107,7 +122,7 @@ impl Server {
         Reply::new::<FindDeclared>(StoredSchedules { state: self.fleet_state(&find.worker), peers: self.peers(), rows })
     }
 
-    pub(super) fn change_declared(&mut self, change: &ChangeDeclared) -> Reply {
+    fn change_declared(&mut self, change: &ChangeDeclared) -> Reply {
         for step in &change.steps {
             match step {
                 Step::Add { schedule, .. } if !self.schedules.contains_key(&schedule.name) => {
@@ -126,7 +141,7 @@ impl Server {
         Reply::new::<ChangeDeclared>(())
     }
 
-    pub(super) fn due_schedules(&self, find: &FindDueSchedules) -> Reply {
+    fn due_schedules(&self, find: &FindDueSchedules) -> Reply {
         let time = |at: Duration| SystemTime::UNIX_EPOCH + at;
         let next = |row: &ScheduleRow| row.next_at.clone()?.ok();
         let served =
@@ -147,7 +162,7 @@ impl Server {
         Reply::new::<FindDueSchedules>(DueSchedules { due: due.collect(), at: self.clock(), next_in, state })
     }
 
-    pub(super) fn fire(&mut self, firings: &Arc<[Firing]>) -> Reply {
+    fn fire(&mut self, firings: &Arc<[Firing]>) -> Reply {
         let mut fired = Vec::new();
         for firing in firings.iter() {
             let Some(mut row) = self.schedules.get(&firing.name).cloned() else { continue };
