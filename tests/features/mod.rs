@@ -33,4 +33,5 @@ mod testing;
 mod tracing;
 mod values;
 mod watching;
+mod week;
 mod without_a_queue;
