@@ -189,6 +189,9 @@ impl Week {
         self.site.schema.advance(hours * HOUR).unwrap();
         let heartbeat = "UPDATE worker SET expires_at = now() + '1 hour', remove_at = NULL WHERE name = ANY ($1)";
         self.client.execute(heartbeat, &[&self.names()]).unwrap();
+        // Workers have looked at the past already, so a job that fell due meanwhile is due now.
+        let fall_due = "UPDATE live SET visible_at = now() WHERE state = 1 AND visible_at < now()";
+        self.client.execute(fall_due, &[]).unwrap();
         for news in ["v1;*;3153600000000;schedules", "v1;*;1"] {
             self.client.execute("SELECT pg_notify($1, $2)", &[&self.site.schema.name(), &news]).unwrap();
         }
