@@ -45,14 +45,14 @@ pub struct RawJob {
 /// What to do with a [`RawJob`] when a job with the same kind and dedup key is pending.
 ///
 /// The `merge` of the kind's task is not called, because its code is not here.
+///
+/// A job without a dedup key is refused if its kind [needs one](crate::Task::HAS_DEDUP_KEY), unless
+/// it is `Independent` or coalesces. That check takes a round trip.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum OnDuplicate {
     /// `Replace` if the kind's workers have declared that it [replaces](crate::Task::REPLACES).
     /// Otherwise the new job is stored beside the pending one, so that no task is lost.
-    ///
-    /// A job without a dedup key is refused if its kind [needs one](crate::Task::HAS_DEDUP_KEY).
-    /// That check takes a round trip.
     #[default]
     Auto,
     /// The pending job gets the new payload and priority, and its carry is deleted.
@@ -183,7 +183,8 @@ impl RawJob {
     pub(crate) fn key_check(jobs: &[Self]) -> Option<FindMissingKey> {
         let kinds: BTreeSet<&str> = jobs
             .iter()
-            .filter(|it| it.job.dedup_key.is_none() && it.on_duplicate == OnDuplicate::Auto)
+            .filter(|it| it.job.dedup_key.is_none())
+            .filter(|it| !matches!(it.on_duplicate, OnDuplicate::Independent | OnDuplicate::Coalesce))
             .map(|it| &*it.job.kind)
             .collect();
         (!kinds.is_empty()).then(|| FindMissingKey(kinds.into_iter().map(str::to_owned).collect()))
@@ -194,7 +195,7 @@ impl RawJob {
         let Some(kind) = kind else { return Ok(()) };
         let what = format!(
             "each task of the kind {kind} has a dedup key, but this job has none; pass its key, \
-             or ask for an independent job to do without it"
+             or set on_duplicate to independent to do without it"
         );
         Err(Error::new(ErrorKind::DedupKey, what))
     }

@@ -255,7 +255,8 @@ fn each_job_has_its_own_outcome_and_one_without_has_failed() {
         site.client.batch_execute("SELECT enqueue('item', '42')").unwrap();
         site.enqueue([Item::Completes]);
         assert_eq!(sizes(&site.drain(of(Batch::up_to(10)))), [6], "the job that can't be decoded is not in the call");
-        assert_eq!(site.jobs(), [COMPLETED, RETRIED, "dead 1 dead", "pending 0 paused", RETRIED, RETRIED, COMPLETED]);
+        let (dead, paused, unread) = ("dead 1 dead", "pending 0 paused", "pending 0 retried");
+        assert_eq!(site.jobs(), [COMPLETED, RETRIED, dead, paused, RETRIED, unread, COMPLETED]);
         let notes = site.texts("SELECT note FROM journal_entries WHERE event = 'retried' ORDER BY job_id");
         assert!(
             notes[0] == "no luck" && notes[1].contains("without an outcome") && notes[2].contains("decode"),

@@ -412,12 +412,15 @@ fn a_job_without_the_dedup_key_that_its_type_declares_is_refused() {
 
         for kind in ["set_price", "price"] {
             let mut client = site.client();
-            let from_sql = client.execute("SELECT enqueue($1, '2')", &[&kind]).unwrap_err();
-            assert!(from_sql.as_db_error().unwrap().message().contains("has a dedup key"), "{from_sql:?}");
+            for option in ["", ", on_duplicate => 'replace'", ", on_duplicate => 'keep'"] {
+                let refusal = client.execute(&format!("SELECT enqueue($1, '2'{option})"), &[&kind]).unwrap_err();
+                assert!(refusal.as_db_error().unwrap().message().contains("has a dedup key"), "{refusal:?}");
+            }
 
             let mut transaction = client.transaction().unwrap();
             let refusals = [
                 ask!(site, enqueue_raw(raw(kind))).unwrap_err(),
+                ask!(site, enqueue_raw(raw(kind).on_duplicate(OnDuplicate::Replace))).unwrap_err(),
                 ask!(site, enqueue_raw(raw(kind).once("event", HOUR).unwrap())).unwrap_err(),
                 ask!(site, enqueue_raw_many([raw("unknown"), raw(kind)])).unwrap_err(),
                 site.queue.enqueue_raw_with(&mut transaction, raw(kind)).unwrap_err(),

@@ -142,6 +142,11 @@ fn a_key_that_is_pending_is_replaced_kept_or_doubled_as_asked() {
          VALUES ('page', '{1}', 1, 0, false, true)",
     );
     assert_eq!(enqueue("6", &[]), (third, "replaced".into()));
+
+    fixture.run("UPDATE {schema}.policy SET needs_key = true");
+    let refused = fixture.venturi(&["enqueue", "page"]);
+    assert!(refused.code == 2 && refused.err.contains("--key, or --on-duplicate independent"), "{}", refused.err);
+    assert_eq!(fixture.venturi(&["enqueue", "page", "--on-duplicate", "independent"]).code, 0);
 }
 
 #[test]

@@ -87,6 +87,11 @@ BEGIN
       USING ERRCODE = '22023';
   END IF;
 
+  -- Without a key there is nothing to keep or replace, and 'auto' checks that none is needed.
+  IF dedup_key IS NULL AND on_duplicate IN ('keep', 'replace') THEN
+    on_duplicate := 'auto';
+  END IF;
+
   IF num_nonnulls(debounce, debounce_at_most) > 0 OR until_ended THEN
     IF until_ended AND once_key IS NULL THEN
       RAISE EXCEPTION 'venturi: until_ended needs a once_key' USING ERRCODE = '22023';
