@@ -145,11 +145,10 @@ fn each_way_to_bring_a_job_back_cancels_its_follow_up() {
         for bring_back in ways {
             let id = site.dead_order(Order::Plain, &["order"]);
             bring_back(site, id);
-            let follow_up = site.jobs_of("refund").into_iter().max_by_key(|job| job.id).unwrap();
-            assert_eq!(
-                (follow_up.status, follow_up.note),
-                (JobStatus::Cancelled, Some(format!("by the retry of job {id}")))
-            );
+            // The earlier orders have died again, so the newest follow-up may be one of theirs.
+            let note = Some(format!("by the retry of job {id}"));
+            let follow_up = site.jobs_of("refund").into_iter().find(|job| job.note == note);
+            assert_eq!(follow_up.map(|job| job.status), Some(JobStatus::Cancelled));
         }
     });
 }
