@@ -11,8 +11,8 @@ use futures_lite::future::block_on;
 use sha2::{Digest, Sha256};
 use venturi::blocking::{Queue, pending_migrations};
 use venturi::{
-    Cleanup, Ended, ErrorKind, JobFilter, JobInfo, JobStatus, Recipient, SignalOutcome, Submit, Update, r#async,
-    blocking,
+    Cleanup, Ended, ErrorKind, JobFilter, JobInfo, JobStatus, Recipient, Schedule, SignalOutcome, Submit, Update,
+    r#async, blocking,
 };
 
 use super::ahead::{Import, Payout};
@@ -158,6 +158,11 @@ fn privileges_of_the_manual(fresh: &mut Frozen) -> BTreeSet<String> {
 
 /// Runs all that is due, and returns the effects in their order.
 fn work(frozen: &Frozen, is_async: bool) -> Vec<String> {
+    work_with(frozen, is_async, None)
+}
+
+/// The same with a worker that declares this schedule.
+fn work_with(frozen: &Frozen, is_async: bool, schedule: Option<Schedule>) -> Vec<String> {
     let (effects, done) = channel();
     let (hand, database) = (Hand { is_old: false, effects }, frozen.database("worker"));
     let drain = move || {
@@ -169,12 +174,14 @@ fn work(frozen: &Frozen, is_async: bool) -> Vec<String> {
             let worker = worker.register_blocking::<Subscription>().register_blocking::<Auction>();
             let worker =
                 worker.register_blocking::<Refresh>().register_blocking::<Import>().register_blocking::<Payout>();
+            let worker = schedule.into_iter().fold(worker, r#async::WorkerBuilder::schedule);
             block_on(worker.database(database).build().expect("a worker").drain())
         } else {
             let worker = blocking::Worker::builder(hand).register::<Chore>().register::<Held>();
             let worker = worker.register::<Refund>().register::<Apology>().register::<Poll>().register::<Chat>();
             let worker = worker.register::<Subscription>().register::<Auction>().register::<Refresh>();
             let worker = worker.register::<Import>().register::<Payout>();
+            let worker = schedule.into_iter().fold(worker, blocking::WorkerBuilder::schedule);
             worker.register::<Order>().register::<Booking>().database(database).build().expect("a worker").drain()
         }
     };
@@ -229,9 +236,12 @@ fn each_job_is_finished_once_and_none_early() {
     for (version, is_async) in releases_of_tier().into_iter().zip([false, true].into_iter().cycle()) {
         let mut frozen = Frozen::of(version);
         frozen.migrate();
+        // The program of the release has declared it, and the upgraded one still does.
+        let rare = Schedule::every("rare", 240 * HOUR).expect("a schedule").of(chore("scheduled", 0));
+        let work = |frozen: &Frozen| work_with(frozen, is_async, (version >= 10).then(|| rare.clone()));
         let [producer, operator] = ["producer", "operator"].map(|role| Queue::lazy(&frozen.database(role)));
         let ready = repeat_the_calls_of_the_release(&mut frozen, &producer, version);
-        assert_effects(work(&frozen, is_async), version, &ready, &["booking 2.0", "booking 2.1"]);
+        assert_effects(work(&frozen), version, &ready, &["booking 2.0", "booking 2.1"]);
         if version >= 37 {
             assert_the_chat_has_all_its_output(&producer);
         }
@@ -260,7 +270,7 @@ fn each_job_is_finished_once_and_none_early() {
             "EarlySignal: charged before true, got early",
             "Sleep: charged before true, got nothing",
         ];
-        assert_effects(work(&frozen, is_async), version, &due, &woken);
+        assert_effects(work(&frozen), version, &due, &woken);
 
         for job in producer.jobs(JobFilter::new().kind("order").status(JobStatus::Pending)).expect("jobs").jobs {
             producer.signal(job.id, "approval", &"late").expect("a signal");
@@ -271,10 +281,10 @@ fn each_job_is_finished_once_and_none_early() {
         let last = ["Signal: charged before true, got late", "scheduled: 0 bytes, carry 0"];
         let mut requeued = vec!["held", "dead: 0 bytes, carry 0"];
         requeued.extend((version >= 31).then_some("refund"));
-        assert_effects(work(&frozen, is_async), version, &requeued, &last);
+        assert_effects(work(&frozen), version, &requeued, &last);
 
         producer.enqueue(Order::Children).expect("a new workflow");
-        let end = work(&frozen, is_async).pop();
+        let end = work(&frozen).pop();
         assert_eq!(end.as_deref(), Some("Children: charged before false, got [Completed, Completed]"));
 
         let rest = frozen.rows("SELECT payload ->> 'name', status FROM frozen_schema.jobs WHERE status <> 'completed'");
