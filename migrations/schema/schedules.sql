@@ -46,7 +46,7 @@ CREATE TABLE {schema}.schedule (
   declarer_kinds text[]         COLLATE "C",
   -- What operators had made of the definition before this one, so that a rollback restores it.
   replaced     text,
-  -- An operator has stored it before code declared it, so it is never retired.
+  -- An operator has stored it, so it is never retired, even if code has declared it.
   is_made_by_hand boolean       NOT NULL DEFAULT false,
   -- Since when its program runs without it. -infinity: it runs under another name. A retired row
   -- is also paused, since 1970 unless an operator has paused it, so that all releases ignore it.

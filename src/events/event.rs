@@ -262,6 +262,15 @@ pub enum Event {
         /// The lane.
         lane: String,
     },
+    /// This worker has retired a schedule, continued it under a new name, or replaced its
+    /// definition.
+    #[non_exhaustive]
+    ScheduleChanged {
+        /// The name of the schedule.
+        schedule: String,
+        /// What has happened to it.
+        change: String,
+    },
     /// A schedule has no jobs, or not those that this worker expects.
     #[non_exhaustive]
     ScheduleProblem {
@@ -482,6 +491,7 @@ impl Event {
             Self::ChildrenEnqueued { .. } => "children_enqueued",
             Self::SignalsUnread { .. } => "signals_unread",
             Self::LaneStopped { .. } => "lane_stopped",
+            Self::ScheduleChanged { .. } => "schedule_changed",
             Self::ScheduleProblem { .. } => "schedule_problem",
             Self::Enqueued { .. } => "enqueued",
             Self::Merged { .. } => "merged",

@@ -59,6 +59,7 @@ impl Event {
             | Self::Cooldown { .. }
             | Self::Expired { .. }
             | Self::LinkUp { .. }
+            | Self::ScheduleChanged { .. }
             | Self::ShutdownState { .. } => Level::Info,
             // The timeout or the lost claim has had its line.
             Self::LateResult { .. } => Level::Info,
@@ -186,8 +187,8 @@ impl fmt::Display for Event {
                 OneLine(kind),
                 OneLine(lane)
             ),
-            Self::ScheduleProblem { schedule, problem } => {
-                write!(f, "schedule {}: {}", OneLine(schedule), OneLine(problem))
+            Self::ScheduleChanged { schedule, change: text } | Self::ScheduleProblem { schedule, problem: text } => {
+                write!(f, "schedule {}: {}", OneLine(schedule), OneLine(text))
             }
             Self::LinkLost { link, error, retry_in } => {
                 write!(f, "the {link} connection failed, next try {}: {}", RetryIn(*retry_in), OneLine(error))
@@ -318,6 +319,10 @@ impl Source for EventFields<'_> {
             }
             Event::SignalsUnread { count, .. } => pair("count", Some((*count).into())),
             Event::LaneStopped { lane, .. } => pair("lane", Some(lane.as_str().into())),
+            Event::ScheduleChanged { schedule, change } => {
+                pair("schedule", Some(schedule.as_str().into()))?;
+                pair("change", Some(change.as_str().into()))
+            }
             Event::ScheduleProblem { schedule, problem } => {
                 pair("schedule", Some(schedule.as_str().into()))?;
                 pair("problem", Some(problem.as_str().into()))

@@ -251,6 +251,7 @@ impl Observer for Metrics {
             | Event::ShutdownState { .. }
             | Event::LaneStopped { .. }
             | Event::RunsFailing { .. }
+            | Event::ScheduleChanged { .. }
             | Event::Cooldown { .. } => {}
         }
     }

@@ -198,8 +198,6 @@ pub(super) struct ScheduleLog {
     pub(super) changes: Vec<(Time, Time)>,
     pub(super) by_hand: BTreeSet<i64>,
     pub(super) is_renamed: bool,
-    /// From when to when it was certainly retired.
-    pub(super) retirements: Vec<(Time, Time)>,
 }
 
 impl ScheduleLog {

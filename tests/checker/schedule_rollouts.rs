@@ -11,7 +11,6 @@ use venturi::{Missed, Overlap, Schedule};
 use super::Outcomes;
 use super::crew::Crew;
 use super::fronts::{Queue, ask};
-use super::history::now;
 use super::stage::{Stage, until};
 use super::task::{Origin, with_kind};
 use super::worker::Worker;
@@ -87,19 +86,18 @@ pub(super) fn deploy(stage: &Stage<'_>, crew: &mut Crew, edit: ScheduleEdit, rol
     await_stored(stage, &code)
 }
 
-/// Deploys code without the schedule, and rolls that back.
+/// Deploys code without the schedule, and rolls that back. That of an operator would stay.
 pub(super) fn drop_for_a_while(stage: &Stage<'_>, crew: &mut Crew) -> Outcomes {
     let Some(code) = crew.schedule.clone() else { return Ok(()) };
-    let began = now();
+    let is_kept = "SELECT EXISTS (SELECT FROM venturi.schedule WHERE is_made_by_hand)";
+    if block_on(stage.site.connect()?.query_one(is_kept, &[]))?.get(0) {
+        return Ok(());
+    }
     restart_all(stage, crew, None)?;
     until("the schedule is retired", || Ok(ask!(stage.queue, schedules())?.is_empty()))?;
-    let retired = now();
     thread::sleep(ms(STATE));
-    stage.history().schedule.retirements.push((retired, now()));
     restart_all(stage, crew, Some(code.clone()))?;
-    await_stored(stage, &code)?;
-    stage.history().schedule.changes.push((began, now()));
-    Ok(())
+    await_stored(stage, &code)
 }
 
 fn restart_all(stage: &Stage<'_>, crew: &mut Crew, code: Option<ScheduleCode>) -> Outcomes {

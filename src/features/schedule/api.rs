@@ -19,7 +19,7 @@ impl crate::r#async::Queue {
     ///
     /// New times or a new zone count from now. Occurrences of the old ones that are due still get
     /// their jobs, to which the other changes apply. If code declares the schedule, each changed
-    /// part stays until the code changes that part.
+    /// part stays until the code changes that part, and the schedule stays when the code drops it.
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when a schedule of this name
@@ -32,7 +32,8 @@ impl crate::r#async::Queue {
     /// Replaces the given parts of a schedule. The others stay, also if someone changes them at the same time.
     ///
     /// If there is no such schedule, a change with a kind and times stores a new one. New times count from now, as with
-    /// [`set_schedule`](Self::set_schedule).
+    /// [`set_schedule`](Self::set_schedule). A change with a kind and times also keeps a schedule
+    /// that the code drops later.
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when a part is not valid, when the schedule
@@ -97,7 +98,7 @@ impl crate::blocking::Queue {
     ///
     /// New times or a new zone count from now. Occurrences of the old ones that are due still get
     /// their jobs, to which the other changes apply. If code declares the schedule, each changed
-    /// part stays until the code changes that part.
+    /// part stays until the code changes that part, and the schedule stays when the code drops it.
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when a schedule of this name
@@ -110,7 +111,8 @@ impl crate::blocking::Queue {
     /// Replaces the given parts of a schedule. The others stay, also if someone changes them at the same time.
     ///
     /// If there is no such schedule, a change with a kind and times stores a new one. New times count from now, as with
-    /// [`set_schedule`](Self::set_schedule).
+    /// [`set_schedule`](Self::set_schedule). A change with a kind and times also keeps a schedule
+    /// that the code drops later.
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel). [`ErrorKind::Config`](crate::ErrorKind::Config) when a part is not valid, when the schedule

@@ -5,10 +5,13 @@ use std::time::SystemTime;
 
 use crate::error::{Error, ErrorKind};
 use crate::features::schedule::change::Times;
-use crate::features::schedule::queries::{ChangeSchedule, NewSchedule, PauseSchedule, RunSchedule, SetSchedule};
+use crate::features::schedule::queries::{
+    ChangeSchedule, ListSchedules, NewSchedule, PauseSchedule, RunSchedule, SetSchedule,
+};
 use crate::features::schedule::{Schedule, ScheduleBuilder, ScheduleChange, refused};
 use crate::job::id::JobId;
 use crate::limits::MAX_PAYLOAD;
+use crate::queue::queries::missing_key::FindMissingKey;
 use crate::queue::raw_job::RawJob;
 use crate::queue::runner::Runner;
 use crate::text::quoted;
@@ -16,6 +19,9 @@ use crate::text::quoted;
 pub(crate) async fn set(queue: &impl Runner, schedule: &Schedule) -> Result<(), Error> {
     let new = NewSchedule::try_from(schedule.clone())?;
     let kind = new.job.kind.clone();
+    if new.job.dedup_key.is_none() && needs_key(queue, &kind).await? {
+        return Err(missing_key(&schedule.name, &kind));
+    }
     if queue.run(SetSchedule(new)).await? { Ok(()) } else { Err(other_kind(&schedule.name, &kind)) }
 }
 
@@ -24,6 +30,15 @@ pub(crate) async fn change(queue: &impl Runner, name: &str, change: &ScheduleCha
     let whole = change.whole(name)?.try_into()?;
     if change.is_new && (change.kind.is_none() || change.times.is_none()) {
         return Err(refused(name, "a new schedule needs a kind and times"));
+    }
+    if let (Some(kind), Some(_), None | Some(None)) = (&change.kind, &change.times, &change.dedup_key) {
+        if needs_key(queue, kind).await? {
+            let stored = queue.run(ListSchedules).await?;
+            let has_key = stored.iter().any(|it| it.name == name && it.dedup_key.is_some());
+            if !has_key || change.dedup_key.is_some() {
+                return Err(missing_key(name, kind));
+            }
+        }
     }
     match (queue.run(ChangeSchedule { given: change.clone(), whole }).await?, &change.kind, &change.times) {
         (true, ..) => Ok(()),
@@ -43,6 +58,14 @@ pub(crate) async fn pause(queue: &impl Runner, name: &str, pause: bool) -> Resul
 /// Stores a job for this time, or for now.
 pub(crate) async fn run_now(queue: &impl Runner, name: &str, at: Option<SystemTime>) -> Result<JobId, Error> {
     queue.run(RunSchedule { name: name.to_owned(), at }).await?.ok_or_else(|| unknown(name))
+}
+
+async fn needs_key(queue: &impl Runner, kind: &str) -> Result<bool, Error> {
+    Ok(queue.run(FindMissingKey(vec![kind.to_owned()])).await?.is_some())
+}
+
+fn missing_key(name: &str, kind: &str) -> Error {
+    refused(name, &format!("each task of the kind {kind} has a dedup key, but its job has none; pass its key"))
 }
 
 fn other_kind(name: &str, kind: &str) -> Error {

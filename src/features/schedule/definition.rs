@@ -80,7 +80,11 @@ impl Definition {
     pub(crate) fn repeats(&self, other: &Self) -> bool {
         (&self.times, &self.zone) == (&other.times, &other.zone)
             && self.lane.as_ref().zip(other.lane.as_ref()).is_none_or(|(own, other)| own == other)
-            && sorted(&self.payload) == sorted(&other.payload)
+            && self.has_payload_of(other)
+    }
+
+    pub(crate) fn has_payload_of(&self, other: &Self) -> bool {
+        sorted(&self.payload) == sorted(&other.payload)
     }
 
     /// Takes each part from `other` in which `before` and `after` differ.

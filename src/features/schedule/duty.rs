@@ -108,6 +108,7 @@ impl Duty for Scheduler {
         if let Notice::Connected(ConnectionId::Watch) | Notice::SchedulesChanged | Notice::Rescan = notice {
             self.check.set(cx.now);
             if let Notice::SchedulesChanged = notice {
+                self.following.notified(cx);
                 self.skipped.clear();
                 self.has_changed = true;
             }
@@ -151,7 +152,7 @@ impl Scheduler {
 
     fn changed(&mut self, cx: &WorkerContext, sent: &ChangeDeclared, reply: Replied<'_, ChangeDeclared>) -> Handled {
         match reply {
-            Ok(()) => self.following.changed(cx, &sent.steps),
+            Ok(done) => self.following.changed(cx, &sent.steps, &done),
             Err(fault) if fault.kind == FaultKind::Statement => {
                 self.is_step_rejected = true;
                 self.following.failed(cx, &sent.steps);

@@ -8,8 +8,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::definition::Declaration;
+use super::patience::Patience;
 use super::plan::{Own, Plan, plan};
-use super::queries::declared::{AnnounceSchedules, ChangeDeclared, FindDeclared, FleetState, Step, StoredSchedules};
+use super::queries::declared::{
+    AnnounceSchedules, ChangeDeclared, Fate, FindDeclared, FleetState, Step, StoredSchedules,
+};
 use crate::worker::prelude::*;
 
 /// For how long a failover may lose a commit. After that, a missing row was removed on purpose.
@@ -41,6 +44,7 @@ pub(super) struct Following {
     pub(super) backoff: Timer,
     /// The steps of the last plan.
     tried: Vec<Step>,
+    patience: Patience,
     /// See [`Plan`].
     pub(super) served: BTreeSet<String>,
 }
@@ -64,8 +68,16 @@ impl Following {
     }
 
     pub(super) fn reconnected(&mut self, cx: &WorkerContext) {
+        self.patience.begin_again();
         if self.in_doubt.is_set() {
             self.forget_rows();
+            self.read.set(cx.now);
+        }
+    }
+
+    /// A schedule has changed, so one that is left to another version may be due at another time.
+    pub(super) fn notified(&mut self, cx: &WorkerContext) {
+        if self.patience.is_waiting {
             self.read.set(cx.now);
         }
     }
@@ -121,8 +133,16 @@ impl Following {
     ) -> Vec<(String, String)> {
         self.note(cx, stored.state.clone());
         self.unsent.clear();
-        let own = Own { schedules: &self.own, kinds: &self.kinds, unseen: &self.unseen, confirmed: &self.confirmed };
-        let Plan { steps, served, problems } = plan(&own, &stored);
+        let own = Own {
+            schedules: &self.own,
+            kinds: &self.kinds,
+            unseen: &self.unseen,
+            confirmed: &self.confirmed,
+            abandoned: &self.patience.abandoned(cx, &stored.rows),
+        };
+        let Plan { steps, served, left, problems } = plan(&own, &stored);
+        let left = Vec::from_iter(stored.rows.iter().filter(|row| left.contains(&row.version.name)));
+        self.read.set_sooner(self.patience.wait_for(cx, &left));
         if !self.unseen.is_empty() {
             self.in_doubt.set_sooner(cx.after(MAY_BE_LOST));
         }
@@ -135,7 +155,7 @@ impl Following {
         }
         let tried = std::mem::take(&mut self.tried);
         if !steps.is_empty() && steps == tried {
-            self.read.set(cx.after(pause));
+            self.read.set_sooner(cx.after(pause));
         } else if !steps.is_empty() {
             self.tried.clone_from(&steps);
             self.unsent.push_back(steps);
@@ -143,7 +163,11 @@ impl Following {
         problems
     }
 
-    pub(super) fn changed(&mut self, cx: &WorkerContext, steps: &[Step]) {
+    /// The server has carried out the steps for the `done` names, and left out the others.
+    pub(super) fn changed(&mut self, cx: &WorkerContext, steps: &[Step], done: &BTreeSet<String>) {
+        for (schedule, change) in steps.iter().filter_map(news).filter(|(name, _)| done.contains(*name)) {
+            cx.out.observe(Event::ScheduleChanged { schedule: schedule.to_owned(), change });
+        }
         for step in steps {
             if let Step::Add { schedule, .. } | Step::Store { schedule, .. } = step {
                 self.confirmed.insert(schedule.name.clone());
@@ -181,5 +205,19 @@ impl Following {
 
     fn forget_rows(&mut self) {
         self.unseen = self.own.iter().map(|it| it.name.clone()).collect();
+    }
+}
+
+/// The name of the schedule, and what an operator should know about this step.
+fn news(step: &Step) -> Option<(&str, String)> {
+    match step {
+        Step::Continue { from, to } => Some((to, format!("it continues the schedule {}", from.name))),
+        Step::Store { version, schedule, .. } if version.declared.as_ref().is_some_and(|it| *it != schedule.text) => {
+            Some((&version.name, "its definition is replaced with that of this worker's code".to_owned()))
+        }
+        Step::End(version, Fate::Retired) => {
+            Some((&version.name, "it is retired, because no running worker declares it".to_owned()))
+        }
+        Step::Add { .. } | Step::Store { .. } | Step::End(..) => None,
     }
 }

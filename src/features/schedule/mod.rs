@@ -13,6 +13,7 @@ pub(super) mod duty;
 mod expression;
 mod following;
 pub(crate) mod occurrences;
+mod patience;
 mod plan;
 pub(crate) mod queries;
 pub(super) mod settings;

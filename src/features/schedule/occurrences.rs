@@ -1,9 +1,12 @@
 //! Which occurrences of a schedule get a job, and which one comes next.
 
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use super::timetable::Timetable;
 use super::{Missed, Rule};
+
+/// A schedule that is back within this time was not removed: its only worker has restarted.
+const RESTART: Duration = Duration::from_secs(600);
 
 /// How far the jobs of a schedule are stored.
 #[derive(Clone, Debug)]
@@ -78,6 +81,7 @@ impl Timing {
 
     fn was_retired_at(&self, time: SystemTime) -> bool {
         let gap_from = self.former.as_ref().and_then(|it| it.gap_from);
-        gap_from.is_some_and(|from| from < time && time <= self.counts_from)
+        let is_long = |from: &SystemTime| self.counts_from.duration_since(*from).is_ok_and(|gap| gap > RESTART);
+        gap_from.filter(is_long).is_some_and(|from| from < time && time <= self.counts_from)
     }
 }

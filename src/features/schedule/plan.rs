@@ -3,6 +3,9 @@
 //! A stored definition stays while a live worker declares it. So a rollout that is withdrawn
 //! changes nothing, and neither does an old worker that restarts. When the last such worker has
 //! gone, another one replaces the definition, continues it under a new name, or retires it.
+//!
+//! No worker stores a job that its own code does not declare. If the workers that do declare it
+//! leave an occurrence without a job, they count as gone.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,6 +23,8 @@ pub(crate) struct Own<'a> {
     pub(crate) unseen: &'a BTreeSet<String>,
     /// The schedules whose rows it has written lately.
     pub(crate) confirmed: &'a BTreeSet<String>,
+    /// The schedules whose jobs the workers of another version have ceased to store.
+    pub(crate) abandoned: &'a BTreeSet<String>,
 }
 
 #[derive(Debug, Default)]
@@ -27,6 +32,8 @@ pub(crate) struct Plan {
     pub(crate) steps: Vec<Step>,
     /// The declared schedules whose jobs this worker stores.
     pub(crate) served: BTreeSet<String>,
+    /// Those that it has with another job, and so leaves to the workers of another version.
+    pub(crate) left: BTreeSet<String>,
     /// Each with the name of its schedule.
     pub(crate) problems: Vec<(String, String)>,
 }
@@ -50,7 +57,7 @@ pub(crate) fn plan(own: &Own<'_>, stored: &StoredSchedules) -> Plan {
         plan: Plan::default(),
     };
     let declared: BTreeMap<&str, &Declaration> = own.schedules.iter().map(|it| (&*it.name, it)).collect();
-    for row in stored.rows.iter().filter(|row| row.life != Life::Continued && !row.is_made_by_hand) {
+    for row in stored.rows.iter().filter(|row| row.life != Life::Continued) {
         let Some(definition) = row.version.declared.as_deref().and_then(Definition::parse) else { continue };
         if declared.get(&*row.version.name).is_none_or(|new| !is_same_schedule(row, &definition, new)) {
             planner.leaving.push((row, definition));
@@ -84,6 +91,10 @@ impl<'a> Planner<'a> {
     fn follow(&mut self, new: &Declaration) {
         let row = self.rows.get(&*new.name).copied();
         if row.is_none() && !self.own.unseen.contains(&new.name) {
+            return;
+        }
+        // The server learns the former names of the kinds when the worker joins.
+        if !self.is_listed && self.leaving.iter().any(|(_, old)| old.repeats(&new.definition)) {
             return;
         }
         match (row, self.take_former_name(new, row)) {
@@ -124,9 +135,6 @@ impl<'a> Planner<'a> {
     }
 
     fn follow_rename(&mut self, new: &Declaration, row: Option<&Stored>, former: &Stored) {
-        if !self.is_listed {
-            return;
-        }
         if let Some(row) = row.filter(|row| row.life == Life::Active) {
             self.plan.steps.push(Step::End(row.version.clone(), Fate::Continued));
         } else if self.is_held(former) {
@@ -165,11 +173,18 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Stores the jobs of another version's definition, because its workers may have been killed.
-    /// But then nobody would run a job whose kind this code has dropped.
+    /// Stores the jobs of another version's definition if this code declares the same job. Perhaps
+    /// no worker is left that could run any other.
     fn serve(&mut self, row: &Stored, new: &Declaration) {
-        if row.kinds.contains(&new.definition.kind) || self.own.kinds.contains(&row.definition.kind) {
-            self.plan.served.insert(row.version.name.clone());
+        let is_same_job = |old: Definition| {
+            let is_former_kind = row.kinds.contains(&new.definition.kind) && self.own.kinds.contains(&old.kind);
+            (old.kind == new.definition.kind || is_former_kind) && old.has_payload_of(&new.definition)
+        };
+        let name = row.version.name.clone();
+        if row.version.declared.as_deref().and_then(Definition::parse).is_some_and(is_same_job) {
+            self.plan.served.insert(name);
+        } else if row.version.declared.is_some() && !row.is_made_by_hand {
+            self.plan.left.insert(name);
         }
     }
 
@@ -203,7 +218,9 @@ impl<'a> Planner<'a> {
 
     /// True if a live worker has the stored definition in its code.
     fn is_held(&self, row: &Stored) -> bool {
-        row.life == Life::Active && (self.holders(row).next().is_some() || self.is_held_by_older_release(row))
+        row.life == Life::Active
+            && !self.own.abandoned.contains(&row.version.name)
+            && (self.holders(row).next().is_some() || self.is_held_by_older_release(row))
     }
 
     /// The schedules of each version that has the stored definition.

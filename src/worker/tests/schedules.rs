@@ -147,6 +147,41 @@ fn a_worker_that_hears_nothing_retires_a_schedule_when_its_last_worker_has_gone(
 }
 
 #[test]
+fn another_job_takes_the_place_of_one_whose_workers_are_stopping_or_killed_and_no_time_is_lost() {
+    for is_killed in [false, true] {
+        let mut world = World::new(1);
+        world.behave(|_, _| super::world::Behaviour::takes(S(300)));
+        let code = |kind| fires(vec![NewSchedule { job: new_job(kind), ..schedule("s", "* * * * *", Missed::Skip) }]);
+        let old = world.add(code("a"), vec![kind("a")]);
+        world.run_until(S(10));
+        let new = world.add(code("b"), vec![kind("b")]);
+        world.run_until(S(150));
+        if is_killed {
+            world.kill(old);
+        } else {
+            world.stop(old, S(200));
+        }
+        world.run_until(S(179));
+        let changes = |world: &World| world.nodes[new].events(|event| matches!(event, Event::ScheduleChanged { .. }));
+        assert_eq!((changes(&world), world.nodes[new].sent("fire_schedules")), (0, 0));
+        world.run_until(S(195));
+        assert_eq!((changes(&world), times(&world)), (1, vec![60, 120, 180]));
+        assert_eq!(Vec::from_iter(world.server.live.values().map(|row| row.kind)), ["a", "a", "b"]);
+    }
+}
+
+#[test]
+fn a_worker_logs_that_it_has_retired_a_schedule() {
+    let mut world = World::new(1);
+    let old = world.add(fires(vec![schedule("s", "0 * * * *", Missed::Once)]), vec![kind("a")]);
+    let new = world.add(fires(Vec::new()), vec![kind("a")]);
+    world.run_until(S(10));
+    world.stop(old, S(1));
+    world.run_until(S(50));
+    assert_eq!(world.nodes[new].events(|event| event.to_string().starts_with("schedule s: it is retired")), 1);
+}
+
+#[test]
 fn a_worker_stores_its_schedules_again_after_a_reset_of_the_database() {
     let mut world = World::new(1);
     world.add(fires(vec![schedule("s", "0 * * * *", Missed::Once)]), vec![kind("a")]);

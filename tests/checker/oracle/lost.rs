@@ -210,8 +210,8 @@ fn tasks_have_run(history: &History, last: &Snapshot, found: &mut Vec<Breach>) {
     }
 }
 
-/// A schedule that may overlap has one job for each time, unless an operator changes it or it is
-/// retired. That also holds across deployments.
+/// A schedule that may overlap has one job for each time, unless an operator changes it. That also
+/// holds across deployments, and across a short retirement.
 fn times_have_jobs(history: &History, last: &Snapshot, found: &mut Vec<Breach>) {
     if history.has_retention() || history.calls.iter().any(|call| call.verb == Verb::Delete) {
         return;
@@ -222,11 +222,6 @@ fn times_have_jobs(history: &History, last: &Snapshot, found: &mut Vec<Breach>) 
             && !log.by_hand.contains(&job.id)
             && !history.was_erased(job.id)
     };
-    for job in last.jobs.iter().filter(|job| counts(job)) {
-        if log.retirements.iter().any(|(from, to)| (*from..*to).contains(&job.created)) {
-            found.push(Check::TimeHasJob.of(job.id, "its schedule was retired at its time"));
-        }
-    }
     for pair in group(&last.jobs, |job| counts(job).then_some(job.origin)).values().flat_map(|jobs| jobs.windows(2)) {
         let (from, to) = (pair[0].created, pair[1].created);
         let is_changed = log.changes.iter().any(|(began, ended)| *began <= to && *ended >= from);

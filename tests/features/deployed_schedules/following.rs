@@ -101,6 +101,61 @@ fn the_time_while_a_schedule_was_retired_is_not_made_up() {
 }
 
 #[test]
+fn a_restart_of_the_only_worker_with_a_schedule_loses_no_occurrence() {
+    on_both(|site: &Site| {
+        let code = shop([every("report", HOUR).missed(Missed::Each(10)).of(Report(1))]);
+        site.run(&code);
+        site.pass(HOUR - HOUR / 20);
+        site.run(&without_schedules(&["mail"]));
+        assert_eq!(site.listed(), [""; 0]);
+        site.pass(HOUR / 10);
+        site.run(&code);
+        assert_eq!(site.ages(), [0]);
+    });
+}
+
+#[test]
+fn a_worker_enqueues_no_payload_of_another_version() {
+    on_both(|site: &Site| {
+        let old = site.start(&shop([daily("report")]));
+        site.sql("CREATE TABLE killed AS TABLE worker");
+        drop(old);
+        site.sql("UPDATE killed SET name = 'killed'; INSERT INTO worker TABLE killed; DROP TABLE killed");
+        let code = shop([every("report", DAY).of(Report(2))]);
+        site.run_for_days(1, &code);
+        site.sql("UPDATE worker SET expires_at = now(), remove_at = now()");
+        site.run(&code);
+        assert_eq!(site.value::<Vec<String>>("SELECT ARRAY(SELECT payload::text FROM jobs)"), ["2"]);
+    });
+}
+
+#[test]
+fn a_declared_schedule_that_an_operator_stores_stays_but_one_that_is_only_changed_does_not() {
+    on_both(|site: &Site| {
+        let of = |name, nth| every(name, DAY).of(Report(nth));
+        site.run(&shop([of("a", 1), of("b", 2), of("c", 3)]));
+        ask!(site, set_schedule(&of("a", 1))).unwrap();
+        ask!(site, change_schedule("b", &ScheduleChange::new().kind("report").every(DAY))).unwrap();
+        ask!(site, change_schedule("c", &ScheduleChange::new().every(HOUR))).unwrap();
+        site.run_for_days(1, &shop([]));
+        assert_eq!(site.listed(), ["a, every 24h, 1", "b, every 24h, 2"]);
+        assert_eq!(site.ages(), [0, 0]);
+    });
+}
+
+#[test]
+fn a_new_name_continues_a_schedule_that_an_operator_has_stored_first() {
+    on_both(|site: &Site| {
+        ask!(site, set_schedule(&daily("old"))).unwrap();
+        site.run(&shop([daily("old")]));
+        site.run_for_days(1, &shop([daily("new")]));
+        site.run_for_days(1, &shop([]));
+        assert_eq!(site.listed(), ["new, every 24h, 1"]);
+        assert_eq!(site.ages(), [24, 0]);
+    });
+}
+
+#[test]
 fn a_pause_outlasts_a_retirement() {
     on_both(|site: &Site| {
         let code = shop([daily("report")]);

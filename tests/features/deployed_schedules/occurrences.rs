@@ -117,3 +117,25 @@ fn a_stored_misleading_expression_goes_on_and_its_other_parts_can_change() {
         assert!(!site.ages().is_empty() && site.findings().starts_with("schedule_misleading"));
     }
 }
+
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "price", dedup_key = self.product)]
+struct Price {
+    product: u32,
+}
+
+#[test]
+fn a_schedule_without_the_dedup_key_that_its_kind_needs_is_refused() {
+    on_both(|site: &Site| {
+        let worker = venturi::blocking::Worker::builder(()).database(site.schema.database());
+        worker.register_fn(|_: Price| {}).build().unwrap().drain().unwrap();
+        let payload = r#"{"product": 1}"#;
+        let keyless = ScheduleChange::new().kind("price").every(DAY).payload(payload);
+        let raw = every("p", DAY).of_raw(venturi::RawJob::new("price", payload).unwrap());
+        for refused in [ask!(site, change_schedule("p", &keyless)), ask!(site, set_schedule(&raw))] {
+            assert!(refused.unwrap_err().to_string().contains("pass its key"));
+        }
+        ask!(site, set_schedule(&every("p", DAY).of(Price { product: 1 }))).unwrap();
+        ask!(site, change_schedule("p", &keyless)).expect("it keeps its key");
+    });
+}

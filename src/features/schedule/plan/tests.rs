@@ -27,6 +27,7 @@ fn row(name: &str) -> Stored {
         is_of_older_release: false,
         is_declared_lately: true,
         is_overdue: false,
+        due_in: None,
     }
 }
 
@@ -38,7 +39,8 @@ fn planned(codes: &[&str], rows: Vec<Stored>, is_listed: bool) -> Plan {
     };
     let names = BTreeSet::from_iter(words(codes[0]));
     let schedules = Vec::from_iter(names.iter().map(|name| declaration(name)));
-    let own = Own { schedules: &schedules, kinds: &words("report mail"), unseen: &names, confirmed: &names };
+    let (kinds, abandoned) = (&words("report mail"), &BTreeSet::new());
+    let own = Own { schedules: &schedules, kinds, unseen: &names, confirmed: &names, abandoned };
     let state = FleetState { is_listed, ..FleetState::default() };
     plan(&own, &StoredSchedules { state, peers: codes.iter().map(peer).collect(), rows })
 }
@@ -94,4 +96,12 @@ fn the_schedule_of_an_operator_keeps_its_name_against_code_with_another_kind() {
     (by_hand.version.declared, by_hand.definition.kind) = (None, "other".into());
     let plan = planned(&["a"], vec![by_hand], true);
     assert!(plan.steps.is_empty() && plan.problems[0].1.contains("the kind other"), "{plan:?}");
+}
+
+#[test]
+fn a_new_name_is_not_added_before_the_server_knows_the_former_names_of_its_kind() {
+    let mut old = Stored { kinds: words("former"), ..row("a") };
+    old.definition.kind = "former".into();
+    old.version.declared = Some(old.definition.text());
+    assert_eq!(planned(&["b"], vec![old], false).steps, []);
 }

@@ -5,6 +5,7 @@
 --   $12 has_lane bool  $13 has_dedup_key bool  $14 has_start_within bool   whether each of these three is replaced
 --   $15 short_form text   the times as they were given. A row with this text and the zone $16 text (NULL: any) keeps both.
 -- If the stored times name a zone, new times keep it, and a new zone replaces it.
+-- With a kind and times, the schedule is the operator's from now on, as in set_schedule.sql.
 -- Rows: one if there is such a schedule: name
 -- Locks: the row.  Index: schedule_pkey.
 UPDATE {schema}.schedule s
@@ -18,6 +19,11 @@ SET times = CASE WHEN (btrim(s.times), s.zone) = ($15::text, coalesce($16::text,
     payload = coalesce($7::json, s.payload), priority = coalesce($8::smallint, s.priority),
     lane = CASE WHEN $12::bool THEN $9::text ELSE s.lane END,
     dedup_key = CASE WHEN $13::bool THEN $10::text ELSE s.dedup_key END,
-    start_within = CASE WHEN $14::bool THEN $11::float8 ELSE s.start_within END
+    start_within = CASE WHEN $14::bool THEN $11::float8 ELSE s.start_within END,
+    is_made_by_hand = s.is_made_by_hand OR num_nulls($2::text, $3::text) = 0,
+    counts_from = s.counts_from + CASE
+      WHEN s.declared IS NOT NULL AND NOT s.is_made_by_hand AND num_nulls($2::text, $3::text) = 0
+      THEN interval '1 microsecond'
+      ELSE '0' END
 WHERE s.name = $1::text AND s.retired_at IS NULL AND s.kind = coalesce($2::text, s.kind)
 RETURNING s.name

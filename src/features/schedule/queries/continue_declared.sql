@@ -22,7 +22,8 @@ WITH held AS MATERIALIZED (
 
 left_behind AS (
   UPDATE {schema}.schedule own
-  SET retired_at = '-infinity', paused_at = NULL, last_job = NULL, earlier_jobs = NULL
+  SET retired_at = '-infinity', paused_at = NULL, last_job = NULL, earlier_jobs = NULL,
+    is_made_by_hand = false
   FROM held
   WHERE own.name = ANY (ARRAY[held.name]))
 
@@ -38,7 +39,8 @@ SET kind = held.kind, payload = held.payload, priority = held.priority,
   former_times = held.former_times, former_from = held.former_from, gap_from = held.gap_from,
   last_at = held.last_at, last_job = held.last_job, earlier_jobs = held.earlier_jobs,
   skips_since = held.skips_since, revision = held.revision, declared = held.declared,
-  replaced = held.replaced, declared_at = now(), confirmed_at = now()
+  replaced = held.replaced, is_made_by_hand = held.is_made_by_hand,
+  declared_at = now(), confirmed_at = now()
 FROM held
 WHERE own.name = ANY (ARRAY[held.new_name])
 RETURNING own.name

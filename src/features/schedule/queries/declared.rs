@@ -1,6 +1,6 @@
 //! The schedules that code declares: reading them with the live workers, and changing them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::SystemTime;
 
@@ -118,6 +118,8 @@ pub(crate) struct Stored {
     pub(crate) is_declared_lately: bool,
     /// It has waited for a worker for minutes, and is not marked as passed over yet.
     pub(crate) is_overdue: bool,
+    /// The seconds until a worker has to fire it, or negative ones since. `None` means never.
+    pub(crate) due_in: Option<f64>,
 }
 
 impl Operation for FindDeclared {
@@ -169,6 +171,7 @@ fn stored(row: &Row) -> Result<Stored, ReadError> {
         is_of_older_release: get(row, "is_of_older_release")?,
         is_declared_lately: get(row, "is_declared_lately")?,
         is_overdue: get(row, "is_overdue")?,
+        due_in: wait(row, "due_in")?,
     })
 }
 
@@ -212,7 +215,8 @@ pub(crate) struct ChangeDeclared {
 }
 
 impl Operation for ChangeDeclared {
-    type Output = ();
+    /// The names of the rows that have changed.
+    type Output = BTreeSet<String>;
     const TEXT: Text = sql!("store_declared");
     const WRITES: bool = true;
 
@@ -220,8 +224,12 @@ impl Operation for ChangeDeclared {
         [self.add(), self.rename(), self.store(), self.end()].into_iter().flatten().collect()
     }
 
-    fn read(&self, _: &[Row]) -> Result<Self::Output, ReadError> {
-        Ok(())
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        rows.iter().map(|row| get(row, "name")).collect()
+    }
+
+    fn read_all(&self, results: &[Vec<Row>]) -> Result<Self::Output, ReadError> {
+        results.iter().flatten().map(|row| get(row, "name")).collect()
     }
 }
 

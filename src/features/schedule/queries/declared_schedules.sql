@@ -9,6 +9,7 @@
 --   is_of_older_release bool  a worker of schema 50 or older has declared it last
 --   is_declared_lately bool   such a worker may still run, because it does that each day
 --   is_overdue bool           it has waited for minutes, and is not marked as passed over
+--   due_in float8             seconds until it is due (NULL: it is paused, or has a problem)
 -- It is one statement, so that no row is newer than the list of the workers.
 -- Locks: none.  Index: schedule_declared and worker_pkey, all of them; schedule_pkey.
 WITH state AS MATERIALIZED (
@@ -43,7 +44,10 @@ SELECT state.*, CASE WHEN wanted.name IS NULL THEN peers.peers END AS peers,
   own.declared IS NOT NULL AND own.declared_at IS DISTINCT FROM own.confirmed_at
     AS is_of_older_release,
   coalesce(own.declared_at > now() - interval '2 days', false) AS is_declared_lately,
-  {is_overdue} AS is_overdue
+  {is_overdue} AS is_overdue,
+  CASE WHEN own.paused_at IS NULL AND own.problem IS NULL THEN
+    extract(epoch FROM coalesce(own.next_at, own.counts_from))::float8
+      - extract(epoch FROM now())::float8 END AS due_in
 FROM state, peers, wanted
 LEFT JOIN LATERAL (
   SELECT * FROM {schema}.schedule stored WHERE stored.name = wanted.name {hint.keep_subquery}) own

@@ -11,7 +11,18 @@
 WITH held AS MATERIALIZED (
   SELECT s.*, g.following, g.trouble,
     ARRAY(SELECT j.id FROM unnest(s.earlier_jobs || s.last_job) j (id)
-          WHERE EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = j.id OFFSET 0)) AS unfinished
+          WHERE EXISTS (
+            SELECT 1 FROM {schema}.live l
+            WHERE l.id = j.id AND CASE
+              WHEN l.state = {state.claimed} THEN true
+              -- A job of a replaced definition may wait for code that never comes back.
+              WHEN l.kind <> s.kind AND NOT EXISTS (
+                SELECT FROM (SELECT * FROM {schema}.worker listed ORDER BY listed.name) alive
+                WHERE l.kind = ANY (alive.kinds)) THEN false
+              WHEN l.unreadable_by IS NOT NULL THEN s.payload::text = coalesce(l.payload, (
+                SELECT large.body FROM {schema}.payload large WHERE large.job_id = l.id))::text
+              ELSE true END
+            OFFSET 0)) AS unfinished
   FROM unnest($1::text[], $2::timestamptz[], $3::timestamptz[], $4::timestamptz[], $5::text[])
     g (name, counts_from, next_at, following, trouble)
   CROSS JOIN LATERAL (

@@ -14,7 +14,11 @@ VALUES (
 ON CONFLICT (name) DO UPDATE
 SET payload = excluded.payload, priority = excluded.priority, dedup_key = excluded.dedup_key,
   trace = excluded.trace, lane = excluded.lane, start_within = excluded.start_within,
-  missed = excluded.missed, overlap = excluded.overlap,
+  missed = excluded.missed, overlap = excluded.overlap, is_made_by_hand = true,
+  -- A worker may be about to retire it. Its statement does nothing if this column has changed.
+  counts_from = own.counts_from + CASE
+    WHEN own.declared IS NOT NULL AND NOT own.is_made_by_hand THEN interval '1 microsecond'
+    ELSE '0' END,
   times = CASE
     WHEN (btrim(own.times), own.zone) IN ((excluded.times, excluded.zone), ($13::text, $14::text))
     THEN own.times

@@ -113,6 +113,31 @@ fn without_overlap_jobs_stored_by_hand_hide_no_unfinished_one() {
     }
 }
 
+#[test]
+fn without_overlap_only_a_job_of_a_replaced_definition_that_nobody_can_run_is_passed() {
+    let unreadable = "UPDATE {schema}.live SET unreadable_by = '{w}'";
+    let (new_payload, new_kind) =
+        ("UPDATE {schema}.schedule SET payload = '7'", "UPDATE {schema}.schedule SET kind = 'b'");
+    let worker = "INSERT INTO {schema}.worker (name, version, kinds, expires_at)
+                  VALUES ('w', '1', '{a}', now() + '1 h')";
+    for payload in ["1".to_owned(), format!("\"{}\"", "x".repeat(2_000))] {
+        for (changes, stored) in [
+            (&[unreadable][..], 0),
+            (&[new_payload], 0),
+            (&[unreadable, new_payload], 1),
+            (&[new_kind], 1),
+            (&[new_kind, worker], 0),
+        ] {
+            let mut db = Db::new();
+            db.set(NewSchedule { job: NewJob { payload: json(&payload), ..job("a") }, ..schedule("s") });
+            db.run("UPDATE {schema}.schedule SET overlap = false");
+            catch_up(&mut db, 1);
+            db.run(&changes.join(";"));
+            assert_eq!(catch_up(&mut db, 1).len(), stored, "{changes:?}");
+        }
+    }
+}
+
 /// Stores the jobs of this many times at once.
 fn catch_up(db: &mut Db, times: u64) -> Vec<JobId> {
     db.next_at("now() - interval '1 h'");

@@ -100,6 +100,7 @@ impl Server {
         let stored = |row: &ScheduleRow| {
             let own = Declaration::from(&row.new);
             let (declared, counts_from) = (row.declarer_kinds.is_some(), SystemTime::UNIX_EPOCH + row.counts_from);
+            let due_at = row.next_at.clone().map_or(Some(row.counts_from), Result::ok);
             Stored {
                 hash: declared.then(|| hash(&own)),
                 version: Version { name: own.name, counts_from, declared: declared.then_some(own.text) },
@@ -113,6 +114,7 @@ impl Server {
                 is_of_older_release: false,
                 is_declared_lately: true,
                 is_overdue: false,
+                due_in: due_at.map(|at| at.as_secs_f64() - self.now.as_secs_f64()),
             }
         };
         let is_asked = |row: &&ScheduleRow| {
@@ -123,6 +125,7 @@ impl Server {
     }
 
     fn change_declared(&mut self, change: &ChangeDeclared) -> Reply {
+        let mut done = BTreeSet::new();
         for step in &change.steps {
             match step {
                 Step::Add { schedule, .. } if !self.schedules.contains_key(&schedule.name) => {
@@ -131,14 +134,17 @@ impl Server {
                 Step::Store { schedule, .. } => {
                     if let Some(row) = self.schedules.get_mut(&schedule.name) {
                         (row.new, row.declarer_kinds) = (new_schedule(schedule), Some(change.kinds.clone()));
+                        done.insert(schedule.name.clone());
                     }
                 }
-                Step::End(version, Fate::Retired) => drop(self.schedules.remove(&version.name)),
+                Step::End(version, Fate::Retired) => {
+                    done.extend(self.schedules.remove(&version.name).map(|it| it.new.name))
+                }
                 Step::Add { .. } => {}
                 other => panic!("the simulation lacks {other:?}"),
             }
         }
-        Reply::new::<ChangeDeclared>(())
+        Reply::new::<ChangeDeclared>(done)
     }
 
     fn due_schedules(&self, find: &FindDueSchedules) -> Reply {
