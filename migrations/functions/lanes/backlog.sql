@@ -213,8 +213,10 @@ BEGIN
         AND ((job.state, job.kind, job.priority, job.lane, job.created_at)
           = ({state.ready_in_lane}, of_kind, of_priority, front.lane, front.since)) IS TRUE
         AND job.id <> ALL (claim.skip)
-        -- Only the general claim knows when a suspected poison job may start.
+        -- Only the general claim knows when a suspected poison job may start,
         AND job.losses < {losses.of_suspect}
+        -- and who may take a job that a worker could not read.
+        AND job.unreadable_by IS NULL
       FOR NO KEY UPDATE SKIP LOCKED) oldest
     WHERE rule.ordered IS NOT TRUE
       AND coalesce(rule.in_all, rule.lane_starts, rule.kind_starts) IS NULL

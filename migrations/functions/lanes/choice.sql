@@ -41,6 +41,9 @@ CREATE OR REPLACE FUNCTION {schema}.offer_jobs(
   OUT offers {schema}.claim_offer[], OUT missed int[])
 LANGUAGE plpgsql VOLATILE
 AS $venturi_offer_jobs$
+DECLARE
+  -- For so long after it has become due, a lane waits for a worker that may read its next job.
+  reader_wait CONSTANT interval := '2 s';
 BEGIN
   SELECT
     array_agg(ranked.offer
@@ -85,7 +88,12 @@ BEGIN
               quotas[visited.place] - count(*) OVER queue + 1,
               2 * quotas[visited.place] / count(*) OVER queue),
             1)
-        END AS depth
+        END AS depth,
+        -- The lane stops at a job that this worker could not read (unreadable.sql).
+        CASE
+          WHEN visited.scope IS NOT NULL AND visited.due > at - reader_wait
+          THEN current_setting('venturi.reader', true)
+        END AS reader
       FROM unnest(visits) WITH ORDINALITY visited
       WHERE least(visited.places, visited.starts) > 0
         AND quotas[visited.place] > 0
@@ -93,12 +101,15 @@ BEGIN
       WINDOW queue AS (PARTITION BY visited.place)) source
     LEFT JOIN LATERAL (
       -- The nth job of a lane belongs to the nth round.
-      SELECT locked.*, row_number() OVER (ROWS CURRENT ROW) AS round
+      SELECT locked.*, row_number() OVER so_far AS round,
+        bool_or(locked.stops_lane) OVER so_far AS is_left
       FROM (
         -- Only one of the two branches reads anything, because the lane is either empty or not.
         SELECT *
         FROM (
-          SELECT ready.ctid, ready.id, ready.created_at, ready.losses, ready.start_by
+          SELECT ready.ctid, ready.id, ready.created_at, ready.losses, ready.start_by,
+            source.reader = ANY (ready.unreadable_by) AND ready.visible_at = ready.unreadable_since
+              AS stops_lane
           FROM live ready
           WHERE source.lane > ''
             AND ready.state = {state.ready_in_lane}
@@ -108,7 +119,14 @@ BEGIN
             -- In an ordered lane, `first_at` and `first_id` allow only the job that is next.
             AND ready.created_at BETWEEN source.since AND coalesce(source.first_at, 'infinity')
             AND ready.id = coalesce(source.first_id, ready.id)
-            AND ready.id <> ALL (claim.skip)
+            AND CASE
+              WHEN (ready.visible_at = ready.unreadable_since) IS NOT TRUE
+                THEN ready.id <> ALL (claim.skip)
+              -- It has to stop the lane even while the worker skips it.
+              WHEN source.reader = ANY (ready.unreadable_by) THEN true
+              ELSE ready.id <> ALL (claim.skip)
+                AND NOT would_waste_start(ready.kind, ready.unreadable_by)
+            END
             AND (claim.suspect OR ready.losses < {losses.of_suspect})
             -- If an enqueue holds the job, note that a claim wants it (enqueue/wanted.sql).
             AND (ready.xmax = 0
@@ -120,7 +138,8 @@ BEGIN
         UNION ALL
         SELECT *
         FROM (
-          SELECT ready.ctid, ready.id, ready.created_at, ready.losses, ready.start_by
+          SELECT ready.ctid, ready.id, ready.created_at, ready.losses, ready.start_by,
+            false AS stops_lane
           FROM live ready
           WHERE source.lane = ''
             AND ready.state = {state.ready}
@@ -129,6 +148,8 @@ BEGIN
             AND ready.created_at >= source.since
             AND coalesce(ready.lane, '') = ''
             AND ready.id <> ALL (claim.skip)
+            AND ((ready.visible_at = ready.unreadable_since) IS NOT TRUE
+              OR NOT would_waste_start(ready.kind, ready.unreadable_by))
             AND (claim.suspect OR ready.losses < {losses.of_suspect})
             AND (ready.xmax = 0
               OR NOT may_be_held(ready.id, ready.dedup_key)
@@ -138,7 +159,10 @@ BEGIN
           FOR NO KEY UPDATE SKIP LOCKED) in_none
         -- A job past its `start_by` uses no start of a rate, so `spare` lets a claim lock more.
         LIMIT least(source.depth, source.places, source.starts::bigint + claim.spare)) locked
+      WINDOW so_far AS (ROWS UNBOUNDED PRECEDING)
     ) job ON true
+    -- A lane that stops at its first job has no row. So it has no miss, and keeps its turn.
+    WHERE job.is_left IS NOT TRUE
     -- The round-robin order backwards, so the frame has this job and all that are behind it.
     WINDOW rest AS (
       PARTITION BY source.name, source.priority

@@ -64,6 +64,8 @@ DECLARE
   report  claim_row;
   tids    tid[];
   at      timestamptz := clock_timestamp();
+  -- An assignment costs much less than PERFORM.
+  ignored text;
 BEGIN
   -- The fast path goes on with the backlog of the last claim. If it can't, `tids` stays NULL.
   IF bounded AND may_go_on(claim, backlog, survey_lasts, at) THEN
@@ -78,7 +80,8 @@ BEGIN
     report.served  := true;
     report.reached := split_part(start, '/', 1) || '//' || choice.backlog::text;
   ELSE
-    known := split_part(start, '/', 1)::claim_cursor;
+    ignored := set_config('venturi.reader', worker, true);  -- for unreadable.sql
+    known   := split_part(start, '/', 1)::claim_cursor;
     -- After a move or a failover, the cursor may have the higher transaction IDs of another server.
     IF NOT bounded OR txid_snapshot_xmax(txid_current_snapshot()) < ANY (known.changes) THEN
       known := (

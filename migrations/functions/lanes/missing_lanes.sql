@@ -8,6 +8,9 @@
 -- their lane, and two workers have claimed one each. If payment 2 comes back first, it must not
 -- start. So all ordered lanes of a kind wait for its older jobs whose tasks no worker has read.
 --
+-- If a worker can't decode the task, the lanes wait for a minute, in which the other workers try
+-- it. Then they go on, because one broken payload must not stop all lanes of its kind for days.
+--
 -- A task may have no lane, and its job may run for an hour. Its worker then sets `has_no_lane`, so
 -- that the lanes go on (src/features/lanes/duty/no_lanes.rs).
 --
@@ -41,7 +44,8 @@ LANGUAGE plpgsql STABLE STRICT
 AS $venturi_is_behind_missing_lane$
 DECLARE
   -- The index has the delayed jobs in lanes, too, and very many may be due at once.
-  most_due CONSTANT int := 100;
+  most_due    CONSTANT int := 100;
+  reader_wait CONSTANT interval := '1 min';
 BEGIN
   RETURN EXISTS (
     SELECT
@@ -60,8 +64,8 @@ BEGIN
         ORDER BY other.created_at, other.id
         LIMIT 1) ready
       UNION ALL
-      -- the claimed ones, and those whose worker was lost meanwhile. A job that has failed in any
-      -- other way was read or can't be read. A suspect may end its worker before it is marked.
+      -- the claimed ones, those whose worker was lost meanwhile, and those that wait for a reader.
+      -- Any other failed job was read. A suspect may end its worker before it is marked.
       (SELECT other.created_at, other.id
        FROM live other
        WHERE other.kind = name.kind
@@ -71,7 +75,8 @@ BEGIN
          AND other.lane = ''
          AND other.has_no_lane IS NULL
          AND (other.state {hint.no_index} = {state.claimed}
-           OR other.losses BETWEEN 1 AND {losses.of_suspect} - 1)
+           OR other.losses BETWEEN 1 AND {losses.of_suspect} - 1
+           OR other.unreadable_since > now() - reader_wait)
        {hint.keep_subquery})
       UNION ALL
       -- and the delayed ones that were due first, although no worker has made them ready yet.

@@ -60,7 +60,7 @@ BEGIN
       LIMIT 1) latest
     {hint.keep_subquery}) own
   CROSS JOIN LATERAL (
-    SELECT job.ctid, job.id, job.losses
+    SELECT job.ctid, job.id, job.losses, job.unreadable_by
     FROM live job
     WHERE job.state = {state.ready_in_lane}
       AND job.kind = queue.kind
@@ -86,8 +86,11 @@ BEGIN
         -- A lane that was checked after the read of all queues may have turns for other priorities.
         AND own.checked_at < surveyed_at
         AND has_room_to_spare(queue.kind, own.lane, own.running_since, jobs => own.share::int))
-  -- All or nothing. Only the general claim knows when a suspected poison job may start.
-  HAVING count(*) = jobs AND max(oldest.losses) < {losses.of_suspect};
+  -- All or nothing. Only the general claim knows when a suspected poison job may start, and who may
+  -- take a job that a worker could not read.
+  HAVING count(*) = jobs
+    AND max(oldest.losses) < {losses.of_suspect}
+    AND count(oldest.unreadable_by) = 0;
   IF ids IS NULL THEN
     RETURN NULL;
   END IF;

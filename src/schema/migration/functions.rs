@@ -32,6 +32,7 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/lanes/running_jobs.sql"),
     include_str!("../../../migrations/functions/lanes/order.sql"),
     include_str!("../../../migrations/functions/lanes/missing_lanes.sql"),
+    include_str!("../../../migrations/functions/lanes/unreadable.sql"),
     include_str!("../../../migrations/functions/lanes/limited_kinds.sql"),
     include_str!("../../../migrations/functions/lanes/run_lists.sql"),
     include_str!("../../../migrations/functions/lanes/names.sql"),

@@ -33,7 +33,7 @@
 -- Index: live_pkey, then TIDs; finished_pkey and journal_run only for what was not accepted;
 --   worker_pkey for unreadable jobs.
 -- Writes finished (the row is the last journal entry) or journal (earlier runs); wanted_lock for a
---   busy row.
+--   busy row; rate_state and lane_change for an unreadable job that gives its start back.
 -- Trap: OFFSET 0 keeps the planner of PostgreSQL 18 from answering EXISTS by hashing all of a table.
 -- Trap: a renewal may change a row between snapshot and lock. The row then has a newer ctid, which this statement cannot see. It
 --   stays locked, unchanged, and busy. hand_over would see it, and store a successor for each attempt.
@@ -123,7 +123,9 @@ back AS (
   FROM held h
   WHERE h.event >= {event.retried} AND j.ctid = h.tid
   RETURNING j.id, j.run_count, h.began_at AS claimed_at, h.event, h.note, h.attachment, h.waits,
-    h.failed_step),
+    h.failed_step,
+    CASE WHEN h.unstarted AND h.reader_timeout IS NOT NULL AND j.lane > ''
+      THEN {schema}.return_start(j.kind, j.lane, j.claimed_at) END AS has_returned_start),
 noted AS (
   INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, claimed_at, note, attachment,
     failed_step, waits)

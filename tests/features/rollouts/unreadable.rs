@@ -68,6 +68,30 @@ struct OldKeyed(Old);
 #[task(kind = "keyed", dedup_key = "ada".to_owned())]
 struct NewKeyed(New);
 
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "single", lane = "acme".to_owned(), per_lane = 1)]
+struct OldSingle(Old);
+
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "single", lane = "acme".to_owned(), per_lane = 1)]
+struct NewSingle(New);
+
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "rated", lane = "acme".to_owned(), rate_per_lane = "6/h")]
+struct OldRated(Old);
+
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "rated", lane = "acme".to_owned(), rate_per_lane = "6/h")]
+struct NewRated(New);
+
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "paced", rate_in_all = "2/s")]
+struct OldPaced(Old);
+
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "paced", rate_in_all = "2/s")]
+struct NewPaced(New);
+
 #[derive(Serialize, Deserialize)]
 struct Bulk<V>(V);
 
@@ -148,8 +172,8 @@ macro_rules! program {
     };
 }
 
-program!(old, Old, Mail<Old>, OldOnce, OldOrdered, OldKeyed);
-program!(new, New, Mail<New>, NewOnce, NewOrdered, NewKeyed);
+program!(old, Old, Mail<Old>, OldOnce, OldOrdered, OldKeyed, OldSingle, OldRated, OldPaced);
+program!(new, New, Mail<New>, NewOnce, NewOrdered, NewKeyed, NewSingle, NewRated, NewPaced);
 
 type Program = fn(bool, Database, Handled, Option<CancellationToken>);
 
@@ -259,6 +283,83 @@ fn an_ordered_lane_waits_for_the_job_and_keeps_its_order() {
         let _new = start(site, new);
         wait_until_all_have_completed(site);
         assert_eq!(take_handled(site), ["LoginCode", "Welcome", "LoginCode", "Welcome"]);
+    });
+}
+
+#[test]
+fn ordered_lanes_wait_a_minute_for_a_job_that_was_stored_without_its_lane() {
+    on_both(|site: &Site| {
+        let enqueue_both = || {
+            site.sql(r#"SELECT enqueue('ordered', '"LoginCode"')"#);
+            enqueue(site, NewOrdered(New::Welcome));
+            drain(site, old);
+            assert_eq!(take_handled(site), [""; 0]);
+        };
+        enqueue_both();
+        drain(site, new);
+        assert_eq!(take_handled(site), ["LoginCode", "Welcome"]);
+
+        enqueue_both();
+        site.schema.advance(Duration::from_secs(61)).unwrap();
+        drain(site, old);
+        assert_eq!(take_handled(site), ["Welcome"], "no worker could read it");
+    });
+}
+
+#[test]
+fn the_job_reaches_the_new_worker_although_old_ones_keep_its_lane_full() {
+    on_both(|site: &Site| {
+        let _old = [old; 2].map(|program| start(site, program));
+        let job = enqueue(site, NewSingle(New::LoginCode));
+        until("both have tried it", || site.value::<i64>("SELECT count(DISTINCT claimed_by) FROM journal") == 2);
+        site.queue.enqueue_many((0..5_000).map(|_| NewSingle(New::Welcome))).unwrap();
+        until("the backlog has begun", || !site.lock().is_empty());
+
+        let _new = start(site, new);
+        until("the job has completed", || site.job(job).status == JobStatus::Completed);
+        let ahead = site.lock().iter().position(|payload| payload == "LoginCode").unwrap();
+        assert!(ahead < 4_900, "it has waited for {ahead} jobs");
+    });
+}
+
+#[test]
+fn a_try_gives_its_start_back_to_the_rate_of_the_lane() {
+    on_both(|site: &Site| {
+        let job = enqueue(site, NewRated(New::LoginCode));
+        for tries in 1..=8 {
+            drain(site, old);
+            assert_eq!(site.value::<i32>("SELECT run_count FROM live"), tries);
+        }
+        site.queue.enqueue_many([New::Welcome, New::Welcome].map(NewRated)).unwrap();
+        drain(site, old);
+        assert_eq!(take_handled(site), ["Welcome"], "the rate still has one start, and only one");
+
+        for _ in 0..2 {
+            site.schema.advance(HOUR / 5).unwrap();
+            drain(site, new);
+        }
+        assert_eq!(state(site, job), (JobStatus::Completed, 0));
+    });
+}
+
+#[test]
+fn under_a_rate_in_all_a_worker_that_has_tried_the_job_leaves_it_to_one_that_has_not() {
+    on_both(|site: &Site| {
+        let _old = start(site, old);
+        let job = site.queue.enqueue(Submit::new(NewPaced(New::LoginCode)).delay(DAY)).unwrap().id;
+        // The old worker tried it a while ago, and a busy one has made it ready.
+        site.sql(
+            "UPDATE live SET state = 0, visible_at = now(), unreadable_since = now(),
+               unreadable_by = ARRAY(SELECT name FROM worker);
+             INSERT INTO worker (name, version, kinds, slots, expires_at)
+             VALUES ('busy', '1', '{paced}', 1, now() + interval '1 hour')",
+        );
+        site.queue.enqueue_many((0..3).map(|_| NewPaced(New::Welcome))).unwrap();
+        until("the jobs behind it have run", || site.lock().len() == 3);
+        assert_eq!(site.job(job).run_count, 0);
+
+        let _new = start(site, new);
+        wait_until_all_have_completed(site);
     });
 }
 
