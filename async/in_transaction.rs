@@ -1,15 +1,13 @@
 //! Completes jobs in a transaction of the application's.
 
-use std::future::ready;
-
 use tokio_postgres::Transaction;
 
 use super::session::{InTransaction, Session, borrow};
 use crate::error::Error;
 use crate::features::workflow::calls::in_transaction::complete_batch;
-use crate::features::workflow::calls::missing;
 use crate::handler::batch::BatchJob;
 use crate::handler::context::Context;
+use crate::handler::sealed::Sealed;
 use crate::job::task::Task;
 
 /// Completes a job in the transaction that holds its effects, so that both are stored or neither.
@@ -44,7 +42,7 @@ use crate::job::task::Task;
 /// * [`checkpoint`](Context::checkpoint) is rejected from here on.
 ///
 /// The transaction's user needs the privileges on venturi's tables that a worker has.
-pub trait CompleteIn {
+pub trait CompleteIn: Sealed {
     /// Settles the job as completed when `transaction` commits. The job keeps the attachment that is set by now.
     ///
     /// # Errors
@@ -68,29 +66,17 @@ pub trait CompleteIn {
         transaction: &Transaction<'_>,
     ) -> impl Future<Output = Result<(), Error>> + Send;
 
-    /// As [`complete_in`](Self::complete_in), with a note for the journal. A note of more than 8 kB is cut.
-    ///
-    /// The note of an [`Outcome`](crate::Outcome) comes too late for a job that is completed already.
-    ///
-    /// # Errors
-    /// As [`complete_in`](Self::complete_in).
-    fn complete_in_with(
-        &mut self,
-        transaction: &Transaction<'_>,
-        note: impl Into<String> + Send,
-    ) -> impl Future<Output = Result<(), Error>> + Send;
-
     /// As [`complete_in`](Self::complete_in), in the transaction of any [`Session`].
     ///
     /// # Errors
     /// As [`complete_in`](Self::complete_in). [`ErrorKind::Config`](crate::ErrorKind::Config) when the session is in no transaction.
     /// If the handler then fails, the job is dead, because a retry would repeat its committed effects.
-    fn complete_via(&mut self, session: &mut impl Session) -> impl Future<Output = Result<(), Error>> + Send {
-        _ = session;
-        ready(Err(missing("CompleteIn", "complete_via")))
-    }
+    fn complete_via(&mut self, session: &mut impl Session) -> impl Future<Output = Result<(), Error>> + Send;
 
-    /// As [`complete_via`](Self::complete_via), with a note as in [`complete_in_with`](Self::complete_in_with).
+    /// As [`complete_via`](Self::complete_via), with a note for the journal. A note of more than
+    /// 8 kB is cut. A transaction of rust-postgres is a session, too.
+    ///
+    /// The note of an [`Outcome`](crate::Outcome) comes too late for a job that has completed.
     ///
     /// # Errors
     /// As [`complete_via`](Self::complete_via).
@@ -98,23 +84,12 @@ pub trait CompleteIn {
         &mut self,
         session: &mut impl Session,
         note: impl Into<String> + Send,
-    ) -> impl Future<Output = Result<(), Error>> + Send {
-        _ = (session, note);
-        ready(Err(missing("CompleteIn", "complete_via_with")))
-    }
+    ) -> impl Future<Output = Result<(), Error>> + Send;
 }
 
 impl<C: Send> CompleteIn for Context<C> {
     async fn complete_in(&mut self, transaction: &Transaction<'_>) -> Result<(), Error> {
         complete(self, "complete_in", &mut InTransaction(transaction), None).await
-    }
-
-    async fn complete_in_with(
-        &mut self,
-        transaction: &Transaction<'_>,
-        note: impl Into<String> + Send,
-    ) -> Result<(), Error> {
-        complete(self, "complete_in_with", &mut InTransaction(transaction), Some(note.into())).await
     }
 
     async fn complete_via(&mut self, session: &mut impl Session) -> Result<(), Error> {
@@ -134,14 +109,6 @@ impl<C: Send> CompleteIn for Context<C> {
 impl<T: Task> CompleteIn for [BatchJob<T>] {
     async fn complete_in(&mut self, transaction: &Transaction<'_>) -> Result<(), Error> {
         complete_all(self, "complete_in", &mut InTransaction(transaction), None).await
-    }
-
-    async fn complete_in_with(
-        &mut self,
-        transaction: &Transaction<'_>,
-        note: impl Into<String> + Send,
-    ) -> Result<(), Error> {
-        complete_all(self, "complete_in_with", &mut InTransaction(transaction), Some(note.into())).await
     }
 
     async fn complete_via(&mut self, session: &mut impl Session) -> Result<(), Error> {

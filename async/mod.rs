@@ -29,8 +29,6 @@ pub use self::in_transaction::CompleteIn;
 pub use self::queue::{Queue, QueueBuilder};
 pub use self::session::{Session, StepWork};
 pub use self::spawn::BoxFuture;
-#[expect(deprecated, reason = "released programs name it")]
-pub use self::spawn::Spawn;
 pub use self::steps::{StepFuture, Steps};
 pub use self::worker::{Worker, WorkerBuilder};
 pub use crate::Context;

@@ -21,22 +21,6 @@ pub(super) type SlotTask = Either<JobTask, BatchTask>;
 /// A run of a job, as a spawner gets it.
 pub type BoxFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
 
-/// Puts runs onto an executor: see [`spawner`](super::WorkerBuilder::spawner).
-///
-/// Every function that takes a [`BoxFuture`] has this trait, so programs need not name it.
-#[deprecated(note = "give `spawner` a function or a closure")]
-pub trait Spawn<R = ()>: Send + Sync + 'static {
-    /// Arranges for `run` to be polled to its end. The worker keeps the result until then.
-    fn spawn(&self, run: BoxFuture) -> R;
-}
-
-#[expect(deprecated, reason = "it lets `spawner` take functions")]
-impl<R, F: Fn(BoxFuture) -> R + Send + Sync + 'static> Spawn<R> for F {
-    fn spawn(&self, run: BoxFuture) -> R {
-        self(run)
-    }
-}
-
 /// The application's spawner, whatever it returns.
 pub(super) type Spawner = Box<dyn Fn(Arc<SpawnedRun>) + Send + Sync>;
 

@@ -14,9 +14,10 @@ use crate::features::workflow::calls::changed::changed;
 use crate::features::workflow::calls::children::{children, results};
 use crate::features::workflow::calls::first_of::first_of;
 use crate::features::workflow::calls::line::attend;
-use crate::features::workflow::calls::{in_transaction, signal_waits, steps, unimplemented, waits};
+use crate::features::workflow::calls::{in_transaction, signal_waits, steps, waits};
 use crate::handler::context::Context;
 use crate::handler::outcome::TaskError;
+use crate::handler::sealed::Sealed;
 use crate::handler::steps::attempts::{Attempts, StepFailed};
 use crate::handler::steps::first_of::FirstOf;
 use crate::handler::steps::waits::Timing;
@@ -39,7 +40,8 @@ impl<T, F: Future<Output = Result<T, TaskError>> + Send> StepFuture<T> for F {}
 
 /// Steps that a job does once, however often it runs, and waits that take no slot.
 ///
-/// Every [`Context`] implements this trait. Bring it into scope to call its methods. Steps and waits may run side by side,
+/// Every [`Context`] implements this trait, and no other type can.
+/// Bring it into scope to call its methods. Steps and waits may run side by side,
 /// in `join!` or `select!`. A wait returns only when no step is running.
 ///
 /// ```
@@ -95,7 +97,7 @@ impl<T, F: Future<Output = Result<T, TaskError>> + Send> StepFuture<T> for F {}
 /// Waits such as [`sleep`](Steps::sleep) return an error when the job has to wait. Return it with `?`. The worker then
 /// stores a pause instead of a failure, and the job has no slot, thread or connection until it continues. Changes to the carry are
 /// dropped, because the handler begins again.
-pub trait Steps {
+pub trait Steps: Sealed {
     /// Does `work` once, and returns its result. A later run of the job gets the stored result, and doesn't repeat the work.
     ///
     /// The result is stored as JSON, and has at most 1 MB. This run gets it read back from that JSON, as each replay does.
@@ -155,10 +157,7 @@ pub trait Steps {
     where
         T: Serialize + DeserializeOwned + Send + Sync,
         E: Into<TaskError>,
-        F: Future<Output = Result<T, E>> + Send,
-    {
-        async move { unimplemented("step_with", (name, attempts, work)) }
-    }
+        F: Future<Output = Result<T, E>> + Send;
 
     /// Does `work` once, in your transaction, and stores its result there. So its changes happen exactly once.
     ///
@@ -194,10 +193,7 @@ pub trait Steps {
         W: for<'s> AsyncFnOnce(&'s mut S) -> Result<T, TaskError> // Write `async |tx| …`, not `|tx| async …`.
             + for<'s> StepWork<&'s mut S, Result<T, TaskError>, Future: Send>
             + Send
-            + 'a,
-    {
-        Box::pin(async move { unimplemented("step_via", (session, name, work)) })
-    }
+            + 'a;
 
     /// As [`step_via`](Self::step_via), for work with another error type, such as `anyhow::Error` or the error of your client.
     ///
@@ -212,10 +208,7 @@ pub trait Steps {
         W: for<'s> AsyncFnOnce(&'s mut S) -> Result<T, E> // Write `async |tx| …`, not `|tx| async …`.
             + for<'s> StepWork<&'s mut S, Result<T, E>, Future: Send>
             + Send
-            + 'a,
-    {
-        Box::pin(async move { unimplemented("try_step_via", (session, name, work)) })
-    }
+            + 'a;
 
     /// Lets the job continue after this time. Meanwhile it takes no slot, thread or connection, and makes no runs.
     ///
@@ -234,9 +227,7 @@ pub trait Steps {
         &self,
         name: &str,
         time: impl Into<SystemTime> + Send,
-    ) -> impl Future<Output = Result<(), TaskError>> + Send {
-        async move { unimplemented("sleep_until", (name, time)) }
-    }
+    ) -> impl Future<Output = Result<(), TaskError>> + Send;
 
     /// Waits for the first of several signals, children and a deadline. The winner is stored, so each replay gets the same.
     /// The ends of children that have won are read again until a later step or wait is stored, as in [`children`](Self::children).
@@ -245,13 +236,8 @@ pub trait Steps {
     ///
     /// # Errors
     /// As [`signal`](Self::signal) and [`children`](Self::children). The job ends as dead if nothing could end the wait.
-    fn first_of<R: Send>(
-        &self,
-        name: &str,
-        waits: FirstOf<'_, R>,
-    ) -> impl Future<Output = Result<R, TaskError>> + Send {
-        async move { unimplemented("first_of", (name, waits)) }
-    }
+    fn first_of<R: Send>(&self, name: &str, waits: FirstOf<'_, R>)
+    -> impl Future<Output = Result<R, TaskError>> + Send;
 
     /// Waits for the signal with this name, which `signal` of a queue sends. `None` means that it has not come in this time.
     ///
@@ -286,9 +272,7 @@ pub trait Steps {
         name: &str,
         signal: &str,
         timeout: Duration,
-    ) -> impl Future<Output = Result<Option<T>, TaskError>> + Send {
-        async move { unimplemented("next_signal", (name, signal, timeout)) }
-    }
+    ) -> impl Future<Output = Result<Option<T>, TaskError>> + Send;
 
     /// As [`next_signal`](Self::next_signal), but `None` also means that the series is closed. Make it the last wait for a signal.
     ///
@@ -302,9 +286,7 @@ pub trait Steps {
         name: &str,
         signal: &str,
         timeout: Duration,
-    ) -> impl Future<Output = Result<Option<T>, TaskError>> + Send {
-        async move { unimplemented("next_signal_or_close", (name, signal, timeout)) }
-    }
+    ) -> impl Future<Output = Result<Option<T>, TaskError>> + Send;
 
     /// Marks a point at which a new version of the handler differs. It is `false` for a job that had passed this point under the old code.
     ///
@@ -316,9 +298,7 @@ pub trait Steps {
     ///
     /// # Errors
     /// As [`sleep`](Self::sleep).
-    fn changed(&self, name: &str) -> impl Future<Output = Result<bool, TaskError>> + Send {
-        async move { unimplemented("changed", name) }
-    }
+    fn changed(&self, name: &str) -> impl Future<Output = Result<bool, TaskError>> + Send;
 
     /// Enqueues these tasks as children of this job, once, and returns how they have ended, in the order of the tasks.
     ///

@@ -128,6 +128,7 @@ impl<S: Send + Sync + 'static> Worker<S> {
     /// is no such database), [`ErrorKind::SchemaMissing`](crate::ErrorKind::SchemaMissing),
     /// [`ErrorKind::SchemaTooOld`](crate::ErrorKind::SchemaTooOld),
     /// [`ErrorKind::SchemaTooNew`](crate::ErrorKind::SchemaTooNew). Later:
+    /// `SchemaTooNew` when a later release has migrated the schema, after a graceful shutdown,
     /// [`ErrorKind::Spawner`](crate::ErrorKind::Spawner) when the spawner throws all runs away,
     /// [`ErrorKind::Internal`](crate::ErrorKind::Internal) for a defect.
     ///
@@ -331,9 +332,8 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// to all runs of several claims in a row, the worker ends with
     /// [`ErrorKind::Spawner`](crate::ErrorKind::Spawner).
     #[must_use]
-    #[expect(deprecated, reason = "released programs pass their own implementations")]
-    pub fn spawner<R: Send + 'static>(mut self, spawner: impl super::spawn::Spawn<R>) -> Self {
-        self.spawner = Contained::new(keeping(move |run: BoxFuture| spawner.spawn(run)));
+    pub fn spawner<R: Send + 'static>(mut self, spawner: impl Fn(BoxFuture) -> R + Send + Sync + 'static) -> Self {
+        self.spawner = Contained::new(keeping(spawner));
         self
     }
 

@@ -78,7 +78,7 @@ impl<const KIND: usize> Task for Job<KIND> {
 
 impl<const KIND: usize> Handler<Arc<Lab>> for Job<KIND> {
     async fn handle(&self, context: &mut Context<()>, lab: &Arc<Lab>) -> std::result::Result<Outcome, TaskError> {
-        lab.note(context.job_id().get(), context.priority());
+        lab.note(context.job_id().get());
         smol::Timer::after(Duration::from_millis(100)).await;
         Ok(Outcome::completed())
     }

@@ -6,9 +6,9 @@ use super::session::{InTransaction, Session, borrow};
 use crate::driver::block_on;
 use crate::error::Error;
 use crate::features::workflow::calls::in_transaction::complete_batch;
-use crate::features::workflow::calls::missing;
 use crate::handler::batch::BatchJob;
 use crate::handler::context::Context;
+use crate::handler::sealed::Sealed;
 use crate::job::task::Task;
 
 /// Completes a job in the transaction that holds its effects, so that both are stored or neither.
@@ -43,7 +43,7 @@ use crate::job::task::Task;
 /// * [`checkpoint`](Context::checkpoint) is rejected from here on.
 ///
 /// The transaction's user needs the privileges on venturi's tables that a worker has.
-pub trait CompleteIn {
+pub trait CompleteIn: Sealed {
     /// Settles the job as completed when `transaction` commits. The job keeps the attachment that is set by now.
     ///
     /// # Errors
@@ -63,41 +63,26 @@ pub trait CompleteIn {
         transaction: &mut Transaction<'_>,
     ) -> Result<(), Error>;
 
-    /// As [`complete_in`](Self::complete_in), with a note for the journal. A note of more than 8 kB is cut.
-    ///
-    /// The note of an [`Outcome`](crate::Outcome) comes too late for a job that is completed already.
-    ///
-    /// # Errors
-    /// As [`complete_in`](Self::complete_in).
-    fn complete_in_with(&mut self, transaction: &mut Transaction<'_>, note: impl Into<String>) -> Result<(), Error>;
-
     /// As [`complete_in`](Self::complete_in), in the transaction of any [`Session`].
     ///
     /// # Errors
     /// As [`complete_in`](Self::complete_in). [`ErrorKind::Config`](crate::ErrorKind::Config) when the session is in no transaction.
     /// If the handler then fails, the job is dead, because a retry would repeat its committed effects.
-    fn complete_via(&mut self, session: &mut impl Session) -> Result<(), Error> {
-        _ = session;
-        Err(missing("CompleteIn", "complete_via"))
-    }
+    fn complete_via(&mut self, session: &mut impl Session) -> Result<(), Error>;
 
-    /// As [`complete_via`](Self::complete_via), with a note as in [`complete_in_with`](Self::complete_in_with).
+    /// As [`complete_via`](Self::complete_via), with a note for the journal. A note of more than
+    /// 8 kB is cut. A transaction of rust-postgres is a session, too.
+    ///
+    /// The note of an [`Outcome`](crate::Outcome) comes too late for a job that has completed.
     ///
     /// # Errors
     /// As [`complete_via`](Self::complete_via).
-    fn complete_via_with(&mut self, session: &mut impl Session, note: impl Into<String>) -> Result<(), Error> {
-        _ = (session, note);
-        Err(missing("CompleteIn", "complete_via_with"))
-    }
+    fn complete_via_with(&mut self, session: &mut impl Session, note: impl Into<String>) -> Result<(), Error>;
 }
 
 impl<C> CompleteIn for Context<C> {
     fn complete_in(&mut self, transaction: &mut Transaction<'_>) -> Result<(), Error> {
         complete(self, "complete_in", &mut InTransaction(transaction), None)
-    }
-
-    fn complete_in_with(&mut self, transaction: &mut Transaction<'_>, note: impl Into<String>) -> Result<(), Error> {
-        complete(self, "complete_in_with", &mut InTransaction(transaction), Some(note.into()))
     }
 
     fn complete_via(&mut self, session: &mut impl Session) -> Result<(), Error> {
@@ -113,10 +98,6 @@ impl<C> CompleteIn for Context<C> {
 impl<T: Task> CompleteIn for [BatchJob<T>] {
     fn complete_in(&mut self, transaction: &mut Transaction<'_>) -> Result<(), Error> {
         complete_all(self, "complete_in", &mut InTransaction(transaction), None)
-    }
-
-    fn complete_in_with(&mut self, transaction: &mut Transaction<'_>, note: impl Into<String>) -> Result<(), Error> {
-        complete_all(self, "complete_in_with", &mut InTransaction(transaction), Some(note.into()))
     }
 
     fn complete_via(&mut self, session: &mut impl Session) -> Result<(), Error> {

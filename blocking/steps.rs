@@ -12,9 +12,10 @@ use crate::driver::block_on;
 use crate::features::workflow::calls::changed::changed;
 use crate::features::workflow::calls::children::{children, results};
 use crate::features::workflow::calls::first_of::first_of;
-use crate::features::workflow::calls::{in_transaction, signal_waits, steps, unimplemented, waits};
+use crate::features::workflow::calls::{in_transaction, signal_waits, steps, waits};
 use crate::handler::context::Context;
 use crate::handler::outcome::TaskError;
+use crate::handler::sealed::Sealed;
 use crate::handler::steps::Step;
 use crate::handler::steps::attempts::{Attempts, StepFailed};
 use crate::handler::steps::first_of::FirstOf;
@@ -30,7 +31,8 @@ use super::session::{InTransaction, Session, borrow};
 
 /// Steps that a job does once, however often it runs, and waits that take no thread.
 ///
-/// Every [`Context`] implements this trait. Bring it into scope to call its methods.
+/// Every [`Context`] implements this trait, and no other type can.
+/// Bring it into scope to call its methods.
 ///
 /// ```
 /// # use serde::{Deserialize, Serialize};
@@ -85,7 +87,7 @@ use super::session::{InTransaction, Session, borrow};
 /// Waits such as [`sleep`](Steps::sleep) return an error when the job has to wait. Return it with `?`. The worker then
 /// stores a pause instead of a failure, and the job has no slot, thread or connection until it continues. Changes to the carry are
 /// dropped, because the handler begins again.
-pub trait Steps {
+pub trait Steps: Sealed {
     /// Does `work` once, and returns its result. A later run of the job gets the stored result, and doesn't repeat the work.
     ///
     /// The result is stored as JSON, and has at most 1 MB. This run gets it read back from that JSON, as each replay does.
@@ -135,10 +137,7 @@ pub trait Steps {
     ) -> Result<Result<T, StepFailed>, TaskError>
     where
         T: Serialize + DeserializeOwned,
-        E: Into<TaskError>,
-    {
-        unimplemented("step_with", (name, attempts, work))
-    }
+        E: Into<TaskError>;
 
     /// Does `work` once, in your transaction, and stores its result there. So its changes happen exactly once.
     ///
@@ -172,10 +171,7 @@ pub trait Steps {
         work: impl FnOnce(&mut S) -> Result<T, TaskError>,
     ) -> Result<T, TaskError>
     where
-        T: Serialize + DeserializeOwned,
-    {
-        unimplemented("step_via", (session, name, work))
-    }
+        T: Serialize + DeserializeOwned;
 
     /// As [`step_via`](Self::step_via), for work with another error type, such as `anyhow::Error` or the error of your client.
     ///
@@ -189,10 +185,7 @@ pub trait Steps {
     ) -> Result<T, TaskError>
     where
         T: Serialize + DeserializeOwned,
-        E: Into<TaskError>,
-    {
-        unimplemented("try_step_via", (session, name, work))
-    }
+        E: Into<TaskError>;
 
     /// Lets the job continue after this time. Meanwhile it takes no slot, thread or connection, and makes no runs.
     ///
@@ -207,9 +200,7 @@ pub trait Steps {
     ///
     /// # Errors
     /// As [`sleep`](Self::sleep).
-    fn sleep_until(&self, name: &str, time: impl Into<SystemTime>) -> Result<(), TaskError> {
-        unimplemented("sleep_until", (name, time))
-    }
+    fn sleep_until(&self, name: &str, time: impl Into<SystemTime>) -> Result<(), TaskError>;
 
     /// Waits for the first of several signals, children and a deadline. The winner is stored, so each replay gets the same.
     /// The ends of children that have won are read again until a later step or wait is stored, as in [`children`](Self::children).
@@ -218,9 +209,7 @@ pub trait Steps {
     ///
     /// # Errors
     /// As [`signal`](Self::signal) and [`children`](Self::children). The job ends as dead if nothing could end the wait.
-    fn first_of<R>(&self, name: &str, waits: FirstOf<'_, R>) -> Result<R, TaskError> {
-        unimplemented("first_of", (name, waits))
-    }
+    fn first_of<R>(&self, name: &str, waits: FirstOf<'_, R>) -> Result<R, TaskError>;
 
     /// Waits for the signal with this name, which `signal` of a queue sends. `None` means that it has not come in this time.
     ///
@@ -251,9 +240,7 @@ pub trait Steps {
         name: &str,
         signal: &str,
         timeout: Duration,
-    ) -> Result<Option<T>, TaskError> {
-        unimplemented("next_signal", (name, signal, timeout))
-    }
+    ) -> Result<Option<T>, TaskError>;
 
     /// As [`next_signal`](Self::next_signal), but `None` also means that the series is closed. Make it the last wait for a signal.
     ///
@@ -267,9 +254,7 @@ pub trait Steps {
         name: &str,
         signal: &str,
         timeout: Duration,
-    ) -> Result<Option<T>, TaskError> {
-        unimplemented("next_signal_or_close", (name, signal, timeout))
-    }
+    ) -> Result<Option<T>, TaskError>;
 
     /// Marks a point at which a new version of the handler differs. It is `false` for a job that had passed this point under the old code.
     ///
@@ -281,9 +266,7 @@ pub trait Steps {
     ///
     /// # Errors
     /// As [`sleep`](Self::sleep).
-    fn changed(&self, name: &str) -> Result<bool, TaskError> {
-        unimplemented("changed", name)
-    }
+    fn changed(&self, name: &str) -> Result<bool, TaskError>;
 
     /// Enqueues these tasks as children of this job, once, and returns how they have ended, in the order of the tasks.
     ///

@@ -100,6 +100,7 @@ impl<S: Send + Sync + 'static> Worker<S> {
     /// [`ErrorKind::SchemaMissing`](crate::ErrorKind::SchemaMissing),
     /// [`ErrorKind::SchemaTooOld`](crate::ErrorKind::SchemaTooOld) or
     /// [`ErrorKind::SchemaTooNew`](crate::ErrorKind::SchemaTooNew). Later:
+    /// `SchemaTooNew` when a later release has migrated the schema, after a graceful shutdown. Or
     /// [`ErrorKind::Internal`](crate::ErrorKind::Internal) for a defect in venturi. Then running handlers are
     /// cancelled, and it doesn't wait for them.
     #[rustfmt::skip] // The compiler quotes the next line, with its comment, if the argument has the wrong type.

@@ -25,7 +25,7 @@ pub enum ErrorKind {
     /// The connection can't be encrypted. The server may have no TLS, or it may reject our certificate. Or its own
     /// certificate is rejected: it has expired, is for another name, or was not signed by a trusted authority.
     Tls,
-    /// The user lacks a privilege in the database.
+    /// The user lacks a privilege in the database. `venturi grant` gives a role its privileges.
     Permission,
     /// The server rejects writes, because it is a standby, or it or the database was set to read-only.
     ReadOnly,
@@ -157,10 +157,8 @@ impl Error {
         error
     }
 
-    /// Only for `venturi-web`. True if the server responds, but another transaction has held a lock or a key for too long.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn has_met_lock(&self) -> bool {
+    /// True if the server responds, but another transaction has held a lock or a key for too long.
+    pub(crate) fn has_met_lock(&self) -> bool {
         self.inner.has_met_lock || self.kind() == ErrorKind::Contended
     }
 

@@ -141,6 +141,9 @@ pub mod blocking;
 mod api;
 mod features;
 
+#[doc(hidden)]
+pub mod internal;
+
 #[cfg(all(feature = "testing", feature = "driver"))]
 #[cfg_attr(docsrs, doc(cfg(feature = "testing")))]
 pub mod testing;
@@ -181,24 +184,14 @@ pub mod session {
 
 pub use connection::database::Database;
 pub use connection::password::Login;
-#[doc(hidden)]
-pub use duration::parse_duration;
 pub use error::{Error, ErrorKind};
-#[cfg(feature = "async")]
-#[doc(hidden)]
-pub use features::keys::api::use_form_token;
 pub use handler::cancellation::CancellationToken;
 pub use handler::context::Context;
 pub use handler::outcome::{Outcome, TaskError};
-#[cfg(feature = "derive")]
-#[doc(hidden)]
-pub use job::any_name::{AnyName, Converted, Printed};
 pub use job::backoff::Backoff;
 pub use job::id::JobId;
 pub use job::submit::Submit;
 pub use job::task::{Priority, Task};
-#[doc(hidden)]
-pub use text::{quoted, rearranges};
 
 /// Keys, merges and results of new jobs, and other ways to enqueue them.
 pub mod enqueue {
@@ -286,8 +279,6 @@ pub mod admin {
     pub use crate::features::erasure::erased::{Erased, Leftover};
     pub use crate::features::erasure::options::Erasure;
     pub use crate::features::fleet::info::EndedLeases;
-    #[doc(hidden)]
-    pub use crate::features::inspection::child::ChildSpan;
     pub use crate::features::inspection::failures::{FailureGroup, Failures};
     pub use crate::features::inspection::search::{Search, SearchPage};
     pub use crate::features::inspection::timeline::{ChildCounts, Span, SpanKind, Timeline};

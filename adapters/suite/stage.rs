@@ -106,7 +106,7 @@ impl Stage {
     pub(crate) fn take_jobs_back(&self) {
         until("no job is claimed", || {
             self.sql("UPDATE venturi.live SET claim_expires_at = now() - interval '1 hour' WHERE state = 2");
-            self.admin.recover_stale().unwrap();
+            self.admin.recover_stale_after(Duration::ZERO).unwrap();
             self.sql("SELECT id FROM venturi.live WHERE state = 2").is_empty()
         });
         self.admin.run_now_all(JobFilter::new()).unwrap();

@@ -28,8 +28,8 @@ const REASONS: [(&str, &str); 5] = [
     (
         "rate",
         "INSERT INTO limits (kind, lane_starts, lane_period) VALUES ('tick', 1, 86400);
-         INSERT INTO lane (kind, lane, next_start, debt, memory, times, starts)
-         SELECT 'tick', n, now() + '1 day', 1, 86400, ARRAY[now()], '{1}' FROM each_lane",
+         INSERT INTO rate_state (version, kind, lane, expires_at, debt, memory, times, starts)
+         SELECT 0, 'tick', n, now() + '1 day', 1, 86400, ARRAY[now()], '{1}' FROM each_lane",
     ),
     (
         "retry",
@@ -44,7 +44,7 @@ const REASONS: [(&str, &str); 5] = [
     ),
 ];
 
-const CLAIM: &str = "SELECT * FROM lanes.claim_by_turns('bench', '{900}', ('{tick}', '{4}', 0, 4, 0, '{}', true), NULL, false, NULL, NULL, 0, NULL)";
+const CLAIM: &str = "SELECT * FROM lanes.claim_by_turns('bench', '{900}', ('{tick}', '{4}', 0, 4, 0, '{}', true), NULL, false, NULL, NULL, 0, NULL, false)";
 
 pub(crate) fn measure(server: &Server, settings: &Settings, filter: &str) -> Result<Vec<Value>> {
     let mut cases = Vec::new();

@@ -32,7 +32,7 @@ pub(crate) fn measure(server: &Server, settings: &Settings) -> Result<Vec<Value>
             client.batch_execute(RECORD)?;
             let (queue, measured) = (Queue::connect(&database)?, starts * u32::try_from(settings.seconds)?);
             queue.set_limits("tick", None, rate(Limits::none(), starts, Duration::from_secs(1)).burst(burst))?;
-            let job = |_| Submit::new(Tick { nap_ms: 10, failures: 0 }).lane("x");
+            let job = |_| Submit::new(Tick { nap_ms: 10 }).lane("x");
             let jobs = queue.enqueue_many::<Tick, _>((0..=starts + measured).map(job))?.len();
             let workers =
                 Front::BOTH.map(|front| front.start(&database, &lab, Spec { concurrency: 32, ..Spec::default() }));

@@ -6,7 +6,6 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use postgres::fallible_iterator::FallibleIterator;
-use venturi::Priority;
 
 use crate::support::Result;
 use crate::support::front::{Lab, Tick};
@@ -43,7 +42,7 @@ fn work(reference: &mut Reference, lab: &Lab, stop: &AtomicBool) -> Result<()> {
     while !stop.load(Ordering::Relaxed) {
         let jobs = reference.claim::<Tick>(1)?;
         for (id, job) in &jobs {
-            lab.note(*id, Priority::Normal);
+            lab.note(*id);
             thread::sleep(Duration::from_millis(job.nap_ms));
             reference.settle(&[*id])?;
         }

@@ -108,7 +108,7 @@ impl<'a> Party<'a> {
 
 impl Source {
     pub(crate) fn send(&mut self, nap_ms: u64) -> Result<Sent> {
-        let (task, before) = (Tick { nap_ms, failures: 0 }, Instant::now());
+        let (task, before) = (Tick { nap_ms }, Instant::now());
         let job = match self {
             Self::Reference(reference) => reference.insert(&task, true)?,
             Self::Front(producer) => producer.enqueue(task)?,

@@ -6,20 +6,17 @@ use std::time::{Duration, Instant};
 
 use futures_lite::future::block_on;
 use serde::{Deserialize, Serialize};
-use venturi::{
-    Backoff, CancellationToken, Context, Database, Error, Outcome, Priority, ShutdownReport, Submit, Task, TaskError,
-};
+use venturi::{CancellationToken, Context, Database, Error, Outcome, ShutdownReport, Submit, Task, TaskError};
 
 use super::Result;
 
 /// Longer than anything here takes.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// A job that sleeps for a while, after it has failed as often as it should.
+/// A job that sleeps for a while.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Tick {
     pub(crate) nap_ms: u64,
-    pub(crate) failures: u32,
 }
 
 /// The same, of a kind that no worker here runs.
@@ -34,23 +31,13 @@ impl Task for Foreign {
 impl Task for Tick {
     const KIND: &'static str = "tick";
     type Carry = ();
-
-    fn backoff() -> Option<Backoff> {
-        Some(Backoff::new(Duration::from_millis(10), Duration::from_millis(50)))
-    }
-}
-
-impl Tick {
-    fn result(&self, context: &Context<()>) -> std::result::Result<Outcome, TaskError> {
-        if context.run_count() <= self.failures { Err("not yet".into()) } else { Ok(Outcome::completed()) }
-    }
 }
 
 impl venturi::blocking::Handler<Arc<Lab>> for Tick {
     fn handle(&self, context: &mut Context<()>, lab: &Arc<Lab>) -> std::result::Result<Outcome, TaskError> {
         lab.start(context);
         thread::sleep(Duration::from_millis(self.nap_ms));
-        self.result(context)
+        Ok(Outcome::completed())
     }
 }
 
@@ -60,7 +47,7 @@ impl venturi::r#async::Handler<Arc<Lab>> for Tick {
         if self.nap_ms > 0 {
             smol::Timer::after(Duration::from_millis(self.nap_ms)).await;
         }
-        self.result(context)
+        Ok(Outcome::completed())
     }
 }
 
@@ -68,7 +55,6 @@ impl venturi::r#async::Handler<Arc<Lab>> for Tick {
 pub(crate) struct Start {
     pub(crate) at: Instant,
     pub(crate) job: i64,
-    pub(crate) priority: Priority,
 }
 
 /// Handlers record their starts here.
@@ -84,11 +70,11 @@ impl Lab {
     }
 
     fn start(&self, context: &Context<()>) {
-        self.note(context.job_id().get(), context.priority());
+        self.note(context.job_id().get());
     }
 
-    pub(crate) fn note(&self, job: i64, priority: Priority) {
-        let start = Start { at: Instant::now(), job, priority };
+    pub(crate) fn note(&self, job: i64) {
+        let start = Start { at: Instant::now(), job };
         self.starts.lock().unwrap_or_else(PoisonError::into_inner).push(start);
         self.noted.notify_all();
     }
@@ -116,12 +102,11 @@ pub(crate) enum Front {
 pub(crate) struct Spec {
     pub(crate) concurrency: usize,
     pub(crate) poll_max: Duration,
-    pub(crate) lease: Option<Duration>,
 }
 
 impl Default for Spec {
     fn default() -> Self {
-        Self { concurrency: 4, poll_max: Duration::from_secs(60), lease: None }
+        Self { concurrency: 4, poll_max: Duration::from_secs(60) }
     }
 }
 
@@ -159,18 +144,15 @@ impl Front {
     pub(crate) fn start(self, database: &Database, lab: &Arc<Lab>, spec: Spec) -> Result<Running> {
         let shutdown = CancellationToken::new();
         let (told, lab, database) = (shutdown.clone(), Arc::clone(lab), database.clone());
-        let lease = spec.lease.unwrap_or(Duration::from_secs(900));
         let thread = match self {
             Self::Blocking => {
                 let builder = venturi::blocking::Worker::builder(lab).database(database).register::<Tick>();
-                let worker =
-                    builder.concurrency(spec.concurrency).poll_max(spec.poll_max).lease(lease).jitter(0.0).build()?;
+                let worker = builder.concurrency(spec.concurrency).poll_max(spec.poll_max).jitter(0.0).build()?;
                 thread::spawn(move || worker.run(told))
             }
             Self::Async => {
                 let builder = venturi::r#async::Worker::builder(lab).database(database).register::<Tick>();
-                let worker =
-                    builder.concurrency(spec.concurrency).poll_max(spec.poll_max).lease(lease).jitter(0.0).build()?;
+                let worker = builder.concurrency(spec.concurrency).poll_max(spec.poll_max).jitter(0.0).build()?;
                 thread::spawn(move || block_on(worker.run(told)))
             }
         };

@@ -27,6 +27,27 @@ pub(crate) enum Answer {
     Unwrapped(String),
 }
 
+/// The answer of a command that may have left a part of its work undone.
+pub(crate) struct Report {
+    pub(crate) answer: Answer,
+    /// What is left. The command prints the answer, and then fails with these words.
+    pub(crate) undone: Option<String>,
+}
+
+impl From<Answer> for Report {
+    fn from(answer: Answer) -> Self {
+        Self { answer, undone: None }
+    }
+}
+
+impl Answer {
+    /// Makes the command fail if it has skipped any jobs.
+    pub(crate) fn skipping(self, jobs: u64) -> Report {
+        let undone = (jobs > 0).then(|| format!("jobs that were busy: {jobs}; run the command again for them"));
+        Report { answer: self, undone }
+    }
+}
+
 impl From<Table> for Answer {
     fn from(table: Table) -> Self {
         Self::Table(table, String::new())

@@ -8,15 +8,16 @@ use std::time::{Duration, SystemTime};
 use axum::http::HeaderName;
 use clap::{ArgGroup, Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
+use venturi::internal::parse_duration as duration;
 use venturi::{Cursor, Missed, OnDuplicate, OutputCursor, PendingState, Priority, Rate};
 
 use crate::states::{Word, state_parser, status_parser};
-use crate::time::{duration, instant, pause};
+use crate::time::{instant, pause};
 
-const CODES: &str = "Exit codes: 0 done; 1 it failed, or there is no such job; 2 the arguments are wrong, or a change of \
-                     many jobs was not confirmed; 3 `doctor` has found an error; 4 to 7 see `jobs follow`. With --json, \
-                     the output is one JSON document on standard output, but `status --watch` and `jobs follow` print one \
-                     per line.";
+const CODES: &str = "Exit codes: 0 done; 1 it failed wholly or in part, or there is no such job; 2 the arguments are \
+                     wrong, or a change was not confirmed; 3 `doctor` has found an error; 4 to 7 see `jobs follow`. With \
+                     --json, the output is one JSON document on standard output, but `status --watch` and `jobs follow` \
+                     print one per line.";
 
 /// The help of a command lists these options apart from its own.
 const GLOBAL: &str = "Global options";
@@ -72,6 +73,8 @@ pub(crate) enum Command {
         #[arg(long, requires = "sql")]
         no_transaction: bool,
     },
+    /// Gives a role of the database the privileges that a program needs.
+    Grant(Grant),
     /// Stores a job and prints its ID, or with --lines one for each line.
     Enqueue(Enqueue),
     /// Counts the jobs of each kind.
@@ -110,9 +113,13 @@ pub(crate) enum Command {
     Schedules(Schedules),
     /// Puts back jobs whose leases have expired.
     ///
-    /// Workers do this by themselves. Do not run it within half a minute after an outage, or after the server's clock
-    /// was changed. Live workers need that time to renew their leases, or their jobs run twice.
-    Recover,
+    /// Workers do this by themselves. After an outage, the leases of live workers have expired,
+    /// too, so the command first gives workers 40 seconds to renew them.
+    Recover {
+        /// Wait this long instead, such as 0s if you know that the workers are gone.
+        #[arg(long, value_name = "TIME", value_parser = duration)]
+        grace: Option<Duration>,
+    },
     /// Deletes finished jobs that are at least this old, of all kinds or of one.
     Cleanup(Ages),
     /// Lists the workers that hold claims, with the time that their leases have left.
@@ -136,7 +143,7 @@ pub(crate) enum Command {
         #[arg(long, value_name = "URL")]
         listen_on: Option<String>,
     },
-    /// Serves a dashboard for browsers, on this machine only unless you say otherwise.
+    /// Serves a dashboard for browsers, and prints the secret address that leads in.
     Ui(Ui),
     /// Prints completions for a shell.
     Completions { shell: Shell },
@@ -179,16 +186,28 @@ impl Command {
 }
 
 #[derive(Debug, Args)]
+#[command(after_help = "Run it as the role that migrates. It takes no privilege away, and is safe to repeat.")]
+pub(crate) struct Grant {
+    /// What the program does. Name several for one that does more, such as `producer worker`.
+    #[arg(required = true, value_parser = ["producer", "worker", "reader", "operator", "caller"])]
+    pub(crate) roles: Vec<String>,
+    /// The role of the database that gets the privileges. It has to exist.
+    #[arg(long, value_name = "NAME")]
+    pub(crate) to: String,
+    /// For a caller: the schema with the functions that it may call.
+    #[arg(long, value_name = "SCHEMA")]
+    pub(crate) wrappers: Option<String>,
+}
+
+#[derive(Debug, Args)]
 pub(crate) struct Enqueue {
     /// The kind of the job. It is the `KIND` of its task.
     pub(crate) kind: String,
     /// The payload as JSON. `@FILE` reads a file, and `-` reads standard input.
-    #[arg(value_name = "PAYLOAD", allow_negative_numbers = true, conflicts_with_all = ["payload", "lines"])]
-    pub(crate) payload_argument: Option<String>,
-    /// The same as PAYLOAD.
-    #[arg(long, default_value = "null", value_name = "JSON|@FILE|-", allow_hyphen_values = true)]
+    #[arg(default_value = "null", allow_negative_numbers = true)]
     pub(crate) payload: String,
-    /// Store a job for each line of this file, with the line as its payload. `-` reads standard input.
+    /// Store a job for each line of this file, with the line as its payload. `-` reads standard
+    /// input. A file with a bad line stores nothing, and a pipe stores the lines before it.
     #[arg(long, value_name = "FILE|-", conflicts_with_all = ["payload", "key", "once", "debounce", "coalesce"])]
     pub(crate) lines: Option<PathBuf>,
     #[arg(long, value_enum, default_value = "normal")]
@@ -343,8 +362,8 @@ pub(crate) enum Jobs {
     },
     /// Runs a job now that waits for its due time or its next try, or with --all every job that fits.
     ///
-    /// For one job, this also ends a sleep. --all skips workflows that sleep, or wait for a signal or children. Add
-    /// --status retrying to skip scheduled jobs, too.
+    /// For one job, this also ends a sleep, after a question or with --yes. --all skips workflows
+    /// that sleep, or wait for a signal or children. Add --status retrying to skip scheduled jobs.
     Run(Target),
     /// Gives a pending job another priority, or with --all every one that fits. An ordered lane keeps its order.
     Priority {
@@ -364,7 +383,8 @@ pub(crate) enum Jobs {
     },
     /// Runs a finished job again, or with --all every job that fits. Without --status these are the dead ones.
     ///
-    /// A completed job starts over and repeats all its effects, so a terminal asks first. For a failed job, prefer `retry`.
+    /// A completed job starts over and repeats all its effects, so that needs a confirmation or
+    /// --yes. For a failed job, prefer `retry`.
     Requeue {
         #[command(flatten)]
         target: Target,
@@ -397,7 +417,7 @@ pub(crate) struct Following {
 #[derive(Debug, Args)]
 pub(crate) struct Series {
     /// Add it to a series, of which the job gets each signal once. That is the default while the job waits with
-    /// `next_signal`. Otherwise only the first signal of a name counts.
+    /// `next_signal`. Otherwise only the first signal of a name counts, and a further one fails.
     #[arg(long)]
     pub(crate) push: bool,
     /// Your own ID of a pushed signal. A second one with the same ID is not stored.
@@ -460,7 +480,11 @@ pub(crate) enum Dead {
 #[derive(Debug, Subcommand)]
 pub(crate) enum Kinds {
     /// Stops workers from claiming jobs of a kind.
-    Pause { kind: String },
+    Pause {
+        kind: String,
+        #[command(flatten)]
+        consent: Consent,
+    },
     /// Lets workers claim jobs of a kind again.
     Resume { kind: String },
 }
@@ -510,6 +534,8 @@ pub(crate) struct NewLimits {
     /// Decides about an ordered lane when one of its jobs is dead.
     #[arg(long, value_enum)]
     pub(crate) on_dead: Option<AfterDeath>,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -630,22 +656,28 @@ pub(crate) struct NewSchedule {
     /// The dedup key. A pending job with this key and payload stands for the new one.
     #[arg(long, allow_hyphen_values = true)]
     pub(crate) key: Option<String>,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Ui {
-    /// Where to listen. If others can reach the address, they have read access. Changes need a password.
+    /// Where to listen. Other machines can reach 0.0.0.0:7878.
     #[arg(long, value_name = "ADDRESS:PORT", default_value = "127.0.0.1:7878")]
     pub(crate) listen: SocketAddr,
-    /// Ask for this password, with any user name. The log names the user for each change.
-    #[arg(long, env = "VENTURI_UI_PASSWORD", hide_env_values = true, hide = true)]
-    pub(crate) password: Option<String>,
-    /// Ask for the password in this file, with any user name. The variable VENTURI_UI_PASSWORD does the same.
+    /// Ask for the password in this file, with any user name. The variable VENTURI_UI_PASSWORD does
+    /// the same. The log names the user for each change.
     #[arg(long, value_name = "FILE")]
     pub(crate) password_file: Option<PathBuf>,
     /// Trust a proxy that has checked the user, and names it in this header. Nothing else may reach the address.
     #[arg(long, value_name = "NAME", conflicts_with = "password_file")]
     pub(crate) user_header: Option<HeaderName>,
+    /// Let in anyone who can reach the address, without a secret or a password.
+    #[arg(long, conflicts_with_all = ["password_file", "user_header"])]
+    pub(crate) allow_anyone: bool,
+    /// Let those who get in look, but change nothing.
+    #[arg(long)]
+    pub(crate) read_only: bool,
     /// Also serve this host name, such as jobs.example.org. Can be repeated. Addresses and localhost need no permission.
     #[arg(long, value_name = "NAME", env = "VENTURI_UI_ALLOW_HOST", value_delimiter = ',')]
     pub(crate) allow_host: Vec<String>,
@@ -669,7 +701,7 @@ pub(crate) struct Ages {
     pub(crate) consent: Consent,
 }
 
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub(crate) struct Which {
     /// Only jobs of this kind.
     #[arg(long)]
@@ -727,7 +759,8 @@ pub(crate) struct Target {
 
 #[derive(Debug, Args)]
 pub(crate) struct Consent {
-    /// Do not ask before many jobs are changed, a sleep ends, or a completed job starts over. For many jobs, it is needed where there is no terminal.
+    /// Do not ask. Without a terminal, it is needed to change many jobs, to end a sleep, and to
+    /// start a completed job over.
     #[arg(long)]
     pub(crate) yes: bool,
 }

@@ -20,6 +20,7 @@ pub(crate) struct Choice {
     wanted: Wanted,
 }
 
+#[derive(Clone)]
 enum Wanted {
     /// An empty list leaves the choice to the command.
     Statuses(Vec<JobStatus>),
@@ -45,6 +46,20 @@ impl Choice {
             choice.others = choice.others.error(shortened::whole_error(queues, which, error)?);
         }
         Ok(choice)
+    }
+
+    pub(crate) fn narrowed(&self, narrow: impl FnOnce(JobFilter) -> JobFilter) -> Self {
+        Self { others: narrow(self.others.clone()), wanted: self.wanted.clone() }
+    }
+
+    /// Takes the jobs with these statuses or in these states, if the options have named none.
+    pub(crate) fn by_default(&self, statuses: &[JobStatus], states: &[PendingState]) -> Self {
+        let wanted = match &self.wanted {
+            Wanted::Statuses(named) if named.is_empty() && states.is_empty() => Wanted::Statuses(statuses.to_vec()),
+            Wanted::Statuses(named) if named.is_empty() => Wanted::Either(statuses.to_vec(), states.to_vec()),
+            named => named.clone(),
+        };
+        Self { others: self.others.clone(), wanted }
     }
 
     /// The filters that have all jobs together, each job once.
@@ -131,7 +146,7 @@ impl Which {
 }
 
 /// `--key` finds all that the column KEY shows.
-fn without_note_and_error(which: &Which) -> JobFilter {
+pub(crate) fn without_note_and_error(which: &Which) -> JobFilter {
     let filter = which.key.iter().fold(JobFilter::new(), JobFilter::key);
     let filter = which.kind.iter().fold(filter, JobFilter::kind);
     let filter = which.lane.iter().fold(filter, JobFilter::lane);

@@ -19,8 +19,7 @@ pub(crate) const MOST: u64 = 1_000_000;
 pub(crate) const AROUND: u64 = 1_000;
 
 pub(crate) fn enqueue(queue: &Queue, it: &Enqueue, as_json: bool) -> Result<Answer, Failure> {
-    let given = it.payload_argument.as_ref().unwrap_or(&it.payload);
-    let stored = queue.enqueue_raw(job(it, &payload(given)?)?)?;
+    let stored = queue.enqueue_raw(job(it, &payload(&it.payload)?)?)?;
     let said = match stored.effect {
         Effect::Kept if it.coalesce => format!("job {} is equal and pending, and was kept", stored.id),
         Effect::Kept => format!("job {} is pending with this key, and was kept", stored.id),
@@ -72,6 +71,6 @@ pub(crate) fn payload(given: &str) -> Result<String, Failure> {
 /// Reads just enough to see if there is too much. The input may have no end.
 fn beginning(from: impl Read + 'static) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    input::decode(from)?.take(MOST + AROUND + 1).read_to_end(&mut bytes)?;
+    input::decode(from).take(MOST + AROUND + 1).read_to_end(&mut bytes)?;
     Ok(bytes)
 }

@@ -39,7 +39,7 @@ pub(crate) fn erase(queue: &Queue, asked: &ErasedLane, as_json: bool) -> Result<
 
 /// Counting reads the whole history, so it is done only if someone can answer.
 fn ask(queue: &Queue, asked: &ErasedLane, erasure: &Erasure) -> Result<(), Failure> {
-    let lane = format!("the lane {}", venturi::quoted(&asked.lane));
+    let lane = format!("the lane {}", venturi::internal::quoted(&asked.lane));
     if !io::stdin().is_terminal() {
         return confirm(&asked.consent, &format!("Erase {lane}?"));
     }

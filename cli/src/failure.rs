@@ -10,11 +10,12 @@ use venturi::ErrorKind;
 use crate::out::for_stderr;
 
 /// The library's advice, and the same for users of the command.
-const FLAGS: [(&str, &str); 5] = [
+const FLAGS: [(&str, &str); 6] = [
     ("its key, or set on_duplicate to independent", "--key, or --on-duplicate independent"),
     ("`Database::tls_root_file`", "--ca-file FILE"),
     ("`Database::tls_no_verify`", "--tls-no-verify"),
     ("`Database::pooled(true)`", "--pooled"),
+    ("`wrappers`", "--wrappers"),
     ("DATABASE_URL is not set; set it to", "DATABASE_URL is not set; set it or --database-url to"),
 ];
 

@@ -4,6 +4,8 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Cursor, Read};
 use std::path::Path;
 
+use encoding_rs::{Decoder, DecoderResult, UTF_8};
+
 pub(crate) type Text = BufReader<Box<dyn Read>>;
 
 /// `--lines` stores its batch whenever the buffer has no whole line. A small buffer would make small batches.
@@ -11,85 +13,78 @@ const BUFFER: usize = 1 << 20;
 
 /// `-` means standard input.
 pub(crate) fn open(name: &Path) -> io::Result<Text> {
-    if name == Path::new("-") { decode(io::stdin()) } else { decode(File::open(name)?) }
+    Ok(if name == Path::new("-") { decode(io::stdin()) } else { decode(File::open(name)?) })
 }
 
-/// Returns UTF-8 without a byte order mark.
-pub(crate) fn decode(mut from: impl Read + 'static) -> io::Result<Text> {
-    let mut start = Vec::new();
-    from.by_ref().take(2).read_to_end(&mut start)?;
-    if start == [0xEF, 0xBB] {
-        from.by_ref().take(1).read_to_end(&mut start)?;
-    }
-    let text: Box<dyn Read> = match *start {
-        [0xEF, 0xBB, 0xBF] => Box::new(from),
-        [0xFF, 0xFE] => Box::new(Utf16::new(from, u16::from_le_bytes)),
-        [0xFE, 0xFF] => Box::new(Utf16::new(from, u16::from_be_bytes)),
-        [0, 1..=255] | [1..=255, 0] => {
-            return Err(invalid("it has a zero byte, as UTF-16 without a byte order mark; save it as UTF-8"));
-        }
-        _ => Box::new(Cursor::new(start).chain(from)),
+/// Returns UTF-8 without a byte order mark. Reading fails where the text is broken.
+pub(crate) fn decode(from: impl Read + 'static) -> Text {
+    let pieces = Pieces {
+        from: BufReader::with_capacity(BUFFER, from),
+        decoder: UTF_8.new_decoder(),
+        piece: Cursor::default(),
+        position: 0,
+        rest: Rest::Unread,
     };
-    Ok(BufReader::with_capacity(BUFFER, text))
+    BufReader::with_capacity(BUFFER, Box::new(pieces))
 }
 
 pub(crate) fn text_of(bytes: Vec<u8>) -> io::Result<String> {
-    String::from_utf8(bytes).map_err(|error| invalid(&format!("it is not UTF-8: {error}")))
+    String::from_utf8(bytes).map_err(io::Error::other)
 }
 
-fn invalid(what: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, what)
-}
-
-/// Unlike the decoders of `encoding_rs_io`, it fails on broken text instead of replacing it.
-struct Utf16<R> {
+/// Hands encoding_rs each piece of the input as it arrives, because a pipe may have no end.
+/// The reader of `encoding_rs_io` would replace broken text, and so change a payload.
+struct Pieces<R> {
     from: BufReader<R>,
-    unit: fn([u8; 2]) -> u16,
-    decoded: Cursor<Vec<u8>>,
-    /// It is returned after the text that was decoded before it.
-    error: Option<io::Error>,
+    decoder: Decoder,
+    piece: Cursor<String>,
+    /// How many bytes the decoder has taken.
+    position: u64,
+    rest: Rest,
 }
 
-impl<R: Read> Utf16<R> {
-    fn new(from: R, unit: fn([u8; 2]) -> u16) -> Self {
-        Self { from: BufReader::with_capacity(BUFFER, from), unit, decoded: Cursor::default(), error: None }
-    }
+/// What follows the decoded piece.
+enum Rest {
+    Unread,
+    Nothing,
+    /// Broken text, which begins at this byte. The first byte is number 1.
+    Broken(u64),
+}
 
-    /// Decodes what has arrived.
-    fn decode(&mut self, text: &mut String) -> io::Result<()> {
-        let mut left = self.from.fill_buf()?.len().div_ceil(2);
-        while left > 0 {
-            let first = self.next_unit()?;
-            let second = if (0xD800..0xDC00).contains(&first) { Some(self.next_unit()?) } else { None };
-            left = left.saturating_sub(1 + usize::from(second.is_some()));
-            for letter in char::decode_utf16([first].into_iter().chain(second)) {
-                text.push(letter.map_err(|error| invalid(&format!("it is not UTF-16: {error}")))?);
+impl<R: Read> Pieces<R> {
+    fn decode_next(&mut self) -> io::Result<()> {
+        let bytes = self.from.fill_buf()?;
+        let is_last = bytes.is_empty();
+        let capacity = self.decoder.max_utf8_buffer_length_without_replacement(bytes.len());
+        let mut text = String::with_capacity(capacity.unwrap_or(BUFFER));
+        let (result, taken) = self.decoder.decode_to_string_without_replacement(bytes, &mut text, is_last);
+        self.from.consume(taken);
+        self.position += taken as u64;
+        self.piece = Cursor::new(text);
+        self.rest = match result {
+            DecoderResult::Malformed(broken, behind) => {
+                Rest::Broken(self.position.saturating_sub(u64::from(broken + behind)) + 1)
             }
-        }
+            DecoderResult::InputEmpty if is_last => Rest::Nothing,
+            DecoderResult::InputEmpty | DecoderResult::OutputFull => Rest::Unread,
+        };
         Ok(())
     }
-
-    fn next_unit(&mut self) -> io::Result<u16> {
-        let mut bytes = [0; 2];
-        self.from.read_exact(&mut bytes).map_err(|error| match error.kind() {
-            io::ErrorKind::UnexpectedEof => invalid("it ends within a character of UTF-16"),
-            _ => error,
-        })?;
-        Ok((self.unit)(bytes))
-    }
 }
 
-impl<R: Read> Read for Utf16<R> {
+impl<R: Read> Read for Pieces<R> {
     fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
-        if self.decoded.fill_buf()?.is_empty() && self.error.is_none() {
-            let mut text = String::new();
-            self.error = self.decode(&mut text).err();
-            self.decoded = Cursor::new(text.into_bytes());
+        while self.piece.fill_buf()?.is_empty() {
+            match self.rest {
+                Rest::Unread => self.decode_next()?,
+                Rest::Nothing => break,
+                Rest::Broken(byte) => {
+                    let what = format!("it is not {} at byte {byte}; save it as UTF-8", self.decoder.encoding().name());
+                    return Err(io::Error::new(io::ErrorKind::InvalidData, what));
+                }
+            }
         }
-        match self.decoded.read(into)? {
-            0 => self.error.take().map_or(Ok(0), Err),
-            length => Ok(length),
-        }
+        self.piece.read(into)
     }
 }
 
@@ -104,7 +99,22 @@ mod tests {
         for cut in 0..bytes.len() {
             let (first, rest) = bytes.split_at(cut);
             let pieces = Cursor::new(first.to_vec()).chain(Cursor::new(rest.to_vec()));
-            assert_eq!(decode(pieces).and_then(io::read_to_string).unwrap(), text, "{cut}");
+            assert_eq!(io::read_to_string(decode(pieces)).unwrap(), text, "{cut}");
+        }
+    }
+
+    #[test]
+    fn broken_text_has_the_same_place_however_it_arrives() {
+        for (bytes, says) in [
+            (&b"\xef\xbb\xbfa\xf0\x9f\xa6b"[..], "UTF-8 at byte 5;"),
+            (b"\xef\xbbb", "UTF-8 at byte 1;"),
+            (b"\xff\xfea\0\0\xd8b\0", "UTF-16LE at byte 5;"),
+        ] {
+            for cut in 0..bytes.len() {
+                let (first, rest) = bytes.split_at(cut);
+                let error = io::read_to_string(decode(first.chain(rest))).unwrap_err().to_string();
+                assert!(error.contains(says), "{says} {cut}: {error}");
+            }
         }
     }
 }

@@ -31,12 +31,14 @@ pub(crate) fn failures(queue: &Queue, as_json: bool) -> Result<Answer, Failure> 
     let document = |it: &FailureGroup| {
         json!({
             "kind": it.kind, "state": state(it), "jobs": it.jobs, "exact": it.is_exact, "pattern": it.pattern,
+            "estimate": it.estimate(),
             "newest": it.newest.get(), "error": it.error, "at": show::instant(it.at),
             "lanes": Value::from_iter(it.lanes.iter().take(LANES_IN_JSON).map(|(lane, jobs)| json!({ "lane": lane, "jobs": jobs }))),
         })
     };
     let row = |it: &FailureGroup| {
-        let jobs = format!("{}{}", it.jobs, if it.is_exact { "" } else { "+" });
+        let counted = format!("{}{}", it.jobs, if it.is_exact { "" } else { "+" });
+        let jobs = it.estimate().map_or(counted, |jobs| format!("~{jobs}"));
         vec![jobs, state(it).to_owned(), it.kind.clone(), it.newest.to_string(), it.pattern.clone(), lanes(it)]
     };
     let documents =
@@ -44,7 +46,11 @@ pub(crate) fn failures(queue: &Queue, as_json: bool) -> Result<Answer, Failure> 
     answer(as_json, documents, || {
         let advice = "\n\nto retry a group: `venturi jobs retry --all --kind KIND --error 'ERROR'`\nfor one lane of it, add --lane LANE";
         let advice = if all.groups.is_empty() { "" } else { advice };
-        let rest = if all.is_complete { "" } else { "\nthere are too many jobs to count all" };
+        let rest = if all.is_complete {
+            ""
+        } else {
+            "\nthere are too many jobs to count all: + means at least, and ~ marks an estimate"
+        };
         let table = Table::new(&["JOBS", "STATE", "KIND", "NEWEST", ERROR, "LANES"], all.groups.iter().map(row))
             .optional(&["LANES"])
             .cuts(&[("KIND", 16), (ERROR, 24), ("LANES", 16)])
@@ -56,8 +62,9 @@ pub(crate) fn failures(queue: &Queue, as_json: bool) -> Result<Answer, Failure> 
 /// Such as `acme (20), bolt (2), core (1), 4 more`.
 fn lanes(group: &FailureGroup) -> String {
     let (named, others) = group.lanes.split_at(group.lanes.len().min(LANES));
-    let more = (!others.is_empty()).then(|| format!("{} more", others.len()));
-    Vec::from_iter(named.iter().map(|(lane, jobs)| format!("{lane} ({jobs})")).chain(more)).join(", ")
+    let plus = if group.is_exact { "" } else { "+" };
+    let more = (!others.is_empty()).then(|| format!("{}{plus} more", others.len()));
+    Vec::from_iter(named.iter().map(|(lane, jobs)| format!("{lane} ({jobs}{plus})")).chain(more)).join(", ")
 }
 
 pub(crate) fn search(queue: &Queue, it: &Searched, as_json: bool) -> Result<Answer, Failure> {

@@ -1,19 +1,21 @@
 //! Lists, shows and changes jobs.
 
 use std::cmp::Reverse;
-use std::io::{self, IsTerminal};
 
 use serde_json::json;
 use venturi::blocking::Queue;
+use venturi::internal::{BulkChange, with_preview};
 use venturi::{
-    CancelOutcome, CancelledAll, DeleteOutcome, JobFilter, JobId, JobInfo, JobStatus, RunNowOutcome, WaitsFor,
+    CancelOutcome, CancelledAll, DeleteOutcome, DeletedAll, JobFilter, JobId, JobInfo, JobStatus, PendingState,
+    RunNowAll, RunNowOutcome, WaitsFor,
 };
 
 use crate::answer::{Answer, answer};
-use crate::args::{Consent, Dead, Jobs, Target, WhichDead};
-use crate::choice::Choice;
+use crate::args::{Consent, Dead, Jobs, Target, Which, WhichDead};
+use crate::choice::{Choice, without_note_and_error};
 use crate::failure::Failure;
 use crate::json::Json;
+use crate::many::{self, Done, Question};
 use crate::out::{self, confirm};
 use crate::schemas::Schemas;
 use crate::workflows::Signal;
@@ -23,8 +25,8 @@ pub(crate) fn on_dead_jobs(queues: &Schemas<Queue>, command: &Dead, json: bool) 
     match command {
         Dead::List { which, limit } => queues.each(|queue| list(queue, vec![dead(which)], *limit, json)),
         Dead::Requeue { which, consent } => {
-            queues.confirm(consent, retries::requeue_question(&[]))?;
-            retries::requeue_all(queues, &dead(which), json)
+            let which = Which { kind: which.kind.clone(), parent: which.parent, ..Which::default() };
+            retries::requeue_all(queues, &which, consent, json)
         }
     }
 }
@@ -87,7 +89,7 @@ pub(crate) fn on_jobs(queues: &Schemas<Queue>, command: &Jobs, json: bool) -> Re
                 Some(options) => workflows::requeue(queue, id, options, repair.dry_run, json),
                 None => retries::requeue(queue, id, &target.consent, json),
             }),
-            None => requeue_all(queues, target, json),
+            None => retries::requeue_all(queues, &target.which, &target.consent, json),
         },
         Jobs::Delete(target) => match target.id {
             Some(id) => queues.each(|queue| delete(queue, id, json)),
@@ -117,9 +119,11 @@ fn cancel(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
     }
 }
 
-/// Only a person is asked before a sleep ends, because a colleague may have ended the one that was meant.
+/// A sleep needs a confirmation, because an earlier call may have ended the wait that was meant.
 fn run(queue: &Queue, id: i64, consent: &Consent, json: bool) -> Result<Answer, Failure> {
-    let outcome = if io::stdin().is_terminal() && !consent.yes {
+    let outcome = if consent.yes {
+        queue.run_now(JobId::from(id))?
+    } else {
         let job = queue.current_job(JobId::from(id))?.ok_or_else(|| no_such(id))?;
         let sleeps = job.waits().filter(|(what, _)| *what == WaitsFor::Sleep);
         let names = Vec::from_iter(sleeps.map(|(_, name)| format!("{name:?}")));
@@ -127,8 +131,6 @@ fn run(queue: &Queue, id: i64, consent: &Consent, json: bool) -> Result<Answer, 
             confirm(consent, &format!("End the sleep {} of job {}?", names.join(" and "), job.id))?;
         }
         queue.if_still(job.status, job.run_count).run_now(job.id)?
-    } else {
-        queue.run_now(JobId::from(id))?
     };
     match outcome {
         RunNowOutcome::Ready => became(id, "ready", "ready now", json),
@@ -153,77 +155,99 @@ fn delete(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
     }
 }
 
-fn requeue_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8, Failure> {
-    let choice = Choice::new(queues, &target.which)?;
-    queues.confirm(&target.consent, retries::requeue_question(&target.which.statuses()))?;
-    retries::requeue_all(queues, &choice.filter(), json)
-}
-
-fn cancel_each(queue: &Queue, filters: Vec<JobFilter>) -> Result<CancelledAll, Failure> {
+fn cancel_each(queue: &Queue, filters: Vec<JobFilter>) -> Result<CancelledAll, venturi::Error> {
     let mut all = CancelledAll::default();
     for filter in filters {
         let done = queue.cancel_all(filter)?;
         all.cancelled += done.cancelled;
         all.requested += done.requested;
+        all.cancelled_children += done.cancelled_children;
+        all.requested_children += done.requested_children;
         all.dead += done.dead;
+        all.dead_children += done.dead_children;
         all.skipped += done.skipped;
     }
     Ok(all)
 }
 
-fn cancel_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8, Failure> {
-    let choice = Choice::new(queues, &target.which)?;
-    queues.confirm(&target.consent, "Cancel all jobs that fit?")?;
-    queues.each(|queue| {
-        let CancelledAll { cancelled, requested, dead, skipped, .. } = cancel_each(queue, choice.filters())?;
-        let document = || json!({ "cancelled": cancelled, "requested": requested, "dead": dead, "skipped": skipped });
-        answer(json, document, || {
-            let dead = retries::line_if_any("dead jobs that no retry of all brings back any more", dead);
-            format!("{cancelled} cancelled, {requested} asked to end, {skipped} skipped{dead}")
-        })
+fn cancel_all(queues: &Schemas<Queue>, Target { which, consent, .. }: &Target, json: bool) -> Result<u8, Failure> {
+    let text = "Cancel all jobs that fit, and their children?";
+    many::change(queues, &Question { change: BulkChange::Cancel, which, consent, text }, json, |queue, choice| {
+        let CancelledAll {
+            cancelled,
+            requested,
+            cancelled_children,
+            requested_children,
+            dead,
+            dead_children,
+            skipped,
+            ..
+        } = cancel_each(queue, choice.filters())?;
+        let document = json!({
+            "cancelled": cancelled, "requested": requested, "cancelled_children": cancelled_children,
+            "requested_children": requested_children, "dead": dead, "dead_children": dead_children,
+            "skipped": skipped,
+        });
+        let (cancelled, requested) =
+            (cancelled.saturating_sub(cancelled_children), requested.saturating_sub(requested_children));
+        let text = format!("{cancelled} cancelled, {requested} asked to end, {skipped} skipped")
+            + &retries::line_if_any("children that were cancelled with them", cancelled_children)
+            + &retries::line_if_any("children that were asked to end", requested_children)
+            + &retries::line_if_any("dead jobs that no retry of all brings back any more", dead)
+            + &retries::line_if_any("dead children that none brings back either", dead_children)
+            + &retries::line_if_any("jobs that go on, unless you add `--status running`", escaped(queue, which)?);
+        Ok(Done { document, text, jobs: cancelled + requested + dead, skipped })
     })
 }
 
-fn run_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8, Failure> {
-    if !target.which.names_only_pending() {
+/// Failing jobs are pending and running in turn, so a cancel of the pending ones misses some.
+fn escaped(queue: &Queue, which: &Which) -> Result<u64, venturi::Error> {
+    let names_states = !which.status.is_empty() || !which.state.is_empty();
+    if !names_states || !which.allows_state(PendingState::Retrying) {
+        return Ok(0);
+    }
+    let running =
+        queue.jobs(without_note_and_error(which).status(JobStatus::Claimed).without_content().limit(1_000))?;
+    Ok(running.jobs.iter().filter(|job| job.cancel_requested_at.is_none()).count() as u64)
+}
+
+fn run_all(queues: &Schemas<Queue>, Target { which, consent, .. }: &Target, json: bool) -> Result<u8, Failure> {
+    if !which.names_only_pending() {
         return Err(Failure::Usage(
             "only pending jobs wait; to run failed jobs again, use `venturi jobs retry`".to_owned(),
         ));
     }
-    let choice = Choice::new(queues, &target.which)?;
-    queues.confirm(&target.consent, "Run all jobs that fit now?")?;
-    queues.each(|queue| {
-        let done = queue.run_now_all(choice.filter())?;
-        let document = || json!({ "ready": done.ready, "skipped": done.skipped });
-        answer(json, document, || format!("{} ready now, {} skipped", done.ready, done.skipped))
+    let text = "Run all jobs that fit now?";
+    many::change(queues, &Question { change: BulkChange::Run, which, consent, text }, json, |queue, choice| {
+        let RunNowAll { ready, skipped, .. } = queue.run_now_all(choice.filter())?;
+        let document = json!({ "ready": ready, "skipped": skipped });
+        Ok(Done { document, text: format!("{ready} ready now, {skipped} skipped"), jobs: ready, skipped })
     })
 }
 
-fn replay_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8, Failure> {
-    if !target.which.names_only_pending() {
+fn replay_all(queues: &Schemas<Queue>, Target { which, consent, .. }: &Target, json: bool) -> Result<u8, Failure> {
+    if !which.names_only_pending() {
         return Err(Failure::Usage("only pending jobs wait, so leave out --status".to_owned()));
     }
-    let choice = Choice::new(queues, &target.which)?;
-    queues.confirm(&target.consent, "Replay all waiting workflows that fit?")?;
-    queues.each(|queue| {
-        let done = queue.replay_all(choice.filter())?;
-        let document = || json!({ "ready": done.ready, "skipped": done.skipped });
-        answer(json, document, || format!("{} ready for a replay, {} skipped", done.ready, done.skipped))
+    let text = "Replay all waiting workflows that fit?";
+    many::change(queues, &Question { change: BulkChange::Replay, which, consent, text }, json, |queue, choice| {
+        let RunNowAll { ready, skipped, .. } = queue.replay_all(choice.filter())?;
+        let document = json!({ "ready": ready, "skipped": skipped });
+        Ok(Done { document, text: format!("{ready} ready for a replay, {skipped} skipped"), jobs: ready, skipped })
     })
 }
 
-fn delete_all(queues: &Schemas<Queue>, target: &Target, json: bool) -> Result<u8, Failure> {
-    let statuses = target.which.statuses();
+fn delete_all(queues: &Schemas<Queue>, Target { which, consent, .. }: &Target, json: bool) -> Result<u8, Failure> {
+    let statuses = which.statuses();
     if statuses.is_empty() || !statuses.iter().all(|status| status.is_finished()) {
         let what = "say which jobs to delete: add --status completed, dead or cancelled, and no other";
         return Err(Failure::Usage(what.to_owned()));
     }
-    let choice = Choice::new(queues, &target.which)?;
-    queues.confirm(&target.consent, "Delete all jobs that fit? This can't be undone.")?;
-    queues.each(|queue| {
-        let done = queue.delete_all(choice.filter())?;
-        let document = || json!({ "deleted": done.deleted, "skipped": done.skipped });
-        answer(json, document, || format!("{} deleted, {} skipped", done.deleted, done.skipped))
+    let text = "Delete all jobs that fit? This can't be undone.";
+    many::change(queues, &Question { change: BulkChange::Delete, which, consent, text }, json, |queue, choice| {
+        let DeletedAll { deleted, skipped, .. } = queue.delete_all(choice.filter())?;
+        let document = json!({ "deleted": deleted, "skipped": skipped });
+        Ok(Done { document, text: format!("{deleted} deleted, {skipped} skipped"), jobs: deleted, skipped })
     })
 }
 
@@ -243,7 +267,7 @@ fn dead(which: &WhichDead) -> JobFilter {
 fn list(queue: &Queue, filters: Vec<JobFilter>, limit: u32, json: bool) -> Result<Answer, Failure> {
     let mut jobs = Vec::new();
     for filter in filters {
-        jobs.extend(newest(queue, if json { filter } else { filter.with_preview() }, limit)?);
+        jobs.extend(newest(queue, if json { filter } else { with_preview(filter) }, limit)?);
     }
     jobs.sort_by_key(|job| Reverse(job.id));
     // A job may have changed its state between two reads.
@@ -253,7 +277,7 @@ fn list(queue: &Queue, filters: Vec<JobFilter>, limit: u32, json: bool) -> Resul
 }
 
 /// A page may have fewer jobs than exist, so it reads pages until there are at least `limit`.
-pub(crate) fn newest(queue: &Queue, filter: JobFilter, limit: u32) -> Result<Vec<JobInfo>, Failure> {
+pub(crate) fn newest(queue: &Queue, filter: JobFilter, limit: u32) -> Result<Vec<JobInfo>, venturi::Error> {
     let wanted = usize::try_from(limit).unwrap_or(usize::MAX);
     let (mut jobs, mut filter) = (Vec::new(), filter.limit(limit));
     loop {
@@ -264,6 +288,12 @@ pub(crate) fn newest(queue: &Queue, filter: JobFilter, limit: u32) -> Result<Vec
             None => return Ok(jobs),
         }
     }
+}
+
+/// Each job that is enqueued from now on has a higher ID.
+pub(crate) fn newest_id(queue: &Queue) -> Result<JobId, venturi::Error> {
+    let page = queue.jobs(JobFilter::new().without_content().limit(1))?;
+    Ok(page.jobs.first().map(|job| job.id).or(page.unreadable.first().copied()).unwrap_or(JobId::from(0)))
 }
 
 fn show_job(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {

@@ -30,17 +30,20 @@ pub(crate) fn run(queues: &Schemas<Queue>, command: &Lanes, as_json: bool) -> Re
 
 fn list(lanes: &[LaneStats]) -> Table {
     let row = |it: &LaneStats| {
+        let mark = |is_needed: bool, sign: &'static str| if is_needed { sign } else { "" };
         vec![
             it.kind.clone(),
             it.lane.clone(),
-            it.ready.to_string(),
+            format!("{}{}", mark(it.is_sampled, "~"), it.ready),
             it.claimed.to_string(),
-            age(it.oldest_ready),
-            it.retrying.to_string(),
+            age(it.oldest_ready) + mark(it.is_sampled && it.oldest_ready.is_some(), "+"),
+            format!("{}{}", it.retrying, mark(!it.has_all_retrying, "+")),
+            it.stopped_by.map(|job| job.to_string()).unwrap_or_default(),
         ]
     };
     let running = for_people_or_pipe("RUNNING", "CLAIMED");
-    Table::new(&["KIND", "LANE", "READY", running, "OLDEST READY", "RETRYING"], lanes.iter().map(row))
+    Table::new(&["KIND", "LANE", "READY", running, "OLDEST READY", "RETRYING", "STOPPED BY"], lanes.iter().map(row))
+        .optional(&["STOPPED BY"])
         .cuts(&[("KIND", 16), ("LANE", 20)])
         .drops(&[running, "OLDEST READY"])
 }

@@ -6,8 +6,7 @@ use venturi::{LimitsInfo, OnDead, Rate};
 
 use crate::answer::{Answer, Table, answer};
 use crate::args::{AfterDeath, Limits, NewLimits};
-use crate::failure::{Failure, remark};
-use crate::kinds::is_unknown;
+use crate::failure::Failure;
 use crate::show::instant;
 use crate::when::when;
 
@@ -30,9 +29,6 @@ pub(crate) fn run(queue: &Queue, command: &Limits, as_json: bool) -> Result<Answ
                 queue.set_limits(&new.kind, lane, named)?;
             }
             let limits = queue.limits_for(&new.kind, lane)?.pop().map(|it| it.limits).unwrap_or_default();
-            if is_unknown(queue, &new.kind) {
-                remark(&format!("note: there is no job of the kind {:?} yet", new.kind));
-            }
             let document = || json!({ "kind": new.kind, "lane": new.lane, "limits": limits.to_string() });
             answer(as_json, document, || format!("now: {limits}"))
         }

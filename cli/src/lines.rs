@@ -1,5 +1,8 @@
 //! Stores a job for each line of JSON Lines, in bounded memory.
+//!
+//! A regular file is one transaction. A pipe may have no end, so each of its batches is one.
 
+use std::fs::{self, File};
 use std::io::{self, BufRead, Read};
 use std::mem::take;
 use std::path::Path;
@@ -8,6 +11,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::json;
 use serde_json::value::RawValue;
 use venturi::blocking::Queue;
+use venturi::internal::{ImportTransaction, begin_import};
 use venturi::{Enqueued, ErrorKind, JobId, RawJob};
 
 use crate::answer::{Answer, answer};
@@ -21,10 +25,14 @@ use crate::interruption::Interruption;
 const BATCH_JOBS: usize = 10_000;
 const BATCH_BYTES: usize = 4_000_000;
 
+const NO_LINE: &str = "no line is stored";
+const ALL_OR_NONE: &str = "either all lines are stored or none, so look at the jobs before you repeat the command";
 const SPLIT_ARRAY: &str = "for a job from each element, use `jq -c '.[]' FILE | venturi enqueue KIND --lines -`";
 
 #[derive(Default)]
 struct Import {
+    /// While it is there, the jobs that count as stored are not committed.
+    transaction: Option<ImportTransaction>,
     batch: Vec<RawJob>,
     /// The number of each line of the batch.
     lines: Vec<u64>,
@@ -46,7 +54,8 @@ pub(crate) fn enqueue(queue: &Queue, it: &Enqueue, file: &Path, as_json: bool) -
     let mut text = input::open(file).map_err(unread)?;
     // It goes to standard error, and only if that is a terminal.
     let bar = ProgressBar::no_length().with_style(style());
-    let mut import = Import::default();
+    let transaction = is_regular_file(file).then(|| begin_import(queue)).transpose()?;
+    let mut import = Import { transaction, ..Import::default() };
     let interruption = Interruption::watch(import.summary(), &bar)?;
     let store = |import: &mut Import| {
         interruption.unless_interrupted(|done| {
@@ -56,15 +65,35 @@ pub(crate) fn enqueue(queue: &Queue, it: &Enqueue, file: &Path, as_json: bool) -
             stored
         })
     };
-    let result = import.run(it, &mut text, store);
+    let result = import
+        .run(it, &mut text, store)
+        .map_err(|failure| import.explain(&failure))
+        .and_then(|()| interruption.unless_interrupted(|done| import.commit(done)));
     bar.finish_and_clear();
-    result.map_err(|failure| import.explain(&failure))?;
+    result?;
     // A file that is an array on one line looks just like a line whose payload is an array.
     if import.stored == 1 && import.begins_with_array == Some(true) {
         remark(&format!("warning: the only line is a JSON array, and is now the payload of one job; {SPLIT_ARRAY}"));
     }
     let (first, last) = (import.first.map(JobId::get), import.last.map(|(id, _)| id.get()));
     answer(as_json, || json!({ "jobs": import.stored, "first_id": first, "last_id": last }), || import.jobs())
+}
+
+/// `-` is such a file after the shell's `<`.
+fn is_regular_file(name: &Path) -> bool {
+    let metadata =
+        if name == Path::new("-") { standard_input().and_then(|it| it.metadata()) } else { fs::metadata(name) };
+    metadata.is_ok_and(|it| it.is_file())
+}
+
+#[cfg(unix)]
+fn standard_input() -> io::Result<File> {
+    std::os::fd::AsFd::as_fd(&io::stdin()).try_clone_to_owned().map(File::from)
+}
+
+#[cfg(windows)]
+fn standard_input() -> io::Result<File> {
+    std::os::windows::io::AsHandle::as_handle(&io::stdin()).try_clone_to_owned().map(File::from)
 }
 
 impl Import {
@@ -109,14 +138,30 @@ impl Import {
     }
 
     fn store(&mut self, queue: &Queue) -> Result<(), Failure> {
-        let (jobs, lines) = (take(&mut self.batch), take(&mut self.lines));
         self.bytes = 0;
+        let (jobs, lines) = (take(&mut self.batch), take(&mut self.lines));
         self.store_part(queue, &jobs, &lines)
+    }
+
+    /// Ends the transaction of a regular file, and updates the report of what is `done`.
+    fn commit(&mut self, done: &mut String) -> Result<(), Failure> {
+        let Some(transaction) = self.transaction.take() else { return Ok(()) };
+        let committed = transaction.commit();
+        *done = match &committed {
+            Ok(()) => self.summary(),
+            Err(error) if error.kind() == ErrorKind::Unknown => ALL_OR_NONE.to_owned(),
+            Err(_) => NO_LINE.to_owned(),
+        };
+        committed.map_err(|error| Failure::Failed(format!("{error:?}; {done}")))
     }
 
     /// If the server refuses a batch, its halves are tried, down to the line that is at fault.
     fn store_part(&mut self, queue: &Queue, jobs: &[RawJob], lines: &[u64]) -> Result<(), Failure> {
-        let error = match queue.enqueue_raw_many(jobs.iter().cloned()) {
+        let result = match &mut self.transaction {
+            Some(transaction) => transaction.add(jobs.to_vec()),
+            None => queue.enqueue_raw_many(jobs.iter().cloned()),
+        };
+        let error = match result {
             Ok(stored) => {
                 self.count(&stored, lines);
                 return Ok(());
@@ -153,23 +198,25 @@ impl Import {
     /// Adds what was stored. The exit code for wrong arguments would promise that nothing was.
     fn explain(&self, failure: &Failure) -> Failure {
         let text = format!("{failure}; {}", self.summary());
-        match (failure, self.last, self.in_doubt) {
-            (Failure::Usage(_), None, None) => Failure::Usage(text),
+        match (failure, self.last_committed_line(), self.in_doubt) {
+            (Failure::Usage(_), 0, None) => Failure::Usage(text),
             _ => Failure::Failed(text),
         }
     }
 
+    /// 0 means none.
+    fn last_committed_line(&self) -> u64 {
+        self.last.filter(|_| self.transaction.is_none()).map_or(0, |(_, line)| line)
+    }
+
     fn summary(&self) -> String {
-        let line = self.last.map_or(0, |(_, line)| line);
-        let stored = if line == 0 {
-            "no line is stored".to_owned()
-        } else {
-            format!("lines 1 to {line} are stored as {}", self.jobs())
-        };
+        let line = self.last_committed_line();
+        let stored =
+            if line == 0 { NO_LINE.to_owned() } else { format!("lines 1 to {line} are stored as {}", self.jobs()) };
         match self.in_doubt {
             Some(last) => format!("{stored} for certain, and lines {} to {last} may be", line + 1),
             None if line == 0 => stored,
-            None => format!("{stored}, and none after them"),
+            None => format!("{stored}, and none after them; to go on, leave them out, as with `tail -n +{}`", line + 1),
         }
     }
 

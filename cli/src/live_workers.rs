@@ -5,7 +5,7 @@ use venturi::admin::EndedLeases;
 use venturi::blocking::Queue;
 use venturi::monitor::{LiveWorker, WorkerClaims};
 
-use crate::answer::{Answer, Table, answer};
+use crate::answer::{Answer, Report, Table, answer};
 use crate::failure::Failure;
 use crate::limits::with_limits;
 use crate::out::{self, painted};
@@ -31,7 +31,7 @@ pub(crate) fn missing(queue: &Queue, as_json: bool) -> Result<Answer, Failure> {
     })
 }
 
-pub(crate) fn end_leases(queue: &Queue, worker: &str, as_json: bool) -> Result<Answer, Failure> {
+pub(crate) fn end_leases(queue: &Queue, worker: &str, as_json: bool) -> Result<Report, Failure> {
     let EndedLeases { ended, skipped, held_by, .. } = queue.end_leases(worker)?;
     if ended + skipped == 0 {
         return Err(Failure::Failed(format!("no worker {worker:?} has a job; `venturi workers` has the whole names")));
@@ -46,6 +46,7 @@ pub(crate) fn end_leases(queue: &Queue, worker: &str, as_json: bool) -> Result<A
             format!("leases ended: {ended}; a running worker recovers their jobs{locked}{holder}")
         },
     )
+    .map(|answer| answer.skipping(skipped))
 }
 
 /// The line about the kinds that no worker runs, as after a misspelling.

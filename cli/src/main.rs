@@ -6,6 +6,7 @@ mod choice;
 mod cleanup;
 mod connect;
 mod cooldowns;
+mod counting;
 mod enqueue;
 mod erase;
 mod failure;
@@ -22,6 +23,8 @@ mod limits;
 mod lines;
 mod live_workers;
 mod logging;
+mod many;
+mod names;
 mod out;
 mod output;
 mod overview;
@@ -41,6 +44,7 @@ mod time;
 mod timeline;
 mod times;
 mod ui;
+mod unknown_kinds;
 mod when;
 mod workflows;
 mod wrap;
@@ -53,14 +57,14 @@ use self::args::Arguments;
 use self::failure::complain;
 
 fn main() -> ExitCode {
-    let arguments = match Arguments::try_parse() {
+    let mut arguments = match Arguments::try_parse() {
         Ok(arguments) => arguments,
         Err(error) => return failure::of_usage(&error),
     };
     when::choose(arguments.exact_times);
     logging::start(&arguments.command);
     targets::warn_of_lost_ones(&arguments);
-    let code = run::run(&arguments).unwrap_or_else(|failure| {
+    let code = run::run(&mut arguments).unwrap_or_else(|failure| {
         complain(&failure);
         failure.code()
     });

@@ -78,9 +78,7 @@ pub(crate) fn confirm(consent: &Consent, question: &str) -> Result<(), Failure> 
         return Ok(());
     }
     if !io::stdin().is_terminal() {
-        return Err(Failure::Usage(
-            "this changes many jobs, and there is no terminal to confirm it; add --yes".to_owned(),
-        ));
+        return Err(Failure::Usage(format!("{question} There is no terminal to confirm that; add --yes")));
     }
     write!(io::stderr(), "{} ", for_stderr(&format!("{question} [y/N]")))?;
     let mut answer = String::new();

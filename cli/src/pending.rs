@@ -5,13 +5,14 @@ use std::time::Duration;
 use serde_json::json;
 use venturi::admin::{ChangeOutcome, ChangedAll};
 use venturi::blocking::Queue;
+use venturi::internal::BulkChange;
 use venturi::{JobId, Priority};
 
-use crate::answer::{Answer, answer};
+use crate::answer::Answer;
 use crate::args::Target;
-use crate::choice::Choice;
 use crate::failure::Failure;
 use crate::jobs::{became, has_ended, no_such};
+use crate::many::{self, Done, Question};
 use crate::schemas::Schemas;
 
 pub(crate) fn set_priority(queue: &Queue, id: i64, priority: Priority, json: bool) -> Result<Answer, Failure> {
@@ -32,13 +33,13 @@ pub(crate) fn set_priority_all(
     if !target.which.names_only_pending() {
         return Err(Failure::Usage("only pending jobs can get another priority, so leave out --status".to_owned()));
     }
-    let choice = Choice::new(queues, &target.which)?;
-    queues.confirm(&target.consent, &format!("Give all pending jobs that fit the priority {}?", priority.as_str()))?;
-    queues.each(|queue| {
+    let text = &format!("Give all pending jobs that fit the priority {}?", priority.as_str());
+    let question =
+        Question { change: BulkChange::SetPriority(priority), which: &target.which, consent: &target.consent, text };
+    many::change(queues, &question, json, |queue, choice| {
         let ChangedAll { changed, skipped, .. } = queue.set_priority_all(choice.filter(), priority)?;
-        let document = || json!({ "changed": changed, "skipped": skipped });
-        let advice = if skipped > 0 { ", because they were locked; run it again for those" } else { "" };
-        answer(json, document, || format!("{changed} changed, {skipped} skipped{advice}"))
+        let document = json!({ "changed": changed, "skipped": skipped });
+        Ok(Done { document, text: format!("{changed} changed, {skipped} skipped"), jobs: changed, skipped })
     })
 }
 

@@ -31,7 +31,7 @@ pub(crate) fn for_shell(text: &str) -> String {
 
 /// Control characters, separators of lines and paragraphs, and marks that change the direction of text.
 fn is_unsafe(letter: char) -> bool {
-    letter.is_control() || venturi::rearranges(letter)
+    letter.is_control() || venturi::internal::rearranges(letter)
 }
 
 #[cfg(test)]

@@ -1,16 +1,15 @@
 //! Runs jobs again: `retry` for those that have failed, and `requeue` for any that has ended.
 
-use std::io::{self, IsTerminal};
-
 use serde_json::json;
 use venturi::blocking::Queue;
-use venturi::{JobFilter, JobId, JobStatus, PendingState, RequeueOutcome, RequeuedAll, RetriedAll, RetryOutcome};
+use venturi::internal::BulkChange;
+use venturi::{JobId, JobStatus, PendingState, RequeueOutcome, RequeuedAll, RetriedAll, RetryOutcome};
 
 use crate::answer::{Answer, answer};
-use crate::args::{Consent, Target};
-use crate::choice::Choice;
+use crate::args::{Consent, Target, Which};
 use crate::failure::Failure;
 use crate::jobs::{became, no_such};
+use crate::many::{self, Done, Question};
 use crate::out::confirm;
 use crate::schemas::Schemas;
 
@@ -61,24 +60,20 @@ pub(crate) fn retry_all(
         let what = "only retrying, dead and cancelled jobs can be retried; choose another --status or --state";
         return Err(Failure::Usage(what.to_owned()));
     }
-    let choice = Choice::new(queues, which)?;
-    queues.confirm(consent, "Retry all failed jobs that fit?")?;
-    queues.each(|queue| {
+    let text = "Retry all failed jobs that fit, with their failed children?";
+    many::change(queues, &Question { change: BulkChange::Retry, which, consent, text }, json, |queue, choice| {
         let RetriedAll { ready, requeued, children, left_behind, cancelled, dead_parents, conflicts, skipped, .. } =
             queue.retry_all(choice.filter_for_retry())?;
-        let document = || {
-            json!({
-                "ready": ready, "requeued": requeued, "children": children, "left_behind": left_behind,
-                "cancelled": cancelled, "dead_parents": dead_parents, "conflicts": conflicts, "skipped": skipped,
-            })
-        };
-        answer(json, document, || {
-            let requeued = format!("{requeued} pending again with {children} of their children");
-            let rest = line_if_any(STAY_DEAD, cancelled)
-                + &line_if_any("parents that stay dead until you retry them, too", dead_parents)
-                + &left_behind_in_words(left_behind);
-            format!("{ready} ready now, {requeued}, {conflicts} in conflict, {skipped} skipped{rest}")
-        })
+        let document = json!({
+            "ready": ready, "requeued": requeued, "children": children, "left_behind": left_behind,
+            "cancelled": cancelled, "dead_parents": dead_parents, "conflicts": conflicts, "skipped": skipped,
+        });
+        let again = format!("{requeued} pending again with {children} of their children");
+        let text = format!("{ready} ready now, {again}, {conflicts} in conflict, {skipped} skipped")
+            + &line_if_any(STAY_DEAD, cancelled)
+            + &line_if_any("parents that stay dead until you retry them, too", dead_parents)
+            + &left_behind_in_words(left_behind);
+        Ok(Done { document, text, jobs: ready + requeued + conflicts, skipped })
     })
 }
 
@@ -97,38 +92,40 @@ fn left_behind_in_words(children: u64) -> String {
     )
 }
 
-/// Only a person is asked before a completed job starts over. A script gets what it has asked for.
+/// A completed job needs a confirmation, because an earlier requeue may be what has completed it.
 pub(crate) fn requeue(queue: &Queue, id: i64, consent: &Consent, json: bool) -> Result<Answer, Failure> {
-    let outcome = if io::stdin().is_terminal() && !consent.yes {
+    let outcome = if consent.yes {
+        queue.requeue(JobId::from(id))?
+    } else {
         let job = queue.job(JobId::from(id))?.ok_or_else(|| no_such(id))?;
         if job.status == JobStatus::Completed {
             confirm(consent, &format!("Job {id} has completed. Start it over, and repeat all its effects?"))?;
         }
         queue.if_still(job.status, job.run_count).requeue(job.id)?
-    } else {
-        queue.requeue(JobId::from(id))?
     };
     check_requeued(id, outcome)?;
     became(id, "requeued", "pending again", json)
 }
 
-pub(crate) fn requeue_question(statuses: &[JobStatus]) -> &'static str {
-    if statuses.contains(&JobStatus::Completed) {
+/// Without a status, these are the dead jobs.
+pub(crate) fn requeue_all(
+    queues: &Schemas<Queue>,
+    which: &Which,
+    consent: &Consent,
+    json: bool,
+) -> Result<u8, Failure> {
+    let text = if which.statuses().contains(&JobStatus::Completed) {
         "Completed jobs start over, and repeat all their effects. Requeue all jobs that fit?"
     } else {
         "Requeue all jobs that fit?"
-    }
-}
-
-pub(crate) fn requeue_all(queues: &Schemas<Queue>, which: &JobFilter, json: bool) -> Result<u8, Failure> {
-    queues.each(|queue| {
-        let RequeuedAll { requeued, cancelled, conflicts, skipped, .. } = queue.requeue_all(which.clone())?;
+    };
+    many::change(queues, &Question { change: BulkChange::Requeue, which, consent, text }, json, |queue, choice| {
+        let RequeuedAll { requeued, cancelled, conflicts, skipped, .. } = queue.requeue_all(choice.filter())?;
         let document =
-            || json!({ "requeued": requeued, "cancelled": cancelled, "conflicts": conflicts, "skipped": skipped });
-        answer(json, document, || {
-            let cancelled = line_if_any(STAY_DEAD, cancelled);
-            format!("{requeued} requeued, {conflicts} in conflict, {skipped} skipped{cancelled}")
-        })
+            json!({ "requeued": requeued, "cancelled": cancelled, "conflicts": conflicts, "skipped": skipped });
+        let text = format!("{requeued} requeued, {conflicts} in conflict, {skipped} skipped")
+            + &line_if_any(STAY_DEAD, cancelled);
+        Ok(Done { document, text, jobs: requeued + conflicts, skipped })
     })
 }
 

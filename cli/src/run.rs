@@ -1,28 +1,36 @@
 //! Runs each command: one or two calls of the library, and their answer.
 
+use std::time::Duration;
+
 use clap::CommandFactory;
 use serde_json::{Value, json};
 use venturi::blocking::{self, Queue};
 use venturi::{Database, Severity};
 
 use crate::answer::{Answer, answer};
-use crate::args::{Arguments, Command};
+use crate::args::{Arguments, Command, Grant};
 use crate::connect::{databases, nowhere, queues};
-use crate::failure::Failure;
+use crate::failure::{Failure, remark};
 use crate::out::raw;
+use crate::plain::plain;
 use crate::targets::targets;
 use crate::{
-    cleanup, cooldowns, enqueue, inspection, jobs, kinds, lanes, limits, lines, live_workers, schedules, show, status,
-    times, ui,
+    cleanup, cooldowns, enqueue, inspection, jobs, kinds, lanes, limits, lines, live_workers, names, schedules, show,
+    status, times, ui, unknown_kinds,
 };
 
 /// The exit code of `doctor` when it has found an error.
 const FOUND_ERRORS: u8 = 3;
 
 /// Runs a command, and returns its exit code.
-pub(crate) fn run(arguments: &Arguments) -> Result<u8, Failure> {
+pub(crate) fn run(arguments: &mut Arguments) -> Result<u8, Failure> {
     check(arguments)?;
-    let (json, queues) = (arguments.json, || queues(arguments));
+    names::trim(arguments)?;
+    let json = arguments.json;
+    let queues = || {
+        let queues = queues(arguments)?;
+        unknown_kinds::point_out(&queues, &arguments.command).map(|()| queues)
+    };
     match &arguments.command {
         Command::Completions { shell } => {
             let mut text = Vec::new();
@@ -43,6 +51,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<u8, Failure> {
         }
         Command::Migrate { dry_run: true, .. } => databases(arguments)?.each(|database| preview(database, json)),
         Command::Migrate { .. } => databases(arguments)?.each(|database| migrate(database, json)),
+        Command::Grant(asked) => databases(arguments)?.each(|database| grant(database, asked, json)),
         Command::Status { watch: true, interval } => status::watch(&queues()?, json, *interval),
         Command::Status { .. } => status::status(&queues()?, json),
         Command::Enqueue(job) => queues()?.each(|queue| match &job.lines {
@@ -59,7 +68,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<u8, Failure> {
         Command::Cooldowns(command) => queues()?.each(|queue| cooldowns::run(queue, command, json)),
         Command::Schedules(command) => queues()?.each(|queue| schedules::run(queue, command, json)),
         Command::Cleanup(ages) => cleanup::cleanup(&queues()?, ages, json),
-        Command::Recover => queues()?.each(|queue| recover(queue, json)),
+        Command::Recover { grace } => queues()?.each(|queue| recover(queue, *grace, json)),
         Command::Workers { end_leases: Some(worker), .. } => {
             queues()?.each(|queue| live_workers::end_leases(queue, worker, json))
         }
@@ -115,8 +124,21 @@ fn preview(database: &Database, as_json: bool) -> Result<Answer, Failure> {
     answer(as_json, document, || show::pending(&pending))
 }
 
-fn recover(queue: &Queue, as_json: bool) -> Result<Answer, Failure> {
-    let done = queue.recover_stale()?;
+fn grant(database: &Database, Grant { roles, to, wrappers }: &Grant, as_json: bool) -> Result<Answer, Failure> {
+    venturi::internal::grant_roles(database, roles, to, wrappers.as_deref())?;
+    let document = || json!({ "roles": roles, "to": to });
+    answer(as_json, document, || format!("granted to {}: {}", plain(to), roles.join(", ")))
+}
+
+fn recover(queue: &Queue, grace: Option<Duration>, as_json: bool) -> Result<Answer, Failure> {
+    if grace != Some(Duration::ZERO) && queue.workers()?.iter().any(|worker| worker.expired > 0) {
+        let time = grace.map_or("40s".to_owned(), |grace| humantime::format_duration(grace).to_string());
+        remark(&format!("waiting up to {time}, so that live workers can renew their leases"));
+    }
+    let done = match grace {
+        Some(grace) => queue.recover_stale_after(grace)?,
+        None => queue.recover_stale()?,
+    };
     let document = || json!({ "pending": done.repended, "dead": done.dead, "cancelled": done.cancelled });
     answer(as_json, document, || {
         format!("{} pending again, {} dead, {} cancelled", done.repended, done.dead, done.cancelled)

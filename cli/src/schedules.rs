@@ -10,6 +10,7 @@ use crate::answer::{Answer, Table, answer};
 use crate::args::{NewSchedule, Overlapping, Schedules};
 use crate::enqueue::payload;
 use crate::failure::Failure;
+use crate::jobs::newest_id;
 use crate::json::Json;
 use crate::plain::plain;
 use crate::show::{age, instant, optional};
@@ -34,11 +35,17 @@ pub(crate) fn run(queue: &Queue, command: &Schedules, as_json: bool) -> Result<A
         Schedules::Pause { name } => changed(name, queue.pause_schedule(name)?, "paused", "it was already paused"),
         Schedules::Resume { name } => changed(name, queue.resume_schedule(name)?, "resumed", "it was not paused"),
         Schedules::Run { name } => {
+            let before = newest_id(queue)?;
             let job = queue.run_schedule_now(name)?;
-            answer(as_json, || json!({ "name": name, "id": job.get() }), || format!("job {job}"))
+            let is_stored = job > before;
+            let but = if is_stored { "" } else { " is pending with its dedup key, so no further job was stored" };
+            let document = || json!({ "name": name, "id": job.get(), "stored": is_stored });
+            answer(as_json, document, || format!("job {job}{but}"))
         }
         Schedules::Remove { name } if queue.remove_schedule(name)? => changed(name, true, "removed", ""),
-        Schedules::Remove { name } => Err(Failure::Usage(format!("there is no schedule {}", venturi::quoted(name)))),
+        Schedules::Remove { name } => {
+            Err(Failure::Usage(format!("there is no schedule {}", venturi::internal::quoted(name))))
+        }
     }
 }
 
@@ -47,7 +54,7 @@ fn set(queue: &Queue, new: &NewSchedule, as_json: bool) -> Result<Answer, Failur
     let before = find()?;
     let needed = [(new.cron.is_some() || new.every.is_some(), "--cron or --every"), (new.kind.is_some(), "a kind")];
     if let Some((_, what)) = needed.iter().find(|(is_given, _)| !is_given && before.is_none()) {
-        let name = venturi::quoted(&new.name);
+        let name = venturi::internal::quoted(&new.name);
         return Err(Failure::Usage(format!("there is no schedule {name} yet, and a new one needs {what}")));
     }
     queue.change_schedule(&new.name, &change(new)?)?;
@@ -56,17 +63,24 @@ fn set(queue: &Queue, new: &NewSchedule, as_json: bool) -> Result<Answer, Failur
     let warnings: Vec<String> = stored.iter().flat_map(ScheduleInfo::warnings).collect();
     let problem = stored.as_ref().and_then(|it| it.problem.clone());
     let text = || {
+        let local = stored.as_ref().and_then(next_in_zone).unwrap_or_default();
         let done = if before.is_some() { "changed" } else { "stored" };
         let none = if stored.is_some_and(|it| it.paused_at.is_some()) { "none while it is paused" } else { "none" };
         let next = if next.is_empty() { none.to_owned() } else { next.join(", ") };
         let notes = problem.iter().map(|it| ("problem", it)).chain(warnings.iter().map(|it| ("warning", it)));
-        notes.fold(format!("{done}\nnext: {next}"), |text, (what, it)| format!("{text}\n{what}: {}", plain(it)))
+        notes.fold(format!("{done}\nnext: {next}{local}"), |text, (what, it)| format!("{text}\n{what}: {}", plain(it)))
     };
     answer(
         as_json,
         || json!({ "name": new.name, "changed": true, "next": next, "problem": problem, "warnings": warnings }),
         text,
     )
+}
+
+/// A further line with the next times in the zone of the schedule, unless that is UTC.
+fn next_in_zone(it: &ScheduleInfo) -> Option<String> {
+    let times = Vec::from_iter(it.next_times().take(NEXT).filter_map(|at| it.local_time(at)));
+    (!times.is_empty()).then(|| format!("\nin {}: {}", plain(it.effective_zone()), times.join(", ")))
 }
 
 fn change(new: &NewSchedule) -> Result<ScheduleChange, Failure> {

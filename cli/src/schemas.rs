@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::answer::{Answer, Table, print};
+use crate::answer::{Answer, Report, Table, print};
 use crate::args::Consent;
 use crate::failure::{Failure, code_of};
 use crate::json::Json;
@@ -36,19 +36,26 @@ impl<T> Schemas<T> {
     /// neither does a closed output.
     ///
     /// Text is printed at once, because the next schema may take a while. Tables and JSON are joined first.
-    pub(crate) fn each(&self, mut run: impl FnMut(&T) -> Result<Answer, Failure>) -> Result<u8, Failure> {
-        let (mut answers, mut code) = (Vec::new(), 0);
+    pub(crate) fn each<R: Into<Report>>(&self, mut run: impl FnMut(&T) -> Result<R, Failure>) -> Result<u8, Failure> {
+        let (mut answers, mut left, mut code) = (Vec::new(), Vec::new(), 0);
         for (schema, it) in self.iter() {
-            match run(it) {
-                Ok(Answer::Text(text)) if self.are_several() => code = code.max(code_of(say(&labelled(schema, &text)))),
-                Ok(answer) => answers.push((schema, answer)),
+            match run(it).map(Into::into) {
+                Ok(Report { answer, undone }) => {
+                    left.extend(undone.map(|what| self.named(schema, Failure::Failed(what))));
+                    match answer {
+                        Answer::Text(text) if self.are_several() => {
+                            code = code.max(code_of(say(&labelled(schema, &text))));
+                        }
+                        answer => answers.push((schema, answer)),
+                    }
+                }
                 Err(failure) => code = code.max(code_of(Err(self.named(schema, failure)))),
             }
         }
         if !answers.is_empty() {
             code = code.max(code_of(print(&self.join(answers))));
         }
-        Ok(code)
+        Ok(left.into_iter().map(|failure| code_of(Err(failure))).fold(code, u8::max))
     }
 
     /// Says which schema has failed, if there are several.

@@ -70,7 +70,7 @@ fn looks_shortened(error: &str) -> bool {
 fn any_job_fits(queues: &Schemas<Queue>, filter: &JobFilter) -> Result<bool, Failure> {
     for (schema, queue) in queues.iter() {
         let jobs = newest(queue, filter.clone().without_content(), 1);
-        if !jobs.map_err(|failure| queues.named(schema, failure))?.is_empty() {
+        if !jobs.map_err(|error| queues.named(schema, error.into()))?.is_empty() {
             return Ok(true);
         }
     }

@@ -119,6 +119,8 @@ pub(crate) fn lanes_json(lanes: &[LaneStats]) -> Value {
         json!({
             "kind": it.kind, "lane": it.lane, "ready": it.ready, "claimed": it.claimed, "retrying": it.retrying,
             "oldest_ready_seconds": it.oldest_ready.map(|age| age.as_secs_f64()),
+            "stopped_by": it.stopped_by.map(JobId::get), "sampled": it.is_sampled,
+            "all_retrying": it.has_all_retrying,
         })
     };
     Value::from_iter(lanes.iter().map(lane))

@@ -5,9 +5,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use jiff::SignedDuration;
 use jiff::civil::{self, Time};
 use jiff::fmt::temporal::Pieces;
-use venturi::parse_duration;
-
-use crate::failure::remark;
+use venturi::internal::parse_duration;
 
 const FORMS: &str = "write it as 2030-01-31T12:00:00Z, as \"2030-01-31 14:00+02\" or as 2030-01-31";
 
@@ -27,38 +25,15 @@ pub(crate) fn instant(text: &str) -> Result<SystemTime, String> {
     at(&UNIX_EPOCH, since.unsigned_abs()).ok_or_else(|| "it is too far away".to_owned())
 }
 
-/// The library refuses `M`, which could mean minutes. But released scripts write it for months.
-pub(crate) fn duration(text: &str) -> Result<Duration, String> {
-    let is_unit = |letter: char| letter.is_alphabetic();
-    if text.split(|letter| !is_unit(letter)).all(|unit| unit != "M") {
-        return parse_duration(text);
-    }
-    let in_words = |term: &str| {
-        if term.trim_matches(|letter| !is_unit(letter)) == "M" { term.replace('M', "months") } else { term.to_owned() }
-    };
-    let time = parse_duration(&text.split_inclusive(|letter| !is_unit(letter)).map(in_words).collect::<String>())?;
-    let days = time.as_secs() / 86_400;
-    remark(&format!("warning: M means months, so {text} is {days} days; write m for minutes"));
-    Ok(time)
-}
-
 /// Refuses intervals that would keep the server busy.
 pub(crate) fn pause(text: &str) -> Result<Duration, String> {
-    let pause = duration(text)?;
+    let pause = parse_duration(text)?;
     if pause < Duration::from_millis(100) { Err("at least 100ms".to_owned()) } else { Ok(pause) }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_capital_m_means_months_beside_other_units() {
-        for (text, same) in [("1M", "1month"), ("2M3D", "2months 3d"), ("1 M 5ms", "1month 5ms"), ("5MS", "5ms")] {
-            assert_eq!(duration(text), parse_duration(same), "{text}");
-        }
-        assert!(duration("M").is_err());
-    }
 
     #[test]
     fn instants_are_read_with_their_offsets() {

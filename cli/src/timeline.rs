@@ -29,7 +29,7 @@ pub(crate) fn span_json(span: &Span) -> Value {
         "kind": span.kind.as_str(), "title": span.to_string(), "run": span.run_count, "name": span.name,
         "outcome": span.outcome(), "began_at": span.began_at.map(instant), "open": span.is_open,
         "seconds": span.duration.map(|time| time.as_secs_f64()), "claimed_by": span.claimed_by, "note": span.note,
-        "result": span.result, "other_job": span.other_job.map(|job| job.get()),
+        "result": span.result, "other_job": span.other_job.map(|job| job.get()), "forgotten": span.is_forgotten,
     })
 }
 

@@ -4,6 +4,7 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::{Value, json};
 use venturi::blocking::Queue;
+use venturi::internal::slowdown_since;
 use venturi::{Histogram, KindTimings, TimedRuns};
 
 use crate::answer::{Answer, Table, answer};
@@ -19,7 +20,7 @@ pub(crate) fn run(queue: &Queue, asked: &Times, as_json: bool) -> Result<Answer,
     let (hours, days) = (queue.timings()?, queue.daily_timings()?);
     let slowdown = |kind: &str| {
         let [hour, day] = [&hours, &days].map(|all| all.iter().find(|it| it.kind == kind));
-        hour?.whole.run_times.slowdown_since(&day?.whole.run_times)
+        slowdown_since(&hour?.whole.run_times, &day?.whole.run_times)
     };
     let all = if asked.day { &days } else { &hours };
     let chosen = all.iter().filter(|it| asked.kind.as_ref().is_none_or(|kind| *kind == it.kind));

@@ -1,14 +1,15 @@
 //! Sends signals to workflows, and repairs them.
 
-use serde_json::json;
 use serde_json::value::RawValue;
+use serde_json::{Value, json};
 use venturi::blocking::Queue;
+use venturi::internal::awaits_series;
 use venturi::{
     JobId, JobInfo, JobStatus, PendingState, Recipient, RequeueOptions, RequeuedWorkflow, SignalOutcome, UnreadSignal,
     WaitsFor,
 };
 
-use crate::answer::{Answer, answer};
+use crate::answer::{Answer, Report, answer};
 use crate::args::{Repair, Series};
 use crate::failure::Failure;
 use crate::jobs::{became, has_ended, no_such};
@@ -17,8 +18,9 @@ use crate::retries::check_requeued;
 
 const TAKES_NONE: &str = "has already ended, or has closed this series";
 
-const NOT_NEEDED: &str =
-    "the job has this signal already, or has stopped waiting for it; a late signal stays for a later wait";
+const SECOND: &str = "the job has a signal of this name already; for a further one of a series, add --push";
+
+const LATE: &str = "the job has stopped waiting for this signal, and keeps it for a later wait; don't send it again";
 
 /// The text about a job names so many of its unread signals.
 const MOST_UNREAD: usize = 20;
@@ -31,36 +33,54 @@ pub(crate) struct Signal<'a> {
 }
 
 impl Signal<'_> {
-    fn send(&self, queue: &Queue, to: Recipient, job: Option<JobInfo>) -> Result<SignalOutcome, Failure> {
-        let value = value_of(self.value)?;
-        if self.series.push || job.is_some_and(|job| job.awaits_series(self.name)) {
-            Ok(queue.push_signal(to, self.name, &value, self.series.signal_id.as_deref())?)
+    /// `find` reads the job, `whom` names it in errors, and `document` names it in JSON.
+    fn send(
+        &self,
+        queue: &Queue,
+        to: Recipient,
+        find: impl Fn() -> Option<JobInfo>,
+        whom: &str,
+        mut document: Value,
+        json: bool,
+    ) -> Result<Report, Failure> {
+        let (value, job, signal_id) = (value_of(self.value)?, find(), self.series.signal_id.as_deref());
+        let has_unread = || {
+            let unread = job.as_ref().and_then(|job| queue.unread_signals(job.id).ok());
+            unread.is_some_and(|unread| unread.iter().any(|it| it.name == self.name))
+        };
+        let is_pushed = self.series.push || job.as_ref().is_some_and(|job| awaits_series(job, self.name));
+        let had_unread = !is_pushed && has_unread();
+        let outcome = if is_pushed {
+            queue.push_signal(to, self.name, &value, signal_id)?
         } else {
-            Ok(queue.signal_to(to, self.name, &value)?)
+            queue.signal_to(to, self.name, &value)?
+        };
+        let (outcome, said, undone) = match outcome {
+            SignalOutcome::Sent => {
+                let but = find().and_then(|job| hint(&job, self.name));
+                ("sent", format!("sent{}", but.unwrap_or_default()), None)
+            }
+            SignalOutcome::NotNeeded if is_pushed => ("not_needed", "the job has this signal already".to_owned(), None),
+            // Without an ID, even an equal value may be a further message and no repetition.
+            SignalOutcome::NotNeeded => {
+                // A later wait would get a late signal twice if it were pushed, too.
+                let why = if !had_unread && has_unread() { LATE } else { SECOND };
+                ("not_needed", "not delivered".to_owned(), Some(why.to_owned()))
+            }
+            SignalOutcome::AlreadyFinished => return Err(Failure::Failed(format!("{whom} {TAKES_NONE}"))),
+            _ => return Err(Failure::Failed(format!("there is no {}", whom.trim_start_matches("the ")))),
+        };
+        if let Some(fields) = document.as_object_mut() {
+            fields.insert("outcome".to_owned(), outcome.into());
         }
-    }
-
-    /// The words for a signal that is not needed. That is no failure, because a script may repeat its call.
-    fn not_needed(&self) -> String {
-        if self.series.signal_id.is_some() {
-            return NOT_NEEDED.to_owned();
-        }
-        format!("{NOT_NEEDED}; for a further one of a series, add --push")
+        Ok(Report { answer: answer(json, || document, || said)?, undone })
     }
 }
 
-pub(crate) fn signal(queue: &Queue, id: i64, signal: &Signal<'_>, json: bool) -> Result<Answer, Failure> {
+pub(crate) fn signal(queue: &Queue, id: i64, signal: &Signal<'_>, json: bool) -> Result<Report, Failure> {
     // A job whose row can't be read still takes signals.
-    let job = || queue.current_job(JobId::from(id)).ok().flatten();
-    match signal.send(queue, JobId::from(id).into(), job())? {
-        SignalOutcome::Sent => {
-            let but = job().and_then(|job| hint(&job, signal.name));
-            became(id, "sent", &format!("sent{}", but.unwrap_or_default()), json)
-        }
-        SignalOutcome::NotNeeded => became(id, "not_needed", &signal.not_needed(), json),
-        SignalOutcome::AlreadyFinished => Err(Failure::Failed(format!("job {id} {TAKES_NONE}"))),
-        _ => Err(no_such(id)),
-    }
+    let find = || queue.current_job(JobId::from(id)).ok().flatten();
+    signal.send(queue, JobId::from(id).into(), find, &format!("job {id}"), json!({ "id": id }), json)
 }
 
 /// Says if the job is dead. Or it hints at a misspelt name: the job waits for signals, and this is none of them.
@@ -80,16 +100,10 @@ pub(crate) fn signal_key(
     key: &str,
     signal: &Signal<'_>,
     json: bool,
-) -> Result<Answer, Failure> {
-    let job = format!("job of the kind {kind:?} with the once key {key:?}");
-    let found = queue.job_by_raw_key(kind, key).ok().flatten();
-    let (outcome, said) = match signal.send(queue, Recipient::raw_key(kind, key), found)? {
-        SignalOutcome::Sent => ("sent", "sent".to_owned()),
-        SignalOutcome::NotNeeded => ("not_needed", signal.not_needed()),
-        SignalOutcome::AlreadyFinished => return Err(Failure::Failed(format!("the {job} {TAKES_NONE}"))),
-        _ => return Err(Failure::Failed(format!("there is no {job}"))),
-    };
-    answer(json, || json!({ "kind": kind, "key": key, "outcome": outcome }), || said)
+) -> Result<Report, Failure> {
+    let whom = format!("the job of the kind {kind:?} with the once key {key:?}");
+    let find = || queue.job_by_raw_key(kind, key).ok().flatten();
+    signal.send(queue, Recipient::raw_key(kind, key), find, &whom, json!({ "kind": kind, "key": key }), json)
 }
 
 fn value_of(signal: &str) -> Result<Box<RawValue>, Failure> {
@@ -170,6 +184,7 @@ pub(crate) fn requeue(
             "outcome": if is_dry_run { "dry_run" } else { "requeued" },
             "forgotten_steps": done.forgotten_steps,
             "forgotten_signals": done.forgotten_signals,
+            "forgotten_children": done.forgotten_children,
             "children": ids(&done.children),
             "passed_children": ids(&done.passed_children),
         })
@@ -179,9 +194,11 @@ pub(crate) fn requeue(
 
 fn in_words(done: &RequeuedWorkflow, is_dry_run: bool) -> String {
     let ids = |jobs: &[JobId]| jobs.iter().map(JobId::to_string).collect::<Vec<String>>().join(", ");
+    let repeated = Some(done.forgotten_children).filter(|children| *children > 0);
     let lists = [
         ("forgotten steps, whose effects happen again", quoted(&done.forgotten_steps)),
         ("forgotten signals", quoted(&done.forgotten_signals)),
+        ("children that these steps enqueue again", repeated.map(|it| it.to_string()).unwrap_or_default()),
         ("requeued children", ids(&done.children)),
         ("children that stay dead, because the job has gone on without them", ids(&done.passed_children)),
     ];

@@ -152,8 +152,8 @@ impl Options {
 /// Converts a value to a lane or a key, or else prints it.
 fn named(value: &Expr, target: &TokenStream) -> TokenStream {
     quote!({
-        use ::venturi::{Converted as _, Printed as _};
-        let name = (&&::venturi::AnyName::<_, #target>::new(&(#value))).venturi_name();
+        use ::venturi::internal::{Converted as _, Printed as _};
+        let name = (&&::venturi::internal::AnyName::<_, #target>::new(&(#value))).venturi_name();
         name
     })
 }

@@ -142,7 +142,7 @@ BEGIN
     SELECT FROM schedule s
     WHERE num_nonnulls(s.paused_at) = 0
       AND NOT s.is_passed_over
-      AND coalesce(s.resume_at, s.next_at, '-infinity') <= statement_timestamp());
+      AND coalesce(s.next_at, '-infinity') <= statement_timestamp());
 END
 $venturi_has_due_schedules$;
 
@@ -160,7 +160,7 @@ BEGIN
       SELECT FROM (
         SELECT s.kind, row_number() OVER () AS nth FROM schedule s
         WHERE num_nonnulls(s.paused_at) = 0
-          AND coalesce(s.resume_at, s.next_at, '-infinity') <= horizon
+          AND coalesce(s.next_at, '-infinity') <= horizon
           -- Workers have run without firing it, so only those of its own kind can help.
           AND (NOT s.is_passed_over OR kinds IS NOT NULL)) s
       WHERE kinds IS NULL OR s.nth > most_rows OR s.kind = ANY (kinds))

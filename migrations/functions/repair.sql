@@ -43,6 +43,10 @@ $venturi_highest_job$;
 -- The reasons why jobs must not be stored or run now. Workers, queues and the doctor ask. It has the rights of its owner, because
 -- their roles may not read the sequences.
 --   depth   how many of the oldest unfinished jobs and of the newest journal entries to check. With 0 it only makes a few probes.
+--
+-- One further row has the code `version`, and as its evidence the newest `version` and
+-- `compatible_from` of the table `migration`, such as '51 50'. So a running program notices an
+-- upgrade without a further round trip. Each later release has to keep that row true, or omit it.
 CREATE OR REPLACE FUNCTION {schema}.setup_problems(depth int) RETURNS TABLE (code text, evidence text)
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -66,6 +70,11 @@ BEGIN
     RETURN QUERY VALUES ('misplaced', 'Citus has distributed the schema since this program has connected');
     RETURN;
   END IF;
+  RETURN QUERY
+  SELECT 'version', format('%s %s', newest.version, newest.compatible_from)
+  FROM migration newest
+  ORDER BY newest.version DESC
+  LIMIT 1;
   -- Each sequence is read after the rows, because others take ids meanwhile.
   highest := highest_job(next_id('job_id'));
   IF highest >= next_id('job_id') THEN

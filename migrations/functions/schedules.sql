@@ -20,7 +20,7 @@ DECLARE
   -- The `paused_at` of a schedule that is paused only because it is retired.
   by_retirement CONSTANT timestamptz := 'epoch';
   changed_at    CONSTANT timestamptz := clock_timestamp();
-  news          CONSTANT text := 'v1;*;3153600000000;schedules';
+  news          CONSTANT text := 'v1;*;{notification.never};schedules';
   is_back       boolean;
   refusal       text;
 BEGIN
@@ -46,15 +46,6 @@ BEGIN
     IF refusal IS NOT NULL THEN
       RAISE EXCEPTION 'venturi: %', refusal USING ERRCODE = '22023';
     END IF;
-  END IF;
-
-  -- A worker of schema 50 or older declares it, and knows nothing of retirement. If the schedule
-  -- runs under another name, that worker fires it there.
-  IF NEW.declared_at > OLD.declared_at
-    AND NEW.declared_at IS DISTINCT FROM NEW.confirmed_at
-    AND (isfinite(NEW.retired_at) OR NEW.declared <> OLD.declared)
-  THEN
-    NEW.retired_at := NULL;
   END IF;
 
   is_back := OLD.retired_at IS NOT NULL AND NEW.retired_at IS NULL;
@@ -99,16 +90,9 @@ BEGIN
     NEW.gap_from     := NULL;
   END IF;
 
-  -- A worker of any release has fired it.
+  -- A worker has fired it.
   IF NEW.next_at > coalesce(OLD.next_at, '-infinity') THEN
     NEW.is_passed_over := false;
-  END IF;
-
-  IF NEW.next_at IS DISTINCT FROM 'infinity' THEN
-    NEW.resume_at := NULL;
-  ELSIF NEW.resume_at IS NULL AND NEW.problem IS NOT NULL AND NEW.last_at IS NOT DISTINCT FROM OLD.last_at THEN
-    -- A worker of schema 10 stops the schedule without a job. A newer one may understand the expression.
-    NEW.resume_at := coalesce(OLD.next_at, '-infinity');
   END IF;
   RETURN NEW;
 END

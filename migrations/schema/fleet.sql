@@ -11,7 +11,7 @@ CREATE TABLE {schema}.worker (
   version    text        NOT NULL,
   -- With their former names.
   kinds      text[]      COLLATE "C" NOT NULL,
-  -- How many jobs it runs at once. NULL: the row stands for workers of schema 10.
+  -- How many jobs it runs at once.
   slots      int,
   started_at timestamptz NOT NULL DEFAULT now(),
   seen_at    timestamptz NOT NULL DEFAULT now(),

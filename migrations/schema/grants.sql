@@ -1,4 +1,4 @@
--- A new schema grants no table to anyone. docs/operate/security.md has the grants for each role.
+-- A new schema grants no table to anyone. The function `grant_role` does that for each role.
 --
 -- But default privileges may have opened the tables to a role, and such setups often leave out
 -- sequences. A role that may work on jobs also has to draw the IDs of children.

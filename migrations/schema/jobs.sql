@@ -263,7 +263,7 @@ CREATE TABLE {schema}.journal (
   -- When the run or the step began.
   claimed_at      timestamptz,
   -- True: the attachment is a copy of how children have ended. Their erasure deletes the entry.
-  -- NULL: the writer has not said so, as workers of schema 42 never do.
+  -- NULL: the writer has not said so, as in the entries that schema 42 has stored.
   copies_children boolean,
   -- The step whose error has ended the run. It is only shown, and no replay reads it. An entry of
   -- its own would make the job a workflow that has begun, although it has stored no step.

@@ -103,8 +103,15 @@ CREATE INDEX requeue_marker_job ON {schema}.requeue_marker (job_id);
 -- The forms that the dashboard has got, so that a reload or a double click enqueues no second job.
 CREATE TABLE {schema}.form_token (
   -- A week after its use. Workers delete the row then.
-  expires_at timestamptz NOT NULL,
-  token      text        COLLATE "C" NOT NULL,
+  expires_at  timestamptz NOT NULL,
+  token       text        COLLATE "C" NOT NULL,
+  -- The outcome of the form, or how far a change that works in parts has come.
+  progress    text,
+  -- A random number of the thread that works on it, and the end of that thread's lease.
+  holder      bigint,
+  held_until  timestamptz,
+  -- A user has asked that thread to stop.
+  is_stopping boolean     NOT NULL DEFAULT false,
   CONSTRAINT form_token_pkey PRIMARY KEY (token)
 );
 

@@ -122,9 +122,6 @@ CREATE TABLE {schema}.kind_state (
   is_parting   boolean     NOT NULL DEFAULT false,
   -- The kind whose workers last had this one as a former name.
   declared_by  text        COLLATE "C",
-  -- Only programs up to schema 50 use these: a job that has run without its lane, and when.
-  laneless_job bigint,
-  laneless_at  timestamptz,
   -- For completed, dead and cancelled jobs: the retention of this kind has read those that have
   -- ended before this time. It is only stored behind very many jobs of other kinds, so that a new
   -- worker need not read them again.
@@ -238,7 +235,6 @@ CREATE INDEX turn_idle ON {schema}.turn (checked_at)
   WHERE since IS NULL;
 
 -- The recent starts under a rate. A claim writes them under the lock of the lane or the kind.
--- Older releases keep theirs in columns of `lane`, which ../older_releases/tables.sql adds.
 CREATE TABLE {schema}.rate_state (
   -- It grows, so that a scan from the end finds the current row before the versions that an old
   -- snapshot keeps.
@@ -265,8 +261,7 @@ CREATE TABLE {schema}.rate_state (
   autovacuum_vacuum_threshold = 1000,
   vacuum_truncate = false);
 
-COMMENT ON TABLE {schema}.rate_state IS
-  'The recent starts under a rate. They take precedence over the same columns of the table lane.';
+COMMENT ON TABLE {schema}.rate_state IS 'The recent starts under a rate.';
 
 -- For retention.
 CREATE INDEX rate_state_age ON {schema}.rate_state (expires_at);

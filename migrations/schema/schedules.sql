@@ -28,19 +28,15 @@ CREATE TABLE {schema}.schedule (
   -- Why workers can't use the row, or could not store its job.
   problem      text,
   -- Of a schedule in the workers' code: its revision, its definition, and when it was last
-  -- declared. Only workers of schema 50 and older set `conflict_at`.
+  -- declared.
   revision     int,
   declared     text,
   declared_at  timestamptz,
-  conflict_at  timestamptz,
   -- The lane of its job.
   lane         text             COLLATE "C",
   -- Jobs that may have been unfinished when one that an operator has started became `last_job`.
   earlier_jobs bigint[],
-  -- The next time of a schedule that a worker of schema 10 has stopped, because it could not read
-  -- the expression. Newer workers go on from there.
-  resume_at    timestamptz,
-  -- As `declared_at`, but workers of schema 50 and older leave it alone.
+  -- As `declared_at`. It differs if a worker of schema 50 or older has declared the row last.
   confirmed_at timestamptz,
   -- The kinds of the worker that has declared it last. They tell its program from other services.
   declarer_kinds text[]         COLLATE "C",
@@ -49,7 +45,7 @@ CREATE TABLE {schema}.schedule (
   -- An operator has stored it, so it is never retired, even if code has declared it.
   is_made_by_hand boolean       NOT NULL DEFAULT false,
   -- Since when its program runs without it. -infinity: it runs under another name. A retired row
-  -- is also paused, since 1970 unless an operator has paused it, so that all releases ignore it.
+  -- is also paused, since 1970 unless an operator has paused it, so that nothing fires it.
   retired_at   timestamptz,
   -- It is overdue, and workers run that don't declare it. So it does not help to start just any.
   is_passed_over boolean        NOT NULL DEFAULT false,
@@ -73,7 +69,7 @@ COMMENT ON TABLE {schema}.schedule IS
   'Jobs that are stored again and again. You may change the columns from kind to paused_at. Workers follow at once.';
 
 -- Finds the schedules that are due.
-CREATE INDEX schedule_due ON {schema}.schedule (coalesce(resume_at, next_at, '-infinity'))
+CREATE INDEX schedule_due ON {schema}.schedule (coalesce(next_at, '-infinity'))
   WHERE num_nonnulls(paused_at) = 0;
 
 -- Finds the schedules that code has declared, among the many that operators may have stored.

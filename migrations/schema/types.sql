@@ -1,4 +1,13 @@
 -- The values that the functions pass to each other. No table stores any of them.
+--
+-- An enqueue with a key and a claim through lanes each consist of many small functions. Without
+-- these types, each would need dozens of parameters, or a temporary table, which every call would
+-- have to write. So the functions pass rows, and arrays of rows.
+--
+-- They build most rows by position, as in `(starts, period, burst, windows)::rate`. So the order of
+-- the fields matters, and a new field goes at the end, where an upgrade can add it.
+
+-- Enqueues with a key
 
 -- What an enqueue with a key wants to store. The function `store_keyed` explains the fields.
 CREATE TYPE {schema}.new_task AS (
@@ -38,11 +47,17 @@ CREATE TYPE {schema}.merge_candidate AS (
 
 -- What has become of the task.
 CREATE TYPE {schema}.stored_task AS (
-  answer text,
-  id     bigint,
+  answer text,         -- as `store_keyed` returns it
+  id     bigint,       -- the job that stands for the task now
   due    timestamptz,
-  wakes  boolean
+  wakes  boolean       -- workers have to hear of it
 );
+
+-- All claims
+--
+-- Two numbers say how many more jobs of a kind or a lane may start. *Permits* are what a
+-- concurrency limit leaves, and *starts* what a rate allows now. With `in_all(10)`, 7 running jobs
+-- and a rate that allows 2 starts, a kind has 3 permits and 2 starts, so a claim takes 2 jobs.
 
 -- An announced job: a ready job that a claim by ID has been told of.
 CREATE TYPE {schema}.named_job AS (
@@ -64,17 +79,35 @@ CREATE TYPE {schema}.rate AS (
   windows double precision[]
 );
 
+-- What a rate has to know of a lane or a kind: its starts, as in `rate_state`, and its cooldown.
+CREATE TYPE {schema}.recent_starts AS (
+  debt        double precision,
+  memory      double precision,
+  times       timestamptz[],
+  starts      int[],
+  cools_until timestamptz
+);
+
 -- The capacity of a whole kind. NULL means any number.
 CREATE TYPE {schema}.held_kind AS (
   names   text[] COLLATE "C",
   key     bigint,       -- of its lock. NULL: it needs none
-  places  int,          -- the free permits: how many more jobs may run
+  permits int,
   starts  int,
   free_at timestamptz,  -- when to try again
   rate    {schema}.rate
 );
 
--- The other types belong to a search through lanes. A queue is the jobs of one kind and priority.
+-- Searches through lanes (functions/lanes/claim.sql)
+--
+-- A *queue* is the ready jobs of one kind and priority. The queues of the nth kind of a claim have
+-- the `queue_index` 3n - 2 to 3n, so that plain arrays can hold a value for each queue.
+--
+-- Say a worker asks for 2 jobs of the kinds `mail` and `sync` (claim_request). Only `sync` has
+-- jobs, of normal priority, so one queue is found, with the index 5 (claim_queue). The claim locks
+-- its lane `acme` (held_lane), which has `per_lane(3)` and 2 running jobs, and so 1 permit
+-- (lane_visit). It locks the oldest job there (claim_offer), takes it, and returns it (claim_row).
+-- The worker keeps where the claim has ended, for its next one (claim_cursor, lane_backlog).
 
 -- What the worker asks for.
 CREATE TYPE {schema}.claim_request AS (
@@ -107,9 +140,9 @@ CREATE TYPE {schema}.claim_cursor AS (
   unpaid    int                  -- the turns read to find those, less what slots have paid since
 );
 
--- The queues of the nth kind have the indexes from 3n - 2 to 3n.
+-- A queue that has work, and where each sort of its work begins.
 CREATE TYPE {schema}.claim_queue AS (
-  place        int,                 -- its index
+  queue_index  int,
   kind         text COLLATE "C",
   priority     smallint,
   names        text[] COLLATE "C",  -- NULL: the kind has one name
@@ -123,7 +156,7 @@ CREATE TYPE {schema}.claim_queue AS (
 -- A backlog in the lanes of one queue, which claims serve without a look at the other queues. Times
 -- are seconds since 1970.
 CREATE TYPE {schema}.lane_backlog AS (
-  place       int,               -- the index of its queue
+  queue_index int,
   limited     boolean,           -- some of the worker's kinds have limits
   surveyed_at double precision,  -- when a claim last read all queues
   first_turn  double precision,
@@ -149,10 +182,10 @@ CREATE TYPE {schema}.lane_visit AS (
   running_since timestamptz,
   first_at      timestamptz,  -- in an ordered lane, the only job that may start
   first_id      bigint,
-  place         int,          -- the index of its queue. NULL: the worker does not have the kind
-  places        int,          -- the free permits: how many more jobs may run
-  starts        int,          -- how many may start under the rate. NULL: there is none
-  tid           tid,
+  queue_index   int,          -- NULL: the worker does not have the kind
+  permits       int,
+  starts        int,          -- NULL: the lane has no rate
+  tid           tid,          -- of its row in `turn`
   priority      smallint,
   misses        smallint,
   kind          text COLLATE "C",
@@ -164,21 +197,22 @@ CREATE TYPE {schema}.lane_visit AS (
 
 -- A job that the claim has locked, and may take.
 CREATE TYPE {schema}.claim_offer AS (
-  id         bigint,
-  created_at timestamptz,
-  scope      bigint,
-  visit      int,
-  place      int,      -- the index of its queue
-  places     int,      -- the free permits of its lane
-  starts     int,
-  tid        tid,
-  is_suspect boolean,
-  is_late    boolean,  -- it is only claimed to be cancelled
-  is_cut     boolean,  -- its lane may have more
-  is_last    boolean   -- of its queue
+  id          bigint,
+  created_at  timestamptz,
+  scope       bigint,
+  visit       int,      -- the index of its lane_visit, which gives it scope, permits and starts
+  queue_index int,
+  permits     int,
+  starts      int,
+  tid         tid,      -- of its row in `live`
+  is_suspect  boolean,
+  is_late     boolean,  -- it is only claimed to be cancelled
+  is_cut      boolean,  -- its lane may have more
+  is_last     boolean   -- of its queue
 );
 
 -- A row of the reply of `claim_by_turns`: a claimed job, or in the first row what else it has found.
+-- The comment on `choose_by_turns` explains the fields from `more` on.
 CREATE TYPE {schema}.claim_row AS (
   id            bigint,
   run_count     int,

@@ -73,7 +73,7 @@ CREATE VIEW {schema}.jobs AS
     END AS children,
     (SELECT own.key
      FROM {schema}.once own, generate_series(1, (SELECT 1)) in_order
-     WHERE own.job_id BETWEEN job.id AND job.id AND {schema}.is_once_key(own.key)
+     WHERE own.job_id BETWEEN job.id AND job.id
      ORDER BY own.job_id
      LIMIT 1) AS once_key,
     (SELECT CASE
@@ -147,7 +147,7 @@ CREATE VIEW {schema}.jobs AS
      WHERE entry.job_id = job.id AND entry.event = 15) AS children,
     (SELECT own.key
      FROM {schema}.once own, generate_series(1, (SELECT 1)) in_order
-     WHERE own.job_id BETWEEN job.id AND job.id AND {schema}.is_once_key(own.key)
+     WHERE own.job_id BETWEEN job.id AND job.id
      ORDER BY own.job_id
      LIMIT 1) AS once_key,
     (SELECT CASE

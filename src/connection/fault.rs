@@ -194,6 +194,11 @@ impl Fault {
         self.code == Some(SqlState::LOCK_NOT_AVAILABLE)
     }
 
+    /// `true` when the statement names a schema, table, column or function that is not there.
+    pub(crate) fn misses_object(&self) -> bool {
+        self.code.as_ref().is_some_and(|code| matches!(code.code(), "3F000" | "42P01" | "42703" | "42883"))
+    }
+
     pub(crate) fn is_read_only(&self) -> bool {
         self.code == Some(SqlState::READ_ONLY_SQL_TRANSACTION)
     }
@@ -262,7 +267,7 @@ fn advice(kind: ErrorKind) -> &'static str {
     match kind {
         ErrorKind::Authentication => "; check user, password and the server's pg_hba.conf",
         ErrorKind::Config => "; check the database settings",
-        ErrorKind::Permission => "; grant the user the privileges that docs/operate/security.md lists",
+        ErrorKind::Permission => "; give the user its privileges with `venturi grant` (docs/operate/security.md)",
         ErrorKind::ReadOnly => "; connect to the primary",
         ErrorKind::SchemaMissing => "; run `migrate` to create it, and check the name of the schema",
         ErrorKind::SchemaDamaged => "; the schema has a table `migration` of another program; choose another schema",

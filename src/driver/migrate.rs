@@ -23,7 +23,7 @@ const DOING: &str = "migrating the schema";
 
 /// The server that `migrate` has reached.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Server {
+pub(super) enum Server {
     /// It can change the schema.
     InCharge,
     /// A node of Citus, which has distributed the schema.
@@ -47,7 +47,11 @@ macro_rules! migrate_functions {
         /// failure changes nothing. You may run it again, and several programs may run it at the
         /// same time: they run one after another, and the later ones find nothing left to do.
         ///
-        /// Run it as the role that shall own the tables. `docs/operate/security.md` lists the privileges other roles need then.
+        /// Run it as the role that shall own the tables. Then `venturi grant`, or the SQL function
+        /// `grant_role`, gives other roles their privileges: see `docs/operate/security.md`.
+        ///
+        /// Workers of the last release may go on meanwhile. Stop older ones first: while it sees
+        /// any, it fails with [`ErrorKind::Database`](crate::ErrorKind::Database), and names them.
         ///
         /// If a dump or a report uses the tables, it tries ten times in one to two minutes, and lets enqueues and
         /// claims through in between. Then it fails with [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable), and
@@ -137,11 +141,11 @@ fn of_record(fault: Fault) -> Error {
     fault.of_record().to_error(DOING)
 }
 
-struct MigrationSession(Connection);
+pub(super) struct MigrationSession(pub(super) Connection);
 
 impl MigrationSession {
     /// Changes from a node of Citus to its coordinator, if the settings lead there.
-    async fn prefer_coordinator(&mut self, database: &Database) -> Result<Server, Error> {
+    pub(super) async fn prefer_coordinator(&mut self, database: &Database) -> Result<Server, Error> {
         let schema = database.schema_name();
         if !self.is_true(&HAS_CITUS.render(schema)).await? || self.is_true(&IS_COORDINATOR.render(schema)).await? {
             return Ok(Server::InCharge);

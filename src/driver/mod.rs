@@ -9,8 +9,12 @@ mod connection_driver;
 mod credentials;
 mod execute;
 mod fallback;
+#[cfg(feature = "blocking")]
+pub(crate) mod grant;
 pub(crate) mod health;
 mod host;
+#[cfg(feature = "blocking")]
+pub(crate) mod import;
 mod inputs;
 pub(crate) mod migrate;
 mod pool_mode;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use async_channel::{Receiver, Sender};
+use async_io::Timer;
 use futures_lite::future::yield_now;
 use parking_lot::Mutex;
 
@@ -22,8 +23,10 @@ use crate::job::task::Task;
 use crate::queue::call::{CallId, RecoveredStale, Request, Response, WaitForEnd};
 use crate::queue::enqueue_tasks::EnqueueTasks;
 use crate::queue::following::{Followed, JobEvents};
+use crate::queue::grace::Grace;
 use crate::queue::in_transaction::EnqueueInTransaction;
 use crate::queue::queries::missing_key::FindMissingKey;
+use crate::queue::queries::stats::ListWorkers;
 use crate::queue::raw_job::RawJob;
 use crate::queue::runner::Runner;
 use crate::queue::settings::QueueSettings;
@@ -36,8 +39,11 @@ use crate::sql::text::Texts;
 use crate::threads::observers::EventSink;
 use crate::time::{later, sooner};
 use crate::worker::builder::random_seed;
+use crate::worker::recovery::grace;
 
 use super::connection_driver::{ConnectionDriver, ConnectionEvent};
+#[cfg(feature = "blocking")]
+use super::import::ImportTransaction;
 use super::inputs::{Incoming, Inputs};
 use super::thread::{self, now};
 
@@ -211,6 +217,11 @@ impl QueueHandle {
         Ok(enqueued)
     }
 
+    #[cfg(feature = "blocking")]
+    pub(crate) fn begin_import(&self) -> Result<ImportTransaction, Error> {
+        ImportTransaction::begin(&self.database, self.texts.clone(), self.settings.max_payload, self.channel())
+    }
+
     /// Stores a job, and waits until it has ended.
     pub(crate) async fn store_and_wait<'a, T: Attaches>(
         &self,
@@ -278,7 +289,21 @@ impl QueueHandle {
         }
     }
 
+    /// A queue doesn't know the leases of the workers, so it waits for their longest grace.
     pub(crate) async fn recover_stale(&self) -> Result<RecoveredStale, Error> {
+        self.recover_stale_after(grace::LONGEST).await
+    }
+
+    pub(crate) async fn recover_stale_after(&self, grace: Duration) -> Result<RecoveredStale, Error> {
+        let mut grace = Grace::new(grace);
+        while self.run(ListWorkers).await?.iter().any(|worker| worker.expired > 0) {
+            let Some(pause) = grace.found_expired(now()) else { return self.recover_now().await };
+            Timer::after(pause).await;
+        }
+        Ok(RecoveredStale::default())
+    }
+
+    async fn recover_now(&self) -> Result<RecoveredStale, Error> {
         match self.call(Request::RecoverStale).await? {
             Response::Recovered(done) => Ok(done),
             _ => Err(has_ended()),

@@ -6,6 +6,7 @@ pub(crate) mod cooldown;
 pub(crate) mod doctor;
 pub(crate) mod erasure;
 pub(crate) mod fleet;
+pub(crate) mod form_change;
 pub(crate) mod inspection;
 pub(crate) mod keys;
 pub(crate) mod lanes;

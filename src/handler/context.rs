@@ -16,7 +16,7 @@ use serde::de::DeserializeOwned;
 
 use crate::connection::database::Database;
 use crate::error::{Error, ErrorKind};
-use crate::handler::cancellation::{CancelReason, CancellationToken, Cancelled};
+use crate::handler::cancellation::{CancellationToken, Cancelled};
 use crate::handler::crash::Crasher;
 use crate::handler::middleware::{Layers, RunInfo};
 use crate::handler::outcome::TaskError;
@@ -327,19 +327,14 @@ impl<C> Context<C> {
         Ok(())
     }
 
-    /// `true` when this run should stop. [`cancel_reason`](Self::cancel_reason) says why: the worker is shutting down,
-    /// the claim was lost, a caller cancelled the job, or the run reached its timeout.
+    /// `true` when this run should stop. The [`reason`](CancellationToken::reason) of its
+    /// [`token`](Self::token) says why: the worker is shutting down, the claim was lost, a caller
+    /// cancelled the job, or the run reached its timeout.
     ///
     /// Check it wherever the handler can stop safely. Return a pause to keep the carry.
     #[must_use]
     pub fn is_cancelled(&self) -> bool {
         self.worker.token.is_cancelled()
-    }
-
-    /// The reason why this run should stop. `None` means that it should continue.
-    #[must_use]
-    pub fn cancel_reason(&self) -> Option<CancelReason> {
-        self.worker.token.reason()
     }
 
     /// Returns a future that completes when this run should stop.

@@ -19,6 +19,8 @@ pub(crate) mod queries;
 pub(crate) mod report;
 pub(crate) mod request;
 pub(crate) mod run;
+#[cfg(any(feature = "async", feature = "blocking"))]
+pub(crate) mod sealed;
 pub(crate) mod steps;
 
 use crate::job::task::Task;

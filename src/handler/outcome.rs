@@ -1,4 +1,21 @@
-//! The result of a handler: an outcome or an error.
+//! The result of a handler: an [`Outcome`], or a [`TaskError`].
+//!
+//! An error has a message for the journal, and a *meaning* for the worker: retry the job, retry it
+//! after a given time, or let it die. The difficulty is that applications have error types of their
+//! own, and the meaning has to survive the way through them. Say a handler returns
+//! `anyhow::Result`, and calls `context.step("charge", …).context("checkout")?`:
+//!
+//! 1. The step fails with `TaskError::permanent("declined")`.
+//! 2. `context` wraps that in an `anyhow::Error`, which hides its type.
+//! 3. The runner makes a `TaskError` of it again. The journal gets "checkout: declined", and the
+//!    job must still die at once, or the card would be tried again.
+//!
+//! Two things here look odd, because Rust has no plainer way to achieve that:
+//!
+//! * `TaskError` is no standard error itself, but only contains one (`RunError`). `?` needs a
+//!   conversion from each standard error, and that would overlap with `From<T> for T`.
+//! * `Display` also hands the meaning to a conversion that asks for it, as in step 3. `meaning.rs`
+//!   says how, and why a downcast can't do that.
 
 pub(crate) mod meaning;
 
@@ -51,12 +68,6 @@ impl Outcome {
     pub fn pause_in(resume_in: Duration) -> Self {
         Self::Pause { resume_in, note: None }
     }
-
-    /// The job runs again after `resume_in`, with its carry stored. The note goes into the journal.
-    #[must_use]
-    pub fn pause_in_with(resume_in: Duration, note: impl Into<String>) -> Self {
-        Self::Pause { resume_in, note: Some(note.into()) }
-    }
 }
 
 /// The error of a failed run.
@@ -89,7 +100,7 @@ struct RunError {
     meaning: Meaning,
 }
 
-/// The message of the error with which a wait ends its run.
+/// The message of the error with which a wait ends its run. `is_wait` looks for it.
 const WAIT: &str = "the run ends here, and the job continues later; return this error";
 
 impl TaskError {
@@ -165,9 +176,13 @@ impl TaskError {
     /// It is also `true` for an error that contains the message of such an error.
     #[must_use]
     pub fn is_wait(&self) -> bool {
+        // A flag in the meaning would be lost in `map_err(|error| format!("paying: {error}"))`,
+        // which keeps only the text. Another error then just becomes retryable. But a wait could
+        // count as a failure, and use up the attempts of its step or job.
         self.to_string().contains(WAIT)
     }
 
+    /// Of two errors, the one that was made first has the lower number.
     pub(crate) fn serial(&self) -> u64 {
         self.0.meaning.serial
     }
@@ -268,20 +283,14 @@ impl fmt::Debug for TaskError {
 /// The error and its sources, outermost first.
 impl fmt::Display for TaskError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.0.reports_meaning() { Ok(()) } else { f.write_str(&text::chain(self.source())) }
-    }
-}
-
-impl RunError {
-    fn reports_meaning(&self) -> bool {
-        Meaning::report(|| self.meaning.clone())
+        Meaning::report_or_print(|| self.0.meaning.clone(), || f.write_str(&text::chain(self.source())))
     }
 }
 
 /// It stands for the error inside, and has its message and its sources.
 impl fmt::Display for RunError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.reports_meaning() { Ok(()) } else { fmt::Display::fmt(&self.source, f) }
+        Meaning::report_or_print(|| self.meaning.clone(), || fmt::Display::fmt(&self.source, f))
     }
 }
 

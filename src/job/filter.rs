@@ -35,13 +35,18 @@ pub struct JobFilter {
     pub(crate) note: Option<String>,
     pub(crate) error: Option<String>,
     pub(crate) parent: Option<JobId>,
+    pub(crate) is_abandoned: bool,
     pub(crate) created: TimeSpan,
     pub(crate) finished: TimeSpan,
     pub(crate) unchanged_since: Option<SystemTime>,
+    /// Instead of that, a job has to have fitted at that instant, and may have run since.
+    pub(crate) may_have_run: bool,
     pub(crate) newest: Option<JobId>,
     pub(crate) oldest: Option<JobId>,
     /// Leaves out the cancelled jobs that no retry of another job brings back.
     pub(crate) may_go_on: bool,
+    /// A running job fits the state in which its last run has left it.
+    pub(crate) has_states_of_running: bool,
     pub(crate) limit: Option<u32>,
     pub(crate) after: Option<Cursor>,
     pub(crate) without_content: bool,
@@ -76,6 +81,12 @@ impl JobFilter {
     /// Only pending jobs in this state. Call it again to add another state.
     pub fn state(mut self, state: PendingState) -> Self {
         self.states.push(state);
+        self
+    }
+
+    /// Only claimed jobs whose workers are no longer live.
+    pub fn abandoned(mut self) -> Self {
+        self.is_abandoned = true;
         self
     }
 
@@ -155,10 +166,15 @@ impl JobFilter {
         self
     }
 
-    /// Only for `venturi-web`, which retries each ticked job by the rules of `retry_all`.
-    #[doc(hidden)]
-    pub fn only(self, job: JobId) -> Self {
+    /// Only this job. The dashboard retries each ticked job by the rules of `retry_all`.
+    pub(crate) fn only(self, job: JobId) -> Self {
         Self { oldest: Some(job), ..self.up_to(job) }
+    }
+
+    /// A list then passes over the same jobs as `cancel_all`. And a job whose next attempt runs
+    /// right now counts as retrying, because it would escape the cancel otherwise.
+    pub(crate) fn for_cancel(self) -> Self {
+        Self { may_go_on: true, has_states_of_running: true, ..self }
     }
 
     /// The number of jobs on a page. Default: 100. Range: 1 to 1,000; values outside are clamped.
@@ -182,7 +198,7 @@ impl JobFilter {
     }
 
     /// As [`without_content`](Self::without_content), but each job has its [`payload_preview`](JobInfo::payload_preview).
-    pub fn with_preview(mut self) -> Self {
+    pub(crate) fn with_preview(mut self) -> Self {
         self.with_preview = true;
         self.without_content()
     }
@@ -224,6 +240,7 @@ impl JobFilter {
             && self.statuses.is_empty()
             && self.states.is_empty()
             && !spans
+            && !self.is_abandoned
             && !self.may_go_on
     }
 
@@ -252,7 +269,10 @@ impl JobFilter {
     pub(crate) fn statuses_among(&self, possible: &[JobStatus]) -> Vec<JobStatus> {
         let asked = |status: &&JobStatus| self.statuses.is_empty() || self.statuses.contains(status);
         let can_fit = |status: &&JobStatus| {
-            (self.states.is_empty() || **status == JobStatus::Pending)
+            let has_state =
+                **status == JobStatus::Pending || **status == JobStatus::Claimed && self.has_states_of_running;
+            (self.states.is_empty() || has_state)
+                && (!self.is_abandoned || **status == JobStatus::Claimed)
                 && (self.error.is_none() || matches!(status, JobStatus::Pending | JobStatus::Dead))
                 && (!self.finished.is_bounded() || status.is_finished())
         };
@@ -290,7 +310,7 @@ fn seconds(instant: SystemTime) -> f64 {
     seconds.clamp(RANGE.0, RANGE.1)
 }
 
-/// One page of jobs, newest first.
+/// One page of jobs. Those of a [`JobFilter`] come newest first.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct JobPage {

@@ -129,7 +129,7 @@ pub enum WaitsFor {
     DeadJob,
     /// A worker for its kind that has a free slot.
     FreeWorker,
-    /// A signal, which [`JobInfo::awaited_signal`] names. Send it with `signal`.
+    /// A signal, which [`JobInfo::waits`] names. Send it with `signal`.
     Signal,
     /// The ends of its children.
     Children,
@@ -312,12 +312,6 @@ impl JobInfo {
         self.status == JobStatus::Cancelled || self.cancel_requested_at.is_some()
     }
 
-    /// The name of the signal that it waits for, if [`waits_for`](Self::waits_for) says that. If there are several, this is the first.
-    #[must_use]
-    pub fn awaited_signal(&self) -> Option<&str> {
-        self.waits().find(|(what, _)| *what == WaitsFor::Signal).map(|(_, name)| name)
-    }
-
     /// All that its workflow waits for, each with the name of its signal or step. The first one that comes makes it ready.
     ///
     /// [`WaitsFor::DueTime`] stands for the deadline of `first_of`, or for the next attempt of a step.
@@ -325,10 +319,8 @@ impl JobInfo {
         self.waits.iter().map(|wait| (WaitsFor::of(wait.cause), &*wait.name))
     }
 
-    /// Only for the CLI and the dashboard. True if it waits for the next signal of this series, so that they should push it.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn awaits_series(&self, name: &str) -> bool {
+    /// True if it waits for the next signal of this series, so that a sender should push it.
+    pub(crate) fn awaits_series(&self, name: &str) -> bool {
         let events = || self.waits.iter().filter(|wait| wait.part_of.is_some() && wait.cause != Cause::Timeout);
         let is_next_signal = |wait: &Wait| events().filter(|other| other.part_of == wait.part_of).count() == 1;
         // The first signal for any other `first_of` stays plain, because only then can a later `signal` read it again.

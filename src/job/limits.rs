@@ -177,7 +177,7 @@ impl Limits {
     }
 
     /// The part of these limits that a single lane can have: `per_lane` and `rate_per_lane`.
-    pub fn of_one_lane(&self) -> Self {
+    pub(crate) fn of_one_lane(&self) -> Self {
         Self { per_lane: self.per_lane, rate_per_lane: self.rate_per_lane, ..Self::none() }
     }
 
@@ -187,10 +187,8 @@ impl Limits {
         self.ordered && self.on_dead == OnDead::Stop
     }
 
-    /// Only for the dashboard. True if, as an override, it would change nothing.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn names_nothing(&self) -> bool {
+    /// True if, as an override, it would change nothing.
+    pub(crate) fn names_nothing(&self) -> bool {
         self.is_none() && !self.names_order && !self.names_on_dead
     }
 

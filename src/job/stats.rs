@@ -36,6 +36,13 @@ pub struct LaneStats {
     pub retrying: u64,
     /// How long the oldest ready job has been due. `None` means that no job is ready.
     pub oldest_ready: Option<Duration>,
+    /// The dead job that has [stopped](crate::OnDead::Stop) this ordered lane.
+    pub stopped_by: Option<JobId>,
+    /// `true` means that only a sample of the ready jobs was read. So `ready` is an estimate, and
+    /// `oldest_ready` may be too low.
+    pub is_sampled: bool,
+    /// `false` means that `retrying` may be too low.
+    pub has_all_retrying: bool,
 }
 
 /// The numbers of jobs of one kind.
@@ -61,6 +68,10 @@ pub struct KindStats {
     pub stopped_lanes: u64,
     /// Jobs that ended within the last minute: completed, dead or cancelled.
     pub finished_last_minute: u64,
+    /// `true` when `stats_up_to` has estimated `finished_last_minute`, because these jobs are too
+    /// many, or are not kept.
+    #[serde(skip)]
+    pub is_finished_estimated: bool,
     /// How long the oldest ready job has been due. `None` means that no job is ready.
     pub oldest_ready: Option<Duration>,
     /// As `oldest_ready`, but only for jobs that more workers would help. It leaves out those that a pause, a limit, a cooldown or the
@@ -85,6 +96,7 @@ impl Stats {
             dead: sum.dead + kind.dead,
             stopped_lanes: sum.stopped_lanes + kind.stopped_lanes,
             finished_last_minute: sum.finished_last_minute + kind.finished_last_minute,
+            is_finished_estimated: sum.is_finished_estimated || kind.is_finished_estimated,
             oldest_ready: sum.oldest_ready.max(kind.oldest_ready),
             waits_for_worker: sum.waits_for_worker.max(kind.waits_for_worker),
             paused: sum.paused || kind.paused,
@@ -102,10 +114,12 @@ pub struct Throughput {
     pub minute: SystemTime,
     /// Runs that completed their jobs.
     pub completed: u64,
-    /// Runs that failed, and whose jobs run again.
+    /// Runs that failed, or in which a step failed, and whose jobs run again.
     pub retried: u64,
     /// Runs after which the jobs were dead.
     pub dead: u64,
+    /// Runs that ended without a failure, in order to sleep, or to wait for a signal or children.
+    pub paused: u64,
 }
 
 /// The claims of one worker.

@@ -132,7 +132,7 @@ pub(crate) fn failed(error: ClientError) -> Error {
 }
 
 /// The statement for the request of a raw job, which needs no second round.
-pub(super) fn raw_statement(request: Request, channel: Option<String>) -> Result<AnyStatement, Error> {
+pub(crate) fn raw_statement(request: Request, channel: Option<String>) -> Result<AnyStatement, Error> {
     match request {
         Request::Enqueue(jobs) => Ok(Enqueue { calls: vec![jobs], channel, keeps_ids: false }.into()),
         Request::Keyed(it) => Ok(EnqueueKeyed { rows: vec![it.keyed], wait: true, notify: channel.is_some() }.into()),
@@ -141,7 +141,7 @@ pub(super) fn raw_statement(request: Request, channel: Option<String>) -> Result
 }
 
 /// An insert or a chain serves one request. Any other statement serves one for each row.
-pub(super) fn responses(reply: Reply, is_chain: bool) -> Result<Vec<Response>, Fault> {
+pub(crate) fn responses(reply: Reply, is_chain: bool) -> Result<Vec<Response>, Fault> {
     if let Some(ids) = reply.get::<Enqueue>() {
         return Ok(vec![Response::Enqueued(ids.iter().map(|new| new.id).collect())]);
     }

@@ -11,6 +11,7 @@ pub(crate) mod call;
 mod cancels;
 pub(crate) mod enqueue_tasks;
 pub(crate) mod following;
+pub(crate) mod grace;
 pub(crate) mod in_transaction;
 mod inserting;
 mod keyed;
@@ -29,6 +30,7 @@ mod task_batch;
 mod tests;
 pub(crate) mod trace_hook;
 pub(crate) mod transactions;
+mod version;
 pub(crate) mod waiting;
 pub(crate) mod watching;
 
@@ -46,8 +48,7 @@ use crate::job::submit::NewJobs;
 use crate::queue::queries::ends::ReadEnds;
 use crate::queue::queries::keyed::EnqueueKeyed;
 use crate::queue::queries::{Enqueue, ReserveIds};
-use crate::schema::check::{CheckVersion, Version};
-use crate::schema::migration::check_version;
+use crate::schema::check::CheckVersion;
 use crate::schema::setup::CheckSetup;
 use crate::sql::notify::{Naming, Notify};
 use crate::sql::pending_notifications::PendingNotifications;
@@ -63,6 +64,7 @@ use keyed::{KeyedCall, KeyedCalls, merge_too_slow};
 use notifying::SentNotification;
 use recovering::find_stale;
 use settings::QueueSettings;
+use version::VersionState;
 use waiting::{Look, Waiters};
 
 /// What happened.
@@ -153,8 +155,7 @@ pub(crate) struct QueueEngine {
     state: QueueState,
     connection: ConnectionState<QueuePurpose>,
     statements: u64,
-    /// The schema has a version that this code can use.
-    checked: bool,
+    version: VersionState,
     /// `None` means that this connection has not found the database fit for writes.
     setup_holds_until: Option<Instant>,
     is_pooled: bool,
@@ -197,7 +198,7 @@ impl QueueEngine {
             state: QueueState::Open,
             connection: ConnectionState::new(seed, now),
             statements: 0,
-            checked: false,
+            version: VersionState::Unknown,
             setup_holds_until: None,
             is_pooled: false,
             batch_size,
@@ -224,6 +225,7 @@ impl QueueEngine {
             QueueInput::Call(id, request) => self.called(now, id, request),
             QueueInput::Connected(epoch, route) if self.connection.is_current(epoch) => {
                 self.connection.up();
+                self.version.doubt();
                 self.setup_holds_until = None;
                 self.is_pooled = route.is_pooled();
                 if self.settings.observed {
@@ -343,17 +345,16 @@ impl QueueEngine {
 
     /// The next statement. Notifications go first, then a recovery in progress, then a look for ended jobs, then calls.
     fn next(&mut self, now: Instant) -> Option<(AnyStatement, QueuePurpose)> {
-        if !self.checked {
-            // Only for a waiting call. Otherwise an unusable schema would be checked forever.
-            return self.has_callers().then_some((CheckVersion.into(), QueuePurpose::Check));
-        }
-        self.next_wake()
+        // These end what has begun, so their callers get an answer whatever the version is.
+        let begun = self
+            .next_wake()
             .or_else(|| self.next_notification())
             .or_else(|| Some((self.blocked.want.take()?, QueuePurpose::Want)))
-            .or_else(|| self.recovery.take())
-            .or_else(|| self.next_look(now))
-            .or_else(|| self.next_setup_check(now))
-            .or_else(|| self.next_calls())
+            .or_else(|| self.recovery.take());
+        if self.version != VersionState::Fits {
+            return begun.or_else(|| self.next_version_check());
+        }
+        begun.or_else(|| self.next_look(now)).or_else(|| self.next_setup_check(now)).or_else(|| self.next_calls())
     }
 
     /// The first call may need no statement now, because it waits behind a blocked one.
@@ -406,7 +407,12 @@ impl QueueEngine {
         match reply {
             Ok(reply) => {
                 // These say nothing about the jobs, which the server may have rejected.
-                if !matches!(purpose, QueuePurpose::Notify(..) | QueuePurpose::CheckSetup) {
+                let is_aside = match purpose {
+                    QueuePurpose::Check => self.connection.proven,
+                    QueuePurpose::Notify(..) | QueuePurpose::CheckSetup => true,
+                    _ => false,
+                };
+                if !is_aside {
                     self.connection.healthy(&purpose);
                     self.batch_size.answered(purpose.bytes(), now.saturating_duration_since(sent));
                     self.trouble = None;
@@ -418,6 +424,9 @@ impl QueueEngine {
             }
             Err(fault) => {
                 self.trouble = Some(fault.clone());
+                if fault.misses_object() {
+                    self.version.doubt();
+                }
                 self.failed(now, purpose, &fault);
             }
         }
@@ -431,13 +440,7 @@ impl QueueEngine {
 
     fn succeeded(&mut self, now: Instant, purpose: QueuePurpose, reply: Reply) -> Result<(), Fault> {
         match purpose {
-            QueuePurpose::Check => {
-                let Version { version, compatible_from, .. } = reply.take::<CheckVersion>()?;
-                match check_version(version, compatible_from) {
-                    Ok(()) => self.checked = true,
-                    Err(error) => self.refuse_all(&error),
-                }
-            }
+            QueuePurpose::Check => self.version_checked(&reply.take::<CheckVersion>()?),
             QueuePurpose::CheckSetup => self.setup_checked(now, &reply.take::<CheckSetup>()?),
             QueuePurpose::Enqueue(calls, sent_notification) => {
                 self.inserted(calls, &reply.take::<Enqueue>()?, sent_notification.is_some());
@@ -506,13 +509,7 @@ impl QueueEngine {
 
     fn failed(&mut self, now: Instant, purpose: QueuePurpose, fault: &Fault) {
         match purpose {
-            QueuePurpose::Check => {
-                self.connection.pause(now);
-                let fault = fault.of_record();
-                if matches!(fault.kind, FaultKind::Fatal(_)) {
-                    self.refuse_all(&fault.to_error("checking for venturi's tables"));
-                }
-            }
+            QueuePurpose::Check => self.version_check_failed(now, fault),
             QueuePurpose::CheckSetup => self.setup_check_failed(now, fault),
             QueuePurpose::Enqueue(calls, sent_notification) => {
                 self.insert_failed(now, calls, fault);

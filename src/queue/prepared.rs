@@ -1,7 +1,5 @@
 //! A job as plain values, for database clients that this crate doesn't support itself.
 
-use std::time::UNIX_EPOCH;
-
 use serde_json::json;
 
 use crate::connection::database::Database;
@@ -30,10 +28,6 @@ FROM (
       (SELECT coalesce(current_setting('venturi.trace', true), '') OFFSET 0) s (before)
     WHERE set_config('venturi.trace', coalesce(j.trace, s.before), true) IS NOT NULL OFFSET 0) j
   OFFSET 0) e";
-
-/// The order of the arguments that [`Prepared::sql`] takes. The rest of the call depends on the job.
-const CALL: &str = "SELECT {schema}.enqueue(kind => $1::text, payload => $2::text::json, priority => $3::int, \
-                    delay => $4::float8, dedup_key => $5::text, due_at => to_timestamp($6::float8)";
 
 /// A call of the SQL function `enqueue`, for a client without a [session](crate::session).
 ///
@@ -138,158 +132,14 @@ impl Prepared {
     }
 }
 
-/// The form with six to nine parameters.
-impl Prepared {
-    /// The statement that enqueues the job. It returns one row with one column, the job's `id`, a `bigint`.
-    /// A pending job with the same dedup key is treated as by [`OnDuplicate::Auto`].
-    ///
-    /// Its parameters `$1` to `$6` are the values below, in their order. After them come the [`trace`](Self::trace), the
-    /// [`once_key`](Self::once_key) and the [`lane`](Self::lane), if the job has them.
-    #[must_use]
-    #[deprecated(note = "it is easy to lose a lane or a merge this way; use `statement` and `argument`")]
-    pub fn sql(&self, database: &Database) -> String {
-        let NewJob { start_within, once, trace, lane, delay, debounce_at_most, .. } = &self.job;
-        let mut sql = render(CALL, database.schema_name());
-        if self.job.coalesces {
-            sql.push_str(", on_duplicate => 'coalesce'");
-        }
-        if let Some(seconds) = start_within {
-            sql.push_str(&format!(", start_within => {seconds}"));
-        }
-        if let Some(once) = once {
-            let nth = if trace.is_some() { 8 } else { 7 };
-            sql.push_str(&format!(", once_key => ${nth}::text, once_for => {}", once.period));
-            sql.push_str(if once.until_ended { ", until_ended => true" } else { "" });
-        }
-        if let Some(most) = debounce_at_most {
-            sql.push_str(&format!(", debounce => {delay}, debounce_at_most => {most}"));
-        }
-        if lane.is_some() {
-            let nth = 7 + usize::from(trace.is_some()) + usize::from(once.is_some());
-            sql.push_str(&format!(", lane => ${nth}::text"));
-        }
-        sql.push_str(") AS id");
-        if trace.is_some() {
-            // It makes the transaction's setting before `enqueue` reads it.
-            sql.push_str(" FROM pg_catalog.set_config('venturi.trace', $7::text, true)");
-        }
-        sql
-    }
-
-    /// `$1`, text: the task's kind.
-    #[must_use]
-    #[deprecated(note = "it is easy to lose a lane or a merge this way; use `statement` and `argument`")]
-    pub fn kind(&self) -> &str {
-        &self.job.kind
-    }
-
-    /// `$2`, text: the task as JSON.
-    #[must_use]
-    #[deprecated(note = "it is easy to lose a lane or a merge this way; use `statement` and `argument`")]
-    pub fn payload(&self) -> &str {
-        self.job.payload.get()
-    }
-
-    /// `$3`, a 32-bit integer: 0 high, 1 normal, 2 low.
-    #[must_use]
-    #[deprecated(note = "it is easy to lose a lane or a merge this way; use `statement` and `argument`")]
-    pub fn priority(&self) -> i32 {
-        self.job.priority.code().into()
-    }
-
-    /// `$4`, a 64-bit float: the delay in seconds. 0 means that the job is due at once.
-    #[must_use]
-    #[deprecated(note = "it is easy to lose a lane or a merge this way; use `statement` and `argument`")]
-    pub fn delay(&self) -> f64 {
-        self.job.debounce_at_most.map_or(self.job.delay, |_| 0.0)
-    }
-
-    /// `$5`, text or NULL: the dedup key.
-    #[must_use]
-    #[deprecated(note = "it is easy to lose a lane or a merge this way; use `statement` and `argument`")]
-    pub fn dedup_key(&self) -> Option<&str> {
-        self.job.dedup_key.as_deref()
-    }
-
-    /// `$6`, a 64-bit float or NULL: when the job is due, in seconds since 1970. Used instead of a delay.
-    #[must_use]
-    #[deprecated(note = "it is easy to lose a lane or a merge this way; use `statement` and `argument`")]
-    pub fn due_at(&self) -> Option<f64> {
-        self.job.due_at.map(|at| at.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64())
-    }
-
-    /// `$7`, text: the trace context. `None` means that the statement has no parameter for it.
-    ///
-    /// It becomes the transaction's setting `venturi.trace`. So later jobs in the same transaction have it as well,
-    /// unless they have their own.
-    #[must_use]
-    #[deprecated(note = "it is easy to lose a lane or a merge this way; use `statement` and `argument`")]
-    pub fn trace(&self) -> Option<&str> {
-        self.job.trace.as_deref()
-    }
-
-    /// The next parameter, text: the key of [`Submit::once`]. `None` means that the statement has no parameter for it.
-    #[must_use]
-    #[deprecated(note = "it is easy to lose a lane or a merge this way; use `statement` and `argument`")]
-    pub fn once_key(&self) -> Option<&str> {
-        self.job.once.as_ref().map(|once| &*once.key)
-    }
-
-    /// The last parameter, text: the job's [lane](Task::lane). `None` means that the statement has no parameter for it.
-    #[must_use]
-    #[deprecated(note = "it is easy to lose a lane or a merge this way; use `statement` and `argument`")]
-    pub fn lane(&self) -> Option<&str> {
-        self.job.lane.as_deref()
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
-    use serde::Deserialize;
-
     use super::*;
-    use crate::job::task::Priority;
-
-    #[derive(serde::Serialize, Deserialize)]
-    struct PageTask(u8);
-
-    impl Task for PageTask {
-        const KIND: &'static str = "page";
-        type Carry = ();
-    }
 
     #[test]
-    #[expect(deprecated, reason = "released programs use this form")]
-    fn a_prepared_job_has_everything_that_it_was_submitted_with() {
-        let submit = || Submit::from(PageTask(7)).dedup_key("k").priority(Priority::Low);
-        let job = submit().delay(Duration::from_millis(1_500)).prepare().unwrap();
-        assert_eq!((job.kind(), job.payload(), job.priority()), ("page", "7", 2));
-        assert_eq!((job.delay(), job.dedup_key(), job.due_at()), (1.5, Some("k"), None));
-        let job = submit().due_at(UNIX_EPOCH + Duration::from_millis(4_102_444_800_250)).prepare().unwrap();
-        assert_eq!((job.delay(), job.due_at()), (0.0, Some(4_102_444_800.25)));
-    }
-
-    #[test]
-    #[expect(deprecated, reason = "released programs use this form")]
     fn the_statement_is_one_of_the_databases_schema() {
         let database = Database::new("host=localhost").unwrap().schema("a\"b").unwrap();
-        let sql = Submit::from(PageTask(7)).prepare().unwrap().sql(&database);
-        assert!(sql.starts_with("SELECT \"a\"\"b\".enqueue("), "{sql}");
-        assert!((1..=6).all(|nth| sql.contains(&format!("${nth}::"))) && !sql.contains("$7"), "{sql}");
-        let job = Submit::from(PageTask(7)).trace("t").prepare().unwrap();
-        assert!(job.sql(&database).starts_with(&sql) && job.sql(&database).contains("$7::text"));
-        assert_eq!(job.trace(), Some("t"));
-        let hour = Duration::from_secs(3_600);
-        let job = || Submit::from(PageTask(7)).once("k", hour).start_within(hour / 2_000);
-        let sql = job().prepare().unwrap().sql(&database);
-        assert!(sql.contains(", start_within => 1.8, once_key => $7::text, once_for => 3600) AS id"), "{sql}");
-        let job = job().trace("t").prepare().unwrap();
-        assert!(job.sql(&database).contains("once_key => $8::text") && job.sql(&database).contains("$7::text, true"));
-        assert_eq!((job.once_key(), job.lane()), (Some("k"), None));
-        let job = Submit::from(PageTask(7)).once("k", hour).trace("t").lane("x").prepare().unwrap();
-        assert!(job.sql(&database).contains("lane => $9::text) AS id"));
-        assert_eq!(job.lane(), Some("x"));
+        let sql = Prepared::statement(&database);
+        assert!(sql.contains(" \"a\"\"b\".enqueue("), "{sql}");
     }
 }

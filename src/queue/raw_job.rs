@@ -51,10 +51,6 @@ pub struct RawJob {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum OnDuplicate {
-    /// `Replace` if the kind's workers have declared that it [replaces](crate::Task::REPLACES).
-    /// Otherwise the new job is stored beside the pending one, so that no task is lost.
-    #[default]
-    Auto,
     /// The pending job gets the new payload and priority, and its carry is deleted.
     /// [`Merge::Replace`](crate::Merge::Replace) has the rules for its due time and its failures.
     Replace,
@@ -64,6 +60,10 @@ pub enum OnDuplicate {
     Independent,
     /// For a job without a dedup key: it is dropped if an equal job is pending, as with [`Task::COALESCE`](crate::Task::COALESCE).
     Coalesce,
+    /// `Replace` if the kind's workers have declared that it [replaces](crate::Task::REPLACES).
+    /// Otherwise the new job is stored beside the pending one, so that no task is lost.
+    #[default]
+    Auto,
 }
 
 impl RawJob {

@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use crate::connection::fault::{Fault, FaultKind};
-use crate::schema::setup::{CheckSetup, Problem, recheck_after};
+use crate::schema::setup::{CheckSetup, Setup, recheck_after};
 use crate::sql::statement::AnyStatement;
 use crate::time::later;
 
@@ -22,8 +22,11 @@ impl QueueEngine {
         may_write.then(|| (check.into(), QueuePurpose::CheckSetup))
     }
 
-    pub(super) fn setup_checked(&mut self, now: Instant, problems: &[Problem]) {
-        let Some(problem) = problems.first() else { return self.accept_setup(now) };
+    pub(super) fn setup_checked(&mut self, now: Instant, setup: &Setup) {
+        if !setup.version_fits {
+            self.version.doubt();
+        }
+        let Some(problem) = setup.problems.first() else { return self.accept_setup(now) };
         self.setup_holds_until = None;
         let calls = self.waiting.take_if(Request::writes).into_iter().map(|call| call.id);
         for id in calls.chain(self.keyed.take_all()) {

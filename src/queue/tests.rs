@@ -21,8 +21,9 @@ use crate::job::submit::{NewJob, NewJobs};
 use crate::job::task::Priority;
 use crate::queue::queries::stats::CountJobs;
 use crate::queue::queries::{CopyJobs, NewId, ReserveIds, ReservedIds};
+use crate::schema::check::Version;
 use crate::schema::migration::latest;
-use crate::schema::setup::Problem;
+use crate::schema::setup::{Problem, Setup};
 use crate::sql::statement::{AnyStatement, Reply};
 use crate::worker::recovery::queries::{Recover, Recovered};
 
@@ -31,6 +32,7 @@ use super::*;
 
 mod keyed;
 mod setup;
+mod versions;
 mod waiting;
 
 /// Stored JSON has no equality, so tests compare the debug output.
@@ -38,6 +40,10 @@ impl PartialEq for Response {
     fn eq(&self, other: &Self) -> bool {
         format!("{self:?}") == format!("{other:?}")
     }
+}
+
+fn version(version: i32, compatible_from: i32) -> Version {
+    Version { version, compatible_from, at: SystemTime::UNIX_EPOCH, installed_at: SystemTime::UNIX_EPOCH }
 }
 
 /// An engine with its clock, its answers and the statement in flight.
@@ -55,6 +61,9 @@ struct TestQueue {
     /// What each check of the setup finds. These are answered at once.
     problems: Vec<Problem>,
     setup_checks: usize,
+    /// With this, each check of the version is answered at once, too.
+    version: Option<Version>,
+    version_checks: usize,
 }
 
 impl TestQueue {
@@ -77,6 +86,8 @@ impl TestQueue {
             stopped: false,
             problems: Vec::new(),
             setup_checks: 0,
+            version: None,
+            version_checks: 0,
         }
     }
 
@@ -87,14 +98,9 @@ impl TestQueue {
 
     fn ready_with(settings: QueueSettings) -> Self {
         let mut queue = Self::with(settings);
+        queue.version = Some(version(latest(), 1));
         queue.tell(QueueInput::Call(0, Request::Probe));
         queue.tell(QueueInput::Connected(queue.epoch, Route::Direct));
-        queue.reply(Reply::new::<CheckVersion>(Version {
-            version: latest(),
-            compatible_from: 1,
-            at: SystemTime::UNIX_EPOCH,
-            installed_at: SystemTime::UNIX_EPOCH,
-        }));
         assert_eq!(queue.answers.remove(&0).unwrap().unwrap(), Response::Ready);
         queue
     }
@@ -118,7 +124,13 @@ impl TestQueue {
                 QueueOutput::Disconnect => self.in_flight.clear(),
                 QueueOutput::Execute(id, statement, _) if statement.is::<CheckSetup>() => {
                     self.setup_checks += 1;
-                    let reply = Reply::new::<CheckSetup>(self.problems.clone());
+                    let version_fits = self.version.is_none_or(|it| it.check(false).is_ok());
+                    let reply = Reply::new::<CheckSetup>(Setup { problems: self.problems.clone(), version_fits });
+                    self.engine.input(self.now, QueueInput::Reply(id, Ok(reply)));
+                }
+                QueueOutput::Execute(id, statement, _) if statement.is::<CheckVersion>() && self.version.is_some() => {
+                    self.version_checks += 1;
+                    let reply = Reply::new::<CheckVersion>(self.version.unwrap());
                     self.engine.input(self.now, QueueInput::Reply(id, Ok(reply)));
                 }
                 QueueOutput::Execute(id, statement, _) => {

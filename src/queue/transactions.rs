@@ -48,8 +48,17 @@ impl<C: Client> Borrowed<C> {
 
     /// Runs a statement whose failure leaves the transaction as it was.
     pub(crate) async fn attempt<O: Operation>(&mut self, operation: &O) -> Result<O::Output, ClientError> {
+        self.attempt_any(operation, |results| Ok(operation.read_all(results)?)).await
+    }
+
+    /// As [`attempt`](Self::attempt), for an operation whose type is not known.
+    pub(crate) async fn attempt_any<T>(
+        &mut self,
+        operation: &dyn AnyOperation,
+        read: impl FnOnce(&[Vec<Row>]) -> Result<T, ClientError>,
+    ) -> Result<T, ClientError> {
         self.command(SAVEPOINT).await?;
-        let done = self.try_ask(operation).await;
+        let done = self.results(operation).await.and_then(|results| read(&results));
         if done.is_err() {
             self.command(ROLL_BACK).await?;
         }

@@ -2,6 +2,8 @@
 
 use std::time::SystemTime;
 
+use crate::error::Error;
+use crate::schema::migration::check_version;
 use crate::sql::prelude::*;
 
 #[derive(Clone, Debug)]
@@ -16,6 +18,16 @@ pub(crate) struct Version {
     pub(crate) at: SystemTime,
     /// When the schema was first migrated.
     pub(crate) installed_at: SystemTime,
+}
+
+impl Version {
+    /// Checks that this code may use the schema. `has_fitted` says that it did so earlier.
+    ///
+    /// An empty table `migration` then tells nothing new. The tests of an application leave it so
+    /// if they truncate all tables, and their workers and queues go on.
+    pub(crate) fn check(&self, has_fitted: bool) -> Result<(), Error> {
+        if has_fitted && self.version == 0 { Ok(()) } else { check_version(self.version, self.compatible_from) }
+    }
 }
 
 impl Operation for CheckVersion {

@@ -192,6 +192,7 @@ pub(crate) fn compare(found: &[Piece]) -> Differences {
     differences.missing.retain(|piece| !gone.contains(&piece.owner) && !takes_rows(piece));
     differences.changed.retain(|(piece, _)| !gone.contains(&piece.owner));
     differences.extra = there.into_values().filter(|piece| !gone.contains(&piece.owner)).collect();
+    differences.extra.retain(|piece| !super::leftovers::is_leftover(piece));
     differences
 }
 

@@ -87,7 +87,10 @@ SELECT 'function', '-', format('%s(%s)', p.proname,
   concat_ws(' ', replace(pg_catalog.format_type(p.prorettype, NULL), p.pronamespace::pg_catalog.regnamespace || '.', ''),
     l.lanname, CASE WHEN p.prosecdef THEN 'SECURITY DEFINER' END,
     -- Its text, with the names of the columns that it returns. Not md5, which some servers must not have.
-    left(encode(sha256(convert_to(replace(p.prosrc, E'\r', '') || coalesce(p.proargnames::text, ''), 'UTF8')), 'hex'), 16),
+    -- Without comments, because the script of an upgrade leaves them out.
+    left(encode(sha256(convert_to(
+      regexp_replace(replace(p.prosrc, E'\r', ''), E'[ \t\n]*--[^\n]*', '', 'g')
+        || coalesce(p.proargnames::text, ''), 'UTF8')), 'hex'), 16),
     -- Without the schema's name, because that is another one everywhere.
     'SET ' || replace(array_to_string(p.proconfig, '; '), format(', %s,', p.pronamespace::pg_catalog.regnamespace),
       ', (schema),'))

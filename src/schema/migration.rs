@@ -7,11 +7,15 @@
 
 pub(crate) mod adoption;
 pub(crate) mod attempts;
+mod changes;
 pub(crate) mod commands;
+mod comments;
 mod description;
 pub(crate) mod functions;
 pub(crate) mod locks;
+mod old_workers;
 mod steps;
+mod upgrade;
 
 use log::Level;
 
@@ -26,7 +30,8 @@ use crate::sql::text::render;
 
 use attempts::LOCK_TIMEOUT;
 pub(crate) use steps::MIGRATIONS;
-use steps::{FROM_4, Migration};
+use steps::{Migration, after};
+use upgrade::keeping_setup;
 
 /// The work that `migrate` would do: see [`pending_migrations`](crate::blocking::pending_migrations).
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,27 +52,24 @@ pub struct PendingMigrations {
     pub adopts: bool,
 }
 
-/// One step of the schema.
+/// The upgrade from one release to the next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct MigrationStep {
     /// The version that the schema has after it.
     pub version: i32,
-    /// Its purpose in a word or two: the name of its file in `migrations/`.
+    /// Its purpose in a word or two: the name of its file in `migrations/upgrades/`.
     pub name: &'static str,
 }
 
-/// The oldest version that was released, and so can be migrated.
-const OLDEST: i32 = 4;
-
 fn all_functions(schema: &SchemaName) -> String {
-    with_signatures(&[functions::definitions(), functions::adjustments()].join("\n"), schema)
+    with_signatures(&[functions::definitions(), functions::adjustments()].join("\n"), inventory::signatures(), schema)
 }
 
 /// Renders a script that has to tell our functions and tables from those of others.
-fn with_signatures(sql: &str, schema: &SchemaName) -> String {
+fn with_signatures(sql: &str, signatures: impl Iterator<Item = String>, schema: &SchemaName) -> String {
     let for_citus = functions::FOR_CITUS.map(literal).join(", ");
-    let functions: Vec<String> = inventory::signatures().map(|it| literal(&it)).chain([for_citus.clone()]).collect();
+    let functions: Vec<String> = signatures.map(|it| literal(&it)).chain([for_citus.clone()]).collect();
     let relations: Vec<String> = inventory::names().0.iter().map(|it| literal(it)).collect();
     let sql = sql
         .replace("{functions}", &functions.join(", "))
@@ -100,6 +102,8 @@ pub(crate) fn lock(schema: &SchemaName) -> String {
     let settings = [
         "statement_timeout = 0",
         "lock_timeout = 0",
+        // Otherwise each IF EXISTS would print a notice.
+        "client_min_messages = warning",
         "quote_all_identifiers = off",
         "default_table_access_method = heap",
         "citus.enable_unsafe_triggers = on",
@@ -186,35 +190,16 @@ pub(crate) fn plan(schema: &SchemaName, applied: &[(i32, i32)], pieces: &[Piece]
     })
 }
 
-/// The steps that a schema of this version lacks. Their locks come before them, and the functions behind them.
+/// What `migrate` runs on a schema of this version.
+///
+/// Unlike a script, it installs all functions. That costs little, and repairs those that were
+/// changed by hand.
 fn steps_after(version: i32, schema: &SchemaName) -> Vec<String> {
     if version == 0 {
-        return vec![with_signatures(&description::script(), schema) + "\n" + &record_up_to(latest(), schema)];
+        let tables = with_signatures(&description::script(), inventory::signatures(), schema);
+        return vec![tables + "\n" + &record_up_to(latest(), schema)];
     }
-    let mut batches: Vec<String> = after(version).map(|step| batch(step, schema)).collect();
-    if !batches.is_empty() {
-        batches.push(all_functions(schema));
-    }
-    if version == OLDEST {
-        batches.push(with_signatures(include_str!("../../migrations/from_4/finish.sql"), schema));
-    }
-    if batches.is_empty() {
-        return batches;
-    }
-    locks::take(schema, version).into_iter().chain(keeping_setup(batches, schema)).collect()
-}
-
-/// After these batches, puts the options of views back, and gives new objects to the owner of the tables.
-fn keeping_setup(batches: Vec<String>, schema: &SchemaName) -> Vec<String> {
-    let before = [include_str!("migration/keep_view_options.sql"), include_str!("migration/keep_objects.sql")];
-    let after = [include_str!("migration/restore_view_options.sql"), include_str!("migration/give_to_owner.sql")];
-    let (relations, functions) = inventory::names();
-    let names = Vec::from_iter(relations.iter().chain(&functions).map(|name| literal(name))).join(", ");
-    [render(&before.concat().replace("{names}", &names), schema)]
-        .into_iter()
-        .chain(batches)
-        .chain([render(&after.concat(), schema)])
-        .collect()
+    upgrade::batches(version, after(version), all_functions(schema), schema)
 }
 
 /// A function's `search_path` is text, which still names the old schema after a rename.
@@ -280,7 +265,8 @@ pub(crate) fn pending(applied: Result<Vec<(i32, i32)>, Error>, pieces: &[Piece])
     };
     let version = version_to_migrate(&applied, pieces)?;
     let adopts = applied.is_empty() && version > 0;
-    let steps: Vec<_> = after(version).map(|step| MigrationStep { version: step.version, name: step.name() }).collect();
+    let steps: Vec<_> =
+        after(version).iter().map(|step| MigrationStep { version: step.version, name: step.name() }).collect();
     if steps.is_empty() && !adopts {
         check_whole(&applied, pieces)?;
     }
@@ -288,15 +274,12 @@ pub(crate) fn pending(applied: Result<Vec<(i32, i32)>, Error>, pieces: &[Piece])
     Ok(PendingMigrations { version, newest_known: latest(), steps, functions, adopts })
 }
 
-fn after(version: i32) -> impl Iterator<Item = &'static Migration> {
-    let bridge = (version == OLDEST).then_some(&FROM_4);
-    let reached = bridge.map_or(version, |step| step.version);
-    bridge.into_iter().chain(MIGRATIONS.iter().filter(move |migration| migration.version > reached))
-}
-
 impl Database {
-    /// Returns the SQL that `migrate` would run on a schema of version `from`, for teams that read and run such changes
-    /// by hand. 0 means that there are no tables. It connects to nothing.
+    /// Returns the SQL that migrates a schema of version `from`, for teams that read and run such
+    /// changes by hand. 0 means that there are no tables. It connects to nothing.
+    ///
+    /// An upgrade has only the functions that have changed since `from`, without their comments. So
+    /// unlike `migrate`, it does not repair a schema that was renamed or restored on Citus.
     ///
     /// It is plain SQL in one transaction, for psql and any other client. Its first failure undoes all of it. It fails
     /// if the schema does not have the version `from`; `pending_migrations` tells which one it has.
@@ -308,7 +291,7 @@ impl Database {
     /// ```
     ///
     /// # Errors
-    /// [`ErrorKind::Config`] when this code knows no version `from`.
+    /// [`ErrorKind::Config`] when `from` is neither 0 nor the version of a release.
     pub fn migration_script(&self, from: i32) -> Result<String, Error> {
         Ok(format!("BEGIN;\n{}{}COMMIT;\n", isolation(from), self.script_body(from)?))
     }
@@ -322,22 +305,31 @@ impl Database {
     /// # Errors
     /// As [`migration_script`](Self::migration_script).
     pub fn migration_script_in_transaction(&self, from: i32) -> Result<String, Error> {
-        let (keep, restore) =
-            (include_str!("migration/keep_settings.sql"), include_str!("migration/restore_settings.sql"));
-        Ok(format!("{}{keep}\n{}\n{restore}", isolation(from), self.script_body(from)?))
+        Ok(in_callers_transaction(from, &self.script_body(from)?))
     }
 
     fn script_body(&self, from: i32) -> Result<String, Error> {
-        if from != 0 && !(OLDEST..=latest()).contains(&from) {
-            let known = format!("0 (no tables) and {OLDEST} to {}", latest());
-            let what = format!("this code cannot migrate from version {from}, but from {known}");
+        let schema = self.schema_name();
+        if from == 0 {
+            return Ok(script_body(from, steps_after(from, schema), schema));
+        }
+        if !steps::versions().any(|version| version == from) {
+            let known = Vec::from_iter(steps::versions().map(|version| version.to_string())).join(", ");
+            let what = format!("this code cannot migrate from version {from}, but from 0 (no tables), {known}");
             return Err(Error::new(ErrorKind::Config, what));
         }
-        let schema = self.schema_name();
-        let head = [lock(schema), bootstrap(schema), expect_version(schema, from)];
-        let body: Vec<String> = head.into_iter().chain(steps_after(from, schema)).collect();
-        Ok(body.join("\n"))
+        Ok(script_body(from, upgrade::of_script(from, after(from), changes::RELEASED, schema), schema))
     }
+}
+
+fn script_body(from: i32, batches: Vec<String>, schema: &SchemaName) -> String {
+    let head = [lock(schema), bootstrap(schema), expect_version(schema, from)];
+    head.into_iter().chain(batches).map(|batch| format!("{}\n", batch.trim())).collect::<Vec<_>>().join("\n")
+}
+
+fn in_callers_transaction(from: i32, body: &str) -> String {
+    let (keep, restore) = (include_str!("migration/keep_settings.sql"), include_str!("migration/restore_settings.sql"));
+    format!("{}{keep}\n{body}\n{restore}", isolation(from))
 }
 
 /// Steps convert rows, so they have to see those that were committed while they waited for their locks.
@@ -356,18 +348,14 @@ fn expect_version(schema: &SchemaName, version: i32) -> String {
     format!("DO LANGUAGE plpgsql {body};\n")
 }
 
-/// One step, and the command that notes it as applied.
-pub(crate) fn batch(migration: &Migration, schema: &SchemaName) -> String {
-    render(migration.sql, schema) + &record([migration], schema)
-}
-
+/// Without an upgrade, a schema has nothing for the programs of an earlier release.
 fn record_up_to(version: i32, schema: &SchemaName) -> String {
-    record(MIGRATIONS.iter().filter(|step| step.version <= version), schema)
+    record(MIGRATIONS.iter().filter(|step| step.version <= version).map(|step| (step, step.version)), schema)
 }
 
-/// The command that notes steps as applied.
-fn record<'a>(steps: impl IntoIterator<Item = &'a Migration>, schema: &SchemaName) -> String {
-    let row = |step: &Migration| format!("\n  ({}, {}, {})", step.version, literal(step.name()), step.compatible_from);
+/// The command that notes steps as applied, each with the oldest code that may run after it.
+fn record<'a>(steps: impl IntoIterator<Item = (&'a Migration, i32)>, schema: &SchemaName) -> String {
+    let row = |(step, oldest): (&Migration, i32)| format!("\n  ({}, {}, {oldest})", step.version, literal(step.name()));
     let rows = Vec::from_iter(steps.into_iter().map(row)).join(",");
     render(&format!("INSERT INTO {{schema}}.migration (version, name, compatible_from) VALUES{rows};\n"), schema)
 }
@@ -401,12 +389,12 @@ pub(crate) fn check_version(version: i32, compatible_from: i32) -> Result<(), Er
 
 /// Checks that this code may change a schema of that version.
 fn check_can_migrate(version: i32, compatible_from: i32) -> Result<(), Error> {
-    if (1..OLDEST).contains(&version) {
+    if let Some((release, commit)) = steps::release_after_unreleased(version) {
         return Err(Error::new(
             ErrorKind::SchemaTooOld,
             format!(
                 "checking the schema: it has version {version}, which was never released; \
-                 bring it to version {OLDEST} with venturi's commit 3e9f81d, then run `migrate` again"
+                 bring it to version {release} with venturi's commit {commit}, then run `migrate` again"
             ),
         ));
     }
@@ -436,25 +424,14 @@ mod tests {
     use super::*;
     use crate::schema::inventory::tests::whole;
 
-    fn first() -> i32 {
-        MIGRATIONS[0].version
-    }
-
     #[test]
-    fn the_list_is_the_folder_in_order_and_without_gaps() {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("migrations");
+    fn the_list_is_the_folder_in_order() {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("migrations/upgrades");
         let mut files: Vec<String> =
             std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
+        files.retain(|file| !["functions.txt", "next.sql"].contains(&file.as_str()));
         files.sort();
-        let steps = MIGRATIONS.iter().map(|it| format!("{:04}_{}.sql", it.version, it.name()));
-        let others = ["README.md", "from_4", "functions", "older_releases", "schema"].map(str::to_owned);
-        let listed: Vec<String> = steps.chain(others).collect();
-        assert_eq!(files, listed);
-        for (migration, version) in MIGRATIONS.iter().zip(first()..) {
-            assert_eq!(migration.version, version);
-            assert!((first()..=version).contains(&migration.compatible_from), "{version}");
-            assert!(migration.sql.starts_with("-- Safe "), "line 1 of {version} says when it is safe");
-        }
+        assert_eq!(files, Vec::from_iter(MIGRATIONS.iter().map(|it| format!("{:04}_{}.sql", it.version, it.name()))));
     }
 
     #[test]
@@ -477,8 +454,10 @@ mod tests {
             pending(Ok(applied.to_vec()), &pieces)
                 .map(|it| it.steps.iter().map(|step| step.version).collect::<Vec<_>>())
         };
-        assert_eq!(versions(&[]).unwrap(), (first()..=latest()).collect::<Vec<_>>());
-        assert_eq!(versions(&[(first(), first())]).unwrap(), (first() + 1..=latest()).collect::<Vec<_>>());
+        let all = Vec::from_iter(MIGRATIONS.iter().map(|step| step.version));
+        assert_eq!(versions(&[]).unwrap(), all);
+        assert_eq!(versions(&[(4, 1)]).unwrap(), all);
+        assert_eq!(versions(&[(9, 5), (10, 5)]).unwrap(), all[1..]);
         assert_eq!(versions(&[(latest(), 1)]).unwrap(), Vec::<i32>::new());
         let newer = pending(Ok(vec![(latest() + 1, 1)]), &whole()).unwrap();
         assert_eq!((newer.version, newer.newest_known, newer.steps.len()), (latest() + 1, latest(), 0));
@@ -491,7 +470,7 @@ mod tests {
     #[test]
     fn a_schema_that_was_never_released_is_refused_with_what_to_do() {
         let schema = Database::new("host=localhost").unwrap().schema_name().clone();
-        for version in 1..OLDEST {
+        for (version, commit) in [(1, "3e9f81d"), (3, "3e9f81d"), (5, "0d11ac2"), (30, "63858f24"), (49, "6a9c2382")] {
             let applied: Vec<(i32, i32)> = (1..=version).map(|version| (version, 1)).collect();
             for error in [
                 plan(&schema, &applied, &whole()).unwrap_err(),
@@ -500,7 +479,7 @@ mod tests {
             ] {
                 assert_eq!((error.kind(), error.is_retryable()), (ErrorKind::SchemaTooOld, false));
                 let said = error.to_string();
-                assert!(["never released", "3e9f81d"].iter().all(|it| said.contains(it)), "{said}");
+                assert!(["never released", commit].iter().all(|it| said.contains(it)), "{said}");
             }
         }
     }
@@ -510,10 +489,10 @@ mod tests {
         let schema = Database::new("host=localhost").unwrap().schema_name().clone();
         let plan = |applied: &[(i32, i32)], pieces: &[Piece]| plan(&schema, applied, pieces).unwrap();
         let functions = all_functions(&schema);
-        let upgrade = plan(&[(latest() - 1, first())], &whole());
-        let last_step = batch(MIGRATIONS.last().unwrap(), &schema);
-        assert!(upgrade.windows(2).any(|pair| pair == [last_step.clone(), functions.clone()]));
-        let now = [(latest(), first())];
+        let upgrade = plan(&[(latest() - 1, 5)], &whole());
+        let last_step = render(MIGRATIONS.last().unwrap().sql, &schema);
+        assert!(upgrade.windows(2).any(|pair| pair[0].starts_with(&last_step) && pair[1] == functions));
+        let now = [(latest(), 5)];
         assert_eq!(plan(&now, &whole()), [""; 0]);
         let mut renamed = whole();
         renamed.iter_mut().for_each(|piece| piece.shape = piece.shape.replace("(schema)", "old"));
@@ -539,11 +518,18 @@ mod tests {
     #[test]
     fn there_is_a_script_from_each_version_that_is_known() {
         let database = Database::new("host=localhost").unwrap();
-        for unknown in [-1, 1, OLDEST - 1, latest() + 1] {
+        for unknown in [-1, 1, 3, 5, 49, latest() + 1] {
             assert_eq!(database.migration_script(unknown).unwrap_err().kind(), ErrorKind::Config);
         }
         let nothing = database.migration_script(latest()).unwrap();
-        assert!(!nothing.contains("CREATE FUNCTION"), "{nothing}");
+        assert!(!nothing.contains("FUNCTION"), "{nothing}");
+    }
+
+    #[test]
+    fn the_script_from_a_release_lacks_the_functions_that_it_has() {
+        let script = |from| Database::new("host=localhost").unwrap().migration_script(from).unwrap();
+        let has_it = |from| script(from).contains(r#"CREATE OR REPLACE FUNCTION "venturi".add_histograms("#);
+        assert_eq!([0, 4, 37, 50].map(has_it), [true, true, true, false]);
     }
 
     #[test]

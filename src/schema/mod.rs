@@ -3,6 +3,7 @@
 
 pub(crate) mod check;
 pub(crate) mod inventory;
+mod leftovers;
 pub(crate) mod migration;
 pub(crate) mod setup;
 

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use crate::error::{Error, ErrorKind};
+use crate::schema::migration::check_version;
 use crate::sql::prelude::*;
 
 /// The time until a connection checks again, because a setting can change while it is open.
@@ -28,6 +29,14 @@ impl CheckSetup {
     pub(crate) const FIRST: Self = Self { depth: 1_000 };
     /// For the doctor.
     pub(crate) const DEEP: Self = Self { depth: 25_000 };
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Setup {
+    pub(crate) problems: Vec<Problem>,
+    /// If this is false, `CheckVersion` has to find out. The version may also be unknown, because
+    /// the function of another release need not tell it.
+    pub(crate) version_fits: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -84,7 +93,7 @@ impl Problem {
 }
 
 impl Operation for CheckSetup {
-    type Output = Vec<Problem>;
+    type Output = Setup;
     const TEXT: Text = sql!("check_setup");
     const DOING: &'static str = "checking the database";
 
@@ -94,14 +103,25 @@ impl Operation for CheckSetup {
 
     /// Leaves out problems that only later code knows.
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        let mut problems = Vec::new();
+        let mut setup = Setup::default();
         for row in rows {
             let code: String = get(row, "code")?;
             let causes = [Cause::SequenceBehind, Cause::IdReused, Cause::ReplicationRole, Cause::Misplaced];
             if let Some(cause) = causes.into_iter().find(|cause| cause.code() == code) {
-                problems.push(Problem { cause, evidence: get(row, "evidence")? });
+                setup.problems.push(Problem { cause, evidence: get(row, "evidence")? });
+            } else if code == "version" {
+                setup.version_fits = fits(get(row, "evidence")?);
             }
         }
-        Ok(problems)
+        Ok(setup)
+    }
+}
+
+/// `evidence` has the version and its `compatible_from`, as in "51 50".
+fn fits(evidence: &str) -> bool {
+    let Some((version, compatible_from)) = evidence.split_once(' ') else { return false };
+    match (version.parse(), compatible_from.parse()) {
+        (Ok(version), Ok(compatible_from)) => check_version(version, compatible_from).is_ok(),
+        _ => false,
     }
 }

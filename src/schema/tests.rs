@@ -34,41 +34,20 @@ fn the_functions_can_be_applied_again_beside_others_of_the_same_names() {
     assert_eq!(db.value::<i64>("SELECT {schema}.enqueue('a')"), 1);
 }
 
-/// Calls of people and of earlier code would be ambiguous if there were two functions with these names.
-#[test]
-fn functions_of_version_5_are_replaced_and_their_calls_still_work() {
-    test_support::not_on_citus!("it sends several commands at once");
-    let mut db = Db::without_schema();
-    let first = migration::batch(&migration::MIGRATIONS[0], &db.schema);
-    db.run(&migration::bootstrap(&db.schema));
-    db.client.batch_execute(&first).unwrap();
-    db.run(
-        "CREATE FUNCTION {schema}.enqueue(text, json DEFAULT 'null', int DEFAULT 1, double precision DEFAULT 0, \
-         text DEFAULT NULL, text DEFAULT 'replace', timestamptz DEFAULT NULL, boolean DEFAULT true) \
-         RETURNS bigint LANGUAGE sql RETURN 5; \
-         CREATE FUNCTION {schema}.enqueue_keyed(text, json, int, double precision, timestamptz, text, text, text, json, bigint[], \
-         boolean, boolean, text) RETURNS bigint LANGUAGE sql RETURN 5",
-    );
-    migrate(&mut db.client, &db.schema).unwrap();
-    db.rows("SELECT {schema}.enqueue('a')");
-    let keyed = "SELECT answer FROM {schema}.enqueue_keyed('a', '1', 1, 0, NULL, 'k', NULL, NULL, NULL, NULL, false, false, NULL)";
-    assert_eq!(db.value::<String>(keyed), "inserted");
-}
-
 #[test]
 fn the_tables_that_steps_change_are_the_ones_that_are_locked_first() {
     test_support::not_on_citus!("it sends several commands at once");
-    let (mut db, mut changed) = (Db::without_schema(), BTreeMap::new());
-    db.run(&migration::bootstrap(&db.schema));
+    let mut changed = BTreeMap::new();
     let tables = "SELECT relname::text FROM pg_class c WHERE relnamespace = to_regnamespace(E'{schema_in_text}')
         AND relkind IN ('r', 'v') AND relname <> 'migration'";
     let is_locked =
         "EXISTS (SELECT FROM pg_locks WHERE relation = c.oid AND pid = pg_backend_pid() AND mode <> 'AccessShareLock')";
     let names = |db: &mut Db, sql: &str| Vec::<String>::from_iter(db.rows(sql).iter().map(|row| row.get(0)));
+    let mut version = 4;
     for step in migration::MIGRATIONS {
-        let batch = migration::batch(step, &db.schema);
+        let mut db = Db::of_release(std::mem::replace(&mut version, step.version));
         let before = names(&mut db, tables);
-        db.client.batch_execute(&format!("BEGIN; {batch}")).unwrap();
+        db.run(&format!("BEGIN; {}", step.sql));
         let locked = names(&mut db, &format!("{tables} AND {is_locked}"));
         changed.extend(locked.into_iter().filter(|name| before.contains(name)).map(|name| (name, step.version)));
         db.run("COMMIT");
@@ -92,6 +71,7 @@ fn the_version_of_a_migrated_schema_is_the_one_that_the_code_wants() {
     let mut db = Db::new();
     let Version { version, compatible_from, .. } = db.ask(CheckVersion);
     assert_eq!(version, migration::latest());
+    assert_eq!(compatible_from, version, "a new schema has nothing for the last release");
     assert!(migration::check_version(version, compatible_from).is_ok());
     db.run("DELETE FROM {schema}.migration");
     let Version { version, compatible_from, .. } = db.ask(CheckVersion);
@@ -183,9 +163,9 @@ fn a_transaction_that_uses_a_table_of_the_migration_is_named_with_its_age() {
     };
     assert_eq!(holders(&mut db, 10), [""; 0]);
     let mut report = session();
-    report.batch_execute(&db.render("SET application_name = report; BEGIN; SELECT FROM {schema}.turn")).unwrap();
+    report.batch_execute(&db.render("SET application_name = report; BEGIN; SELECT FROM {schema}.throughput")).unwrap();
     let pid: i32 = report.query_one("SELECT pg_backend_pid()", &[]).unwrap().get(0);
-    assert_eq!(holders(&mut db, 31), [""; 0], "the later steps leave `turn` alone");
+    assert_eq!(holders(&mut db, 42), [""; 0], "the later steps leave `throughput` alone");
     let found = holders(&mut db, 10);
     assert!(
         found.len() == 1 && found[0].starts_with(&format!("process {pid} (report), in a transaction for 0 s")),
@@ -264,4 +244,19 @@ fn the_inventory_of_a_migrated_schema_is_the_one_that_is_listed() {
         listed == include_str!("inventory.txt"),
         "run VENTURI_INVENTORY=1 scripts/test --lib inventory, and look at the difference"
     );
+}
+
+#[test]
+fn the_check_of_the_setup_says_whether_the_version_fits() {
+    let mut db = Db::new();
+    for (change, fits) in [
+        ("SELECT", true),
+        ("INSERT INTO {schema}.migration (version, name, compatible_from) VALUES (999, 'later', 1)", true),
+        ("UPDATE {schema}.migration SET compatible_from = 999 WHERE version = 999", false),
+        ("DELETE FROM {schema}.migration", false),
+    ] {
+        db.run(change);
+        let setup = db.ask(super::setup::CheckSetup::QUICK);
+        assert_eq!((setup.version_fits, setup.problems), (fits, Vec::new()), "{change}");
+    }
 }

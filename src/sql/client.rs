@@ -141,10 +141,8 @@ impl ClientError {
         Self { fault: Box::new(fault), source: Some(source) }
     }
 
-    /// Only for the adapters of venturi, which have begun a transaction for one job, or tried to commit it.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn into_enqueue_error(self, is_commit: bool) -> Error {
+    /// For an adapter that has begun a transaction for one job, or has tried to commit it.
+    pub(crate) fn into_enqueue_error(self, is_commit: bool) -> Error {
         // A connection that ends during the commit leaves its result open.
         let (kind, result) = if is_commit && self.fault.kind == FaultKind::Connection {
             (ErrorKind::Unknown, "the job may or may not be enqueued")

@@ -8,6 +8,7 @@
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
+use super::notification::{FEW_JOBS, NEVER};
 use crate::job::info::JobStatus;
 use crate::job::journal::JournalEvent;
 
@@ -28,6 +29,9 @@ fn literals() -> HashMap<String, String> {
     all.extend([("needs", "nothing", 0), ("needs", "limits", 1)]);
     // `live.losses`: a job that was lost with its worker so often in a row is a suspect.
     all.push(("losses", "of_suspect", 2));
+    // The milliseconds in a notification that is about no jobs, and the most IDs in one that is.
+    all.push(("notification", "never", i64::try_from(NEVER.as_millis()).unwrap_or(i64::MAX)));
+    all.push(("notification", "few_jobs", i64::try_from(FEW_JOBS).unwrap_or(i64::MAX)));
     let placeholder = |group, name: &str| format!("{group}.{}", name.to_lowercase().replace('-', "_"));
     all.into_iter().map(|(group, name, number)| (placeholder(group, name), number.to_string())).collect()
 }

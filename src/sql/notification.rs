@@ -21,8 +21,8 @@
 //! and with `;passed=17,18` jobs that it has no slot for. `;peers` says that a worker has gained or
 //! lost its rank.
 //!
-//! `;commits=1` counts transactions that have enqueued jobs. If they are frequent, a worker opens the outbox, and says so with `;relay=`
-//! and a number (`src/worker/notify/outbox.rs`).
+//! `;commits=1` counts transactions that have enqueued jobs. If they are frequent, a worker opens
+//! the outbox, and says so with `;relay=` (`src/worker/notify/outbox.rs`).
 
 use std::time::{Duration, SystemTime};
 
@@ -60,17 +60,18 @@ const PEERS: &str = "peers";
 /// Begins the number of transactions that the notification stands for.
 const COMMITS: &str = "commits=";
 
-/// Says that the outbox is in use. Only workers of schema 37 read the number behind it.
+/// Says that the outbox is in use. Whatever follows in this part is ignored.
 const RELAY: &str = "relay=";
 
 /// More ready jobs than this are not announced by their IDs, because they are for all workers at
-/// once. The SQL function `announce_ids` has the same limit.
+/// once. SQL has it as `{notification.few_jobs}`.
 pub(crate) const FEW_JOBS: usize = 16;
 
 /// Instead of kinds that are too many or cannot be written.
 pub(crate) const ALL: &str = "*";
 
 /// The delay in a notification that is about no jobs. No worker looks for jobs that become claimable so late.
+/// SQL has it as `{notification.never}`.
 pub(crate) const NEVER: Duration = MAX_DELAY;
 
 /// Half of what PostgreSQL takes: a text of this size names a hundred kinds, and a worker parses each one it hears.

@@ -13,6 +13,7 @@ mod citus;
 mod codes;
 mod deadlines;
 mod demand;
+mod granting;
 mod model;
 mod nonsense;
 mod notifying;
@@ -91,6 +92,23 @@ impl Db {
         let name = format!("statement_{:016x}", RandomState::new().build_hasher().finish());
         let schema = schema_named(&name);
         Self { client: session(), texts: Texts::new(&schema), schema }
+    }
+
+    /// The schema of a release, without its roles and its jobs.
+    pub(crate) fn of_release(version: i32) -> Self {
+        let path = format!("{}/tests/releases/schema_{version}/database.sql", env!("CARGO_MANIFEST_DIR"));
+        let dump = std::fs::read_to_string(path).unwrap();
+        let (without_roles, _) = dump.split_once("\nGRANT ").unwrap();
+        let mut db = Self::without_schema();
+        db.run("CREATE SCHEMA {schema}");
+        // The dump changes the settings of its session.
+        session().batch_execute(&without_roles.replace("frozen_schema", db.schema.as_str())).unwrap();
+        let tables: String = db.value(
+            "SELECT string_agg(oid::regclass::text, ', ') FROM pg_class
+             WHERE relnamespace = E'{schema_in_text}'::regnamespace AND relkind = 'r' AND relname <> 'migration'",
+        );
+        db.run(&format!("TRUNCATE {tables}"));
+        db
     }
 
     pub(crate) fn ask<Q: Question>(&mut self, question: Q) -> Q::Output {

@@ -74,23 +74,6 @@ macro_rules! builder_setters {
             self
         }
 
-        /// The most connections that claim and settle. Default: 2. 0 counts as 1, and more than 2 as 2.
-        ///
-        /// A worker opens the second one only while it is busy, and only with 128 slots or more.
-        #[deprecated(note = "a busy worker opens a second connection by itself")]
-        #[must_use]
-        pub fn connections(mut self, connections: usize) -> Self {
-            self.config.set_connections(connections);
-            self
-        }
-
-        /// Has no effect: each claim waits until the server has it on disk.
-        #[deprecated(note = "claims are always durable")]
-        #[must_use]
-        pub fn durable_claims(self, _durable: bool) -> Self {
-            self
-        }
-
         /// Shares these slots with other workers of this program. Default: the worker has slots of its own.
         ///
         /// Then [`concurrency`](Self::concurrency) is only a limit for this worker, and without it the worker may use

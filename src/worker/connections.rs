@@ -252,7 +252,12 @@ impl Connections {
         }
     }
 
-    fn disconnect(&mut self, now: Instant, connection: ConnectionId, fault: Fault) -> Option<EndedStatement> {
+    pub(super) fn disconnect(
+        &mut self,
+        now: Instant,
+        connection: ConnectionId,
+        fault: Fault,
+    ) -> Option<EndedStatement> {
         self.out.output(Output::Disconnect(connection));
         self.lost(now, connection, self.get(connection).state.epoch, fault)
     }

@@ -1,7 +1,30 @@
 //! A worker that stops by itself when nothing is left to do.
 //!
-//! Only tests of applications want this, so the methods that start such a worker need the feature `testing`. The decisions
-//! are always compiled, so a worker is the same in tests and in production.
+//! Only tests of applications want such a *drain*, so the methods that start one need the feature
+//! `testing`. The decisions are always compiled, so that the feature changes no other worker.
+//!
+//! A test enqueues 3 jobs, drains, and asserts what has run and in which order. That must hold on
+//! a busy machine, too, and no job may be left over. So a drain does without each shortcut that
+//! depends on a clock, on chance or on a notification that may still be on its way:
+//!
+//! | a drain | because otherwise | in `claim/` |
+//! |---|---|---|
+//! | takes no fast path through lanes | the order would depend on the machine's speed | `lanes_and_limits/lanes.rs` |
+//! | gives priorities their shares without a random start | the order would differ each time | `mod.rs` |
+//! | searches all kinds when a job becomes ready | that job could overtake older ones | `notices.rs` |
+//! | always searches from the beginning of the index | it could end without a job behind the bound | `scanning/scans.rs` |
+//! | searches after each end under `in_all` | it could end without a job that waited for the permit | `results.rs` |
+//! | does not skip a job that it could not read | it could end while that job is ready | `results.rs` |
+//! | fills an open batch without a timeout | the size of a batch would depend on the load | `batching/batches.rs` |
+//! | ignores the linger of a batch | it would end before the batch is due | `batching/lingering.rs` |
+//!
+//! It also acts as the only worker. It takes no rank and no part in the outbox (`notify/`), claims
+//! no slots on a second connection (`exchange.rs`), and recovers expired claims without a grace
+//! period (`recovery/grace.rs`).
+//!
+//! The price is that an application's tests never take these shortcuts. They only change when a
+//! job starts, and never whether it may, which the server decides in the same way for a drain. Our
+//! own tests of ordinary workers cover them.
 #![cfg_attr(
     not(all(feature = "testing", feature = "driver")),
     allow(dead_code, unreachable_pub, reason = "only the test kit starts such a worker, and reads what ran")

@@ -12,7 +12,8 @@ use super::connections::{EndedStatement, Sent};
 use super::context::WorkerContext;
 use super::notice::Notice;
 use super::timer::Timer;
-use crate::connection::fault::Fault;
+use crate::connection::fault::{Fault, FaultKind};
+use crate::error::ErrorKind;
 use crate::events::observer::Event;
 use crate::handler::request::HandlerRequest;
 use crate::job::backoff::{Retry, mix};
@@ -187,6 +188,9 @@ impl<D: Duty> AnyDuty for Scheduled<D> {
 
     fn on_end(&mut self, cx: &WorkerContext, EndedStatement { connection, reply, .. }: EndedStatement) {
         let Some(Call { name, then, .. }) = self.in_flight.remove(&connection) else { return };
+        if reply.as_ref().is_err_and(|fault| fault.kind == FaultKind::Fatal(ErrorKind::SchemaMissing)) {
+            cx.out.notice(Notice::TableMissing);
+        }
         match reply {
             Ok(reply) => {
                 (self.retry, self.lock_timeouts, self.losses) = (None, 0, 0);

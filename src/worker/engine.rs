@@ -18,6 +18,7 @@ use super::runs::{
 };
 use super::status::HealthStatus;
 use super::{ConnectionId, Input, Output, Rules};
+use crate::connection::fault::Fault;
 
 /// A worker that wakes up this much too late was suspended. On a busy machine it is seldom that late.
 const SUSPENDED: Duration = Duration::from_secs(1);
@@ -40,6 +41,7 @@ pub(crate) struct Engine {
     duties: AllDuties,
     bookkeeping: Bookkeeping,
     admission: Admission,
+    must_reconnect: bool,
     /// The deadline that the driver was given last.
     deadline: Option<Instant>,
 }
@@ -88,6 +90,7 @@ impl Engine {
             duties: AllDuties { others, exchanger },
             bookkeeping: Bookkeeping::default(),
             admission: Admission::Closed,
+            must_reconnect: false,
             deadline: None,
         }
     }
@@ -199,8 +202,13 @@ impl Engine {
 
     fn tick(&mut self) {
         let now = self.cx.now;
+        let must_reconnect = std::mem::take(&mut self.must_reconnect);
         for connection in ConnectionId::ALL {
-            let ended = self.cx.connections.time_out(now, connection);
+            let ended = if must_reconnect && self.cx.connections.is_up(connection) {
+                self.cx.connections.disconnect(now, connection, Fault::connection("the schema is gone"))
+            } else {
+                self.cx.connections.time_out(now, connection)
+            };
             self.deliver(ended);
         }
         self.cx.runs.tick(now);
@@ -265,6 +273,7 @@ impl Engine {
                         cx.out.notice(Notice::Rescan);
                     }
                 }
+                Directive::Reconnect => self.must_reconnect = true,
                 Directive::Rank(ranks) => cx.ranks = ranks,
                 Directive::Start(sent_at, jobs) => cx.runs.start(cx.now, sent_at, jobs),
                 Directive::AddToWindow(sent_at, jobs) => cx.runs.add_to_window(cx.now, sent_at, jobs),

@@ -10,7 +10,8 @@
 //! 3. It never claims a suspect, and it waits while less urgent jobs should get their quota.
 //! 4. Among several kinds, it leaves the first rows to the work connection, so that they don't choose the same ones.
 //!
-//! In a worker that fetches ahead, it fills the window instead, under the rules of `claim/ahead.rs`.
+//! In a worker that fetches ahead, it fills the window instead, under the rules of
+//! `claim/batching/ahead.rs`.
 //!
 //! It is opened when it is needed for the first time. While it is down, the work connection does everything.
 

@@ -3,10 +3,9 @@
 use std::time::{Duration, Instant};
 
 use super::notice::{Admission, Directive};
-use crate::connection::fault::FaultKind;
-use crate::error::Error;
+use crate::connection::fault::{Fault, FaultKind};
+use crate::error::{Error, ErrorKind};
 use crate::schema::check::CheckVersion;
-use crate::schema::migration::check_version;
 use crate::schema::setup::{CheckSetup, Problem, recheck_after};
 use crate::sql::Operation;
 use crate::time::later;
@@ -15,12 +14,23 @@ use crate::worker::prelude::*;
 /// How long the watch connection may be silent.
 pub(crate) const SILENCE: Duration = Duration::from_secs(30);
 
-/// The time until a refused setup is checked again, and the problem is logged again.
+/// The time until a refused schema is checked again, and the problem is logged again.
 const RECHECK_REFUSED: Duration = Duration::from_secs(5);
 
-/// Checks the version of the schema at the start, and its setup on each new work connection and from time to time.
+/// Checks the version of the schema and then its setup, on each new work connection and from time
+/// to time, and the version when a table is missing. Each problem fails a worker's start. Later:
+///
+/// | the check finds | the worker | because |
+/// |---|---|---|
+/// | too new a schema | shuts down, and returns the error | only other code helps |
+/// | too old a schema, none, or damage | claims nothing, and waits | `migrate` or a repair helps |
+/// | nothing, because it may not look | goes on | that says nothing about the schema |
 pub(super) struct SchemaCheck {
     stage: Stage,
+    /// While this is set, the version is in doubt, and the check of the setup waits.
+    version_due: Timer,
+    /// The last check of the version has found no schema.
+    is_gone: bool,
     next_setup: CheckSetup,
     /// No check of the setup is due while this runs.
     rest: Timer,
@@ -28,8 +38,7 @@ pub(super) struct SchemaCheck {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Stage {
-    Version,
-    FirstSetup,
+    Starting,
     Started,
     Failed,
 }
@@ -39,86 +48,133 @@ impl Duty for SchemaCheck {
     const LOCK_WAIT: LockWait = LockWait::Long;
 
     fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
-        match self.stage {
-            Stage::Version => Some(Call::new(CheckVersion, Self::version_checked)),
-            Stage::FirstSetup | Stage::Started if cx.is_running() && !self.rest.is_running(cx.now) => {
-                Some(Call::new(self.next_setup, Self::setup_checked))
-            }
-            _ => None,
+        if self.stage == Stage::Failed || !cx.is_running() {
+            None
+        } else if self.version_due.is_set() {
+            self.version_due.has_expired(cx.now).then(|| Call::new(CheckVersion, Self::version_checked))
+        } else {
+            (!self.rest.is_running(cx.now)).then(|| Call::new(self.next_setup, Self::setup_checked))
         }
     }
 
     fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        cx.soonest([self.rest])
+        cx.soonest([self.version_due, self.rest])
     }
 
-    fn on_notice(&mut self, _: &WorkerContext, notice: &Notice) {
-        if let Notice::Connected(ConnectionId::Work) = notice {
-            self.next_setup = CheckSetup::FIRST;
-            self.rest.stop();
+    fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
+        match notice {
+            Notice::Connected(ConnectionId::Work) => {
+                self.version_due.set(cx.now);
+                self.next_setup = CheckSetup::FIRST;
+                self.rest.stop();
+            }
+            Notice::TableMissing if !self.version_due.is_set() => self.version_due.set(cx.now),
+            _ => {}
         }
     }
 }
 
 impl SchemaCheck {
     pub(super) fn new() -> Self {
-        Self { stage: Stage::Version, next_setup: CheckSetup::FIRST, rest: Timer::default() }
+        let (version_due, rest) = Default::default();
+        Self { stage: Stage::Starting, version_due, is_gone: false, next_setup: CheckSetup::FIRST, rest }
     }
 
     fn version_checked(&mut self, cx: &WorkerContext, _: &CheckVersion, reply: Replied<'_, CheckVersion>) -> Handled {
-        let checked = match reply.map_err(|fault| fault.of_record()) {
-            Ok(found) => {
-                cx.rules.installed_at.get_or_init(|| found.installed_at);
-                check_version(found.version, found.compatible_from)
-            }
-            Err(fault) if matches!(fault.kind, FaultKind::Fatal(_)) => {
-                Err(fault.to_error("checking for venturi's tables"))
-            }
-            Err(fault) => return Err((&fault).into()),
+        let found = match reply {
+            Ok(found) => found,
+            Err(fault) => return self.version_check_failed(cx, &fault.of_record()),
         };
-        match checked {
-            Ok(()) => self.stage = Stage::FirstSetup,
-            Err(error) => self.fail(cx, error),
+        self.is_gone = false;
+        cx.rules.installed_at.get_or_init(|| found.installed_at);
+        match found.check(self.stage == Stage::Started) {
+            Ok(()) => self.version_due.stop(),
+            Err(error) => self.refuse_version(cx, error),
         }
         Ok(())
+    }
+
+    fn version_check_failed(&mut self, cx: &WorkerContext, fault: &Fault) -> Handled {
+        match (self.stage, fault.kind) {
+            (Stage::Starting, FaultKind::Fatal(_)) | (_, FaultKind::Fatal(ErrorKind::SchemaMissing)) => {
+                // The next schema will lack this worker's limits, schedules and claims.
+                if self.stage == Stage::Started && !std::mem::replace(&mut self.is_gone, true) {
+                    cx.out.direct(Directive::Reconnect);
+                }
+                self.refuse_version(cx, fault.to_error("checking for venturi's tables"));
+                Ok(())
+            }
+            // Otherwise the worker would claim during the backoff, from a schema that may not fit.
+            (Stage::Started, FaultKind::Transient) => {
+                self.suspend(cx);
+                Err(Resend::WithBackoff)
+            }
+            // A check that can't be made is logged, and stops no job.
+            (Stage::Started, FaultKind::Statement | FaultKind::Fatal(_)) => {
+                self.version_due.stop();
+                Err(Resend::In(interval(cx)))
+            }
+            _ => Err(Resend::WithBackoff),
+        }
+    }
+
+    fn refuse_version(&mut self, cx: &WorkerContext, error: Error) {
+        if self.stage == Stage::Starting || error.kind() == ErrorKind::SchemaTooNew {
+            return self.fail(cx, error);
+        }
+        let error = format!("this worker claims no jobs: {error}");
+        cx.out.observe(Event::StatementFailed { statement: CheckVersion::TEXT.name, error, retry_in: RECHECK_REFUSED });
+        self.suspend(cx);
+        self.version_due.set(cx.after(RECHECK_REFUSED));
     }
 
     fn setup_checked(&mut self, cx: &WorkerContext, _: &CheckSetup, reply: Replied<'_, CheckSetup>) -> Handled {
-        let interval = recheck_after(cx.connections.is_pooled(Self::CONNECTION));
-        match reply.as_deref() {
-            Ok([problem, ..]) => self.refuse(cx, problem),
-            Ok([]) => self.accept(cx, interval),
+        let setup = match reply {
+            Ok(setup) => setup,
             Err(fault) if matches!(fault.kind, FaultKind::Connection | FaultKind::Transient) => {
                 return Err(Resend::WithBackoff);
             }
-            // A check that can't be made is logged, and stops no job.
+            // As above. But another release may have changed the function that it calls.
             Err(_) => {
-                self.accept(cx, interval);
-                return Err(Resend::In(interval));
+                self.version_due.set(cx.now);
+                self.accept(cx);
+                return Err(Resend::In(interval(cx)));
             }
+        };
+        if !setup.version_fits {
+            self.version_due.set(cx.now);
+        }
+        match setup.problems.first() {
+            Some(problem) => self.refuse_setup(cx, problem),
+            None => self.accept(cx),
         }
         Ok(())
     }
 
-    fn accept(&mut self, cx: &WorkerContext, interval: Duration) {
-        if std::mem::replace(&mut self.stage, Stage::Started) == Stage::FirstSetup {
+    fn accept(&mut self, cx: &WorkerContext) {
+        if std::mem::replace(&mut self.stage, Stage::Started) == Stage::Starting {
             let (worker, slots) = (cx.rules.worker.to_string(), cx.rules.config.concurrency);
             cx.out.observe(Event::WorkerStarted { worker, slots });
         }
         self.next_setup = CheckSetup::QUICK;
-        self.rest.set(cx.after(interval));
+        self.rest.set(cx.after(interval(cx)));
         cx.out.direct(Directive::Admit(Admission::Open));
     }
 
-    /// A worker that has started waits for the repair, as it would wait for a lost server.
-    fn refuse(&mut self, cx: &WorkerContext, problem: &Problem) {
-        if self.stage == Stage::FirstSetup {
+    fn refuse_setup(&mut self, cx: &WorkerContext, problem: &Problem) {
+        if self.stage == Stage::Starting {
             return self.fail(cx, problem.to_error("starting the worker", &cx.rules.channel));
         }
         let error = problem.to_error("this worker claims no jobs", &cx.rules.channel).to_string();
         cx.out.observe(Event::StatementFailed { statement: CheckSetup::TEXT.name, error, retry_in: RECHECK_REFUSED });
-        self.next_setup = CheckSetup::FIRST;
+        self.suspend(cx);
         self.rest.set(cx.after(RECHECK_REFUSED));
+    }
+
+    /// The worker waits as it would for a lost server, until a whole check of the setup passes.
+    fn suspend(&mut self, cx: &WorkerContext) {
+        self.next_setup = CheckSetup::FIRST;
+        self.rest.stop();
         cx.out.direct(Directive::Admit(Admission::Suspended));
     }
 
@@ -126,6 +182,11 @@ impl SchemaCheck {
         self.stage = Stage::Failed;
         cx.out.direct(Directive::Fail(error));
     }
+}
+
+/// The time between two checks that pass.
+fn interval(cx: &WorkerContext) -> Duration {
+    recheck_after(cx.connections.is_pooled(SchemaCheck::CONNECTION))
 }
 
 /// Sends a small statement over a silent connection, to notice a hung server or a broken network.

@@ -16,7 +16,6 @@ mod exchange;
 pub(crate) mod health;
 pub(crate) mod kinds;
 mod lease;
-pub(crate) mod look_back;
 pub(crate) mod notice;
 mod notify;
 pub(crate) mod prelude;

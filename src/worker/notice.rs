@@ -30,6 +30,8 @@ pub(crate) enum Notice {
     Outage(Outage),
     /// The worker may have missed something, so all hints are void.
     Rescan,
+    /// A statement has missed a table, or the whole schema.
+    TableMissing,
 
     /// The payload of a notification.
     Notified(String),
@@ -158,7 +160,8 @@ pub(super) enum Admission {
     /// Only the check of the schema, which has not passed yet.
     Closed,
     Open,
-    /// The database needs a repair. Until then, the worker only checks it and renews its leases.
+    /// The database needs a repair or a migration, or its version is in doubt. Meanwhile the worker
+    /// only checks it and renews its leases.
     Suspended,
 }
 
@@ -199,6 +202,8 @@ pub(super) enum Directive {
     /// The row of this run has a new state.
     Row(RunId, RowState),
     ClaimLost(RunId),
+    /// Gives up all connections, so that each duty takes the server to have forgotten everything.
+    Reconnect,
     /// Waiting can't help. The worker stops, and returns this error.
     Fail(Error),
 }

@@ -169,10 +169,6 @@ impl Config {
         self.fetch_ahead = jobs.min(MAX_CONCURRENCY);
     }
 
-    pub(crate) fn set_connections(&mut self, n: usize) {
-        self.least_beside = if n > 1 { LEAST_BESIDE } else { usize::MAX };
-    }
-
     /// A worker that shares slots can use all of them, unless it has a limit of its own.
     pub(crate) fn limit_to_shared_slots(&mut self) {
         if let Some(slots) = &self.shared_slots {

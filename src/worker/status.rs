@@ -11,7 +11,8 @@ pub enum HealthStatus {
     Starting,
     /// It runs jobs, or waits for them.
     Working,
-    /// It has lost the database, or waits for a repair that its log names. It tries again by itself, so a restart would not help.
+    /// It has lost the database, or waits for a repair or a migration that its log names.
+    /// It tries again by itself, so a restart would not help.
     Disconnected,
     /// It claims no more jobs, and waits for its handlers.
     Stopping,

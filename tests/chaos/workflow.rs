@@ -71,7 +71,7 @@ impl venturi::blocking::Handler<HandlerState> for Trip {
         context.sleep("rest", NAP)?;
         let outcome = self.end(&step, context.signal("go", SIGNAL_WITHIN)?, &legs)?;
         let mut transaction = client.transaction()?;
-        context.complete_in_with(&mut transaction, self.mark.clone())?;
+        context.complete_via_with(&mut transaction, self.mark.clone())?;
         transaction.commit()?;
         state.keep(client);
         Ok(outcome)

@@ -65,7 +65,7 @@ pub(super) async fn handle<F: Front>(
 ) -> Result<Outcome, TaskError> {
     let recorder = Recorder::begin(kind, payload, context, state).await?;
     let result = follow_all::<F>(context, &recorder).await;
-    let error = result.as_ref().err().filter(|_| context.cancel_reason().is_none()).map(ToString::to_string);
+    let error = result.as_ref().err().filter(|_| context.token().reason().is_none()).map(ToString::to_string);
     recorder.run(|run| (run.completes, run.error) = (run.completes || result.is_ok(), error));
     result
 }
@@ -413,7 +413,7 @@ impl<'a> Recorder<'a> {
     fn reach(&self, indexes: Range<usize>, context: &Context<Carry>) {
         self.run(|run| run.front = indexes.start);
         for index in indexes {
-            let (op, name, told) = (self.payload.program[index].clone(), self.name(index), context.cancel_reason());
+            let (op, name, told) = (self.payload.program[index].clone(), self.name(index), context.token().reason());
             let (owner, signals) = (owner(&self.payload.program, index), signals_of(&self.payload.program, index));
             let line = Line {
                 op,
@@ -440,7 +440,7 @@ impl<'a> Recorder<'a> {
 
     fn pass(&self, line: usize, value: String, context: &Context<Carry>) {
         // A run without its job may have read what a later one has stored.
-        if !matches!(context.cancel_reason(), Some(CancelReason::TimedOut | CancelReason::ClaimLost)) {
+        if !matches!(context.token().reason(), Some(CancelReason::TimedOut | CancelReason::ClaimLost)) {
             self.run(|run| run.lines[line].passed = Some((now(), value)));
         }
     }

@@ -130,7 +130,7 @@ impl Play<'_> {
             Action::Lift => operator::lift(stage)?,
             Action::Cleanup(status) => operator::clean_up(stage, status)?,
             Action::Erase(ref erase) => erasure::erase(stage, crew, erase)?,
-            Action::RecoverStale => _ = ask!(stage.queue, recover_stale())?,
+            Action::RecoverStale => _ = ask!(stage.queue, recover_stale_after(std::time::Duration::ZERO))?,
             Action::EndLeases => leases::end_leases(stage)?,
             Action::Inspect => operator::inspect(stage)?,
             Action::Schedule(ref call) => operator::schedule(stage, crew, call)?,

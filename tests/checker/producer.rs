@@ -57,7 +57,7 @@ pub(super) fn ballast(stage: &Stage<'_>, count: usize) -> Outcomes {
 }
 
 pub(super) fn open_outbox(stage: &Stage<'_>) -> Outcomes {
-    Ok(block_on(stage.site.connect()?.batch_execute("SELECT venturi.relay_news(0, true)"))?)
+    Ok(block_on(stage.site.connect()?.batch_execute("SELECT venturi.relay_notifications(true)"))?)
 }
 
 fn by_queue<T: Task>(

@@ -550,4 +550,16 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
         r#"{"workers": [{"fetch_ahead": 1000, "kinds": [0], "slots": 1}],
             "actions": [{"Enqueue": {"count": 40, "via": "Bulk"}}, "Rest", "Inspect"]}"#,
     ),
+    (
+        "a retry brings back each task of a key in a kind that combines",
+        r#"{"workers": [{"kinds": [0], "slots": 1}],
+            "actions": [{"Repeat": [2, [{"Enqueue": {"count": 1, "dedup_keys": 1, "delay": 3600000}},
+                {"All": ["Cancel", "pending", 0]}]]}, {"All": ["Retry", "cancelled", 0]}, "Rest"]}"#,
+    ),
+    (
+        "the question when a batch is due reads no more lanes than fill it",
+        r#"{"setup": {"declared": [{"kind_rate": {"starts": 2, "period": 100, "burst": 1}}, {}, {}]},
+            "workers": [{"kinds": [0], "share": {"Batches": [2, 300]}, "slots": 16}],
+            "actions": [{"Enqueue": {"count": 230, "is_raw": true, "lanes": 230, "via": "Bulk"}}, "Rest"]}"#,
+    ),
 ];

@@ -21,7 +21,7 @@ pub(super) async fn before_line<F: Front>(
     lock(&recorder.state.history).markers.entry(key.clone()).or_insert(first);
     let is_changed = F::changed(context, &name).await?;
     // A run without its job may have read what a later one has stored.
-    if context.cancel_reason().is_none() {
+    if context.token().reason().is_none() {
         lock(&recorder.state.history).markers.entry(key).and_modify(|it| it.answers.push((recorder.id.1, is_changed)));
     }
     if is_changed {

@@ -20,3 +20,4 @@ mod schema_node;
 mod shop;
 mod site;
 mod storm;
+mod upgrades;

@@ -4,7 +4,7 @@ use postgres::NoTls;
 use venturi::{ErrorKind, JobId, JobStatus, SignalOutcome, Submit};
 
 use crate::shop::{HOUR, Mail, Order};
-use crate::site::{Queues, Site, both, call};
+use crate::site::{Front, Queues, Site, both, call, shared};
 
 #[test]
 fn a_caller_enqueues_and_signals_from_sql_in_a_transaction_on_several_nodes() {
@@ -26,6 +26,25 @@ fn a_caller_enqueues_and_signals_from_sql_in_a_transaction_on_several_nodes() {
         assert_eq!(in_transaction("signal_key('order', '7', 'arrived', 'true')"), "sent");
         site.await_notes("mail 7", 2);
     });
+}
+
+#[test]
+fn a_grant_finds_the_coordinator_and_reaches_the_node() {
+    let site = Site::new(shared().coordinator(), Front::Threads);
+    site.value(
+        "CREATE ROLE late LOGIN; CREATE ROLE mail_team LOGIN; SET ROLE owner; CREATE SCHEMA mail_api;
+         CREATE FUNCTION mail_api.mail() RETURNS bigint LANGUAGE sql SECURITY DEFINER
+         SET search_path FROM CURRENT AS $$ SELECT enqueue('mail', '1') $$",
+    );
+    let revoke = format!("REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA {}, mail_api FROM PUBLIC", site.schema);
+    shared().coordinator().psql(&revoke).unwrap();
+    let owner = site.through(&[site.node(), shared().coordinator().port()]).database("owner");
+    venturi::internal::grant_roles(&owner, &["producer".into(), "reader".into()], "late", None).unwrap();
+    venturi::internal::grant_roles(&owner, &["caller".into()], "mail_team", Some("mail_api")).unwrap();
+    let at_node = site.through(&[site.node()]);
+    at_node.session("late").batch_execute("SELECT enqueue('mail', '1')").unwrap();
+    site.session("mail_team").batch_execute("SELECT mail_api.mail()").unwrap();
+    assert_eq!(at_node.session("late").query("SELECT id FROM jobs", &[]).unwrap().len(), 2);
 }
 
 #[test]

@@ -12,13 +12,11 @@ use venturi::{Batch, CancellationToken, Database, Error, JobId, JobInfo, JobStat
 
 use crate::shop::{Alarm, Chat, Lookup, Mail, Order, Posting, Shop, Transfer, Visit, Webhook};
 
-const ROLES_PAGE: &str = include_str!("../../docs/operate/security.md");
-
 /// The roles of a cluster. A dump only names them.
 const ROLES: &str = "
     CREATE ROLE owner LOGIN; CREATE ROLE producer LOGIN; CREATE ROLE worker LOGIN;
     CREATE ROLE reader LOGIN; CREATE ROLE operator LOGIN; CREATE ROLE caller LOGIN;
-    GRANT producer, reader TO operator; GRANT producer TO caller;
+    GRANT producer TO caller;
     GRANT CREATE ON DATABASE venturi TO owner;";
 
 /// A table of the application.
@@ -122,10 +120,9 @@ impl Site {
     pub(crate) fn named(server: &Cluster, front: Front, schema: &str) -> Self {
         let site = Self::existing(server, front, schema);
         site.migrate().unwrap();
-        let blocks = ROLES_PAGE.split("```sql\n").skip(1).filter_map(|rest| rest.split("```").next());
-        let grants = blocks.filter(|block| block.starts_with("GRANT ")).flat_map(|block| block.split_inclusive(";\n"));
-        let grants: String = grants.filter(|grant| grant.contains(" ON ")).collect();
-        server.psql(&format!("SET ROLE owner; {}", grants.replace("venturi", schema))).unwrap();
+        let grants = ["producer", "worker", "reader", "operator"]
+            .map(|role| format!("SELECT {schema}.grant_role('{role}', '{role}');"));
+        server.psql(&format!("SET ROLE owner; {}", grants.concat())).unwrap();
         site
     }
 

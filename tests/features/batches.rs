@@ -84,7 +84,7 @@ impl blocking::BatchHandler<State> for Item {
         let mut client = Client::connect(&state.url, NoTls)?;
         let mut transaction = client.transaction()?;
         transaction.batch_execute(&state.insert)?;
-        blocking::CompleteIn::complete_in_with(jobs, &mut transaction, "stored")?;
+        blocking::CompleteIn::complete_via_with(jobs, &mut transaction, "stored")?;
         Ok(if commits { transaction.commit() } else { transaction.rollback() }?)
     }
 }
@@ -94,9 +94,9 @@ impl r#async::BatchHandler<State> for Item {
         let Some(commits) = end_all(jobs, state).await? else { return Ok(()) };
         let (mut client, connection) = tokio_postgres::connect(&state.url, NoTls).await?;
         tokio::spawn(connection);
-        let transaction = client.transaction().await?;
+        let mut transaction = client.transaction().await?;
         transaction.batch_execute(&state.insert).await?;
-        r#async::CompleteIn::complete_in_with(jobs, &transaction, "stored").await?;
+        r#async::CompleteIn::complete_via_with(jobs, &mut transaction, "stored").await?;
         Ok(if commits { transaction.commit().await } else { transaction.rollback().await }?)
     }
 }

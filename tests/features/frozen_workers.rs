@@ -208,7 +208,7 @@ impl Site {
     /// Waits until the job is pending, or runs again.
     fn recover(&self, job: JobId) {
         until("the job is taken from its worker", || {
-            self.queue.recover_stale().unwrap();
+            self.queue.recover_stale_after(Duration::ZERO).unwrap();
             self.job(job).failure_count > 0
         });
     }

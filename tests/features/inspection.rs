@@ -190,7 +190,8 @@ fn failures_are_grouped_by_their_errors_and_a_filter_reaches_one_group() {
         assert!(is_complete && groups.len() == 6 && groups.iter().all(|it| it.is_exact), "{groups:#?}");
         assert_eq!((&*groups[0].pattern, groups[0].jobs, groups[0].newest), ("order # is #% gone", 3, step));
         assert_eq!(site.ids(groups[0].filter()), [first, second, step]);
-        let few = ask!(site, failures_up_to(0)).unwrap();
+        let queue = r#async::Queue::lazy(&site.schema.database());
+        let few = block_on(venturi::internal::failures_up_to(&queue, 0)).unwrap();
         assert!(!few.is_complete && !few.has_all_retrying && (1..4).contains(&few.groups.len()), "{few:#?}");
         for job in [longer, unavailable, dead, silent] {
             let group = groups.iter().find(|it| it.newest == job).unwrap();
@@ -358,7 +359,7 @@ fn a_timeline_shows_an_end_by_recovery_and_says_that_a_requeue_has_deleted_steps
             "UPDATE {{schema}}.live SET state = 2, run_count = 1, claimed_by = 'w', claim_expires_at = '2020-01-01' WHERE id = {lost}"
         ));
         site.queue.cancel(lost).unwrap();
-        site.queue.recover_stale().unwrap();
+        site.queue.recover_stale_after(Duration::ZERO).unwrap();
         let outcomes = |job| Vec::from_iter(site.timeline(job).spans.iter().map(venturi::Span::outcome));
         assert_eq!(outcomes(lost), ["stale-recovered", "cancel-requested", "cancelled"]);
         site.queue.requeue(lost).unwrap();

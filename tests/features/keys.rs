@@ -57,7 +57,7 @@ enum Key {
 }
 
 /// The number of ways to enqueue.
-const WAYS: i32 = 8;
+const WAYS: i32 = 7;
 
 impl Site {
     fn new() -> Self {
@@ -65,7 +65,6 @@ impl Site {
     }
 
     /// The number of the edit chooses the way.
-    #[expect(deprecated, reason = "released programs use this form")]
     fn enqueue(&mut self, edit: i32, key: Key) -> JobId {
         let way = if edit < 0 { OnDuplicate::Keep } else { OnDuplicate::Replace };
         let (task, raw) = (Submit::new(Edit(edit)), RawJob::new("edit", edit.to_string()).unwrap().on_duplicate(way));
@@ -99,14 +98,6 @@ impl Site {
             5 => {
                 let argument = task.prepare().unwrap().on_duplicate(way).argument().unwrap();
                 self.client.query_one(&Prepared::statement(&database), &[&argument]).unwrap().get::<_, i64>(0).into()
-            }
-            6 if edit > 0 && matches!(key, Key::Unique) => {
-                let it = task.prepare().unwrap();
-                let (kind, payload, priority, delay) = (it.kind(), it.payload(), it.priority(), it.delay());
-                let all: [&(dyn postgres::types::ToSql + Sync); 7] =
-                    [&kind, &payload, &priority, &delay, &it.dedup_key(), &it.due_at(), &it.once_key()];
-                let given = &all[..6 + usize::from(it.once_key().is_some())];
-                self.client.query_one(&it.sql(&database), given).unwrap().get::<_, i64>(0).into()
             }
             _ => self
                 .call(&format!("'{edit}', on_duplicate => '{}', {options}", format!("{way:?}").to_lowercase()))

@@ -8,8 +8,7 @@ use venturi::{Context, Outcome, Task, TaskError, r#async, blocking};
 
 use crate::harness::spare::SpareSchema;
 
-const METHODS: [&str; 7] =
-    ["step_in", "step_via", "try_step_via", "complete_in", "complete_in_with", "complete_via", "complete_via_with"];
+const METHODS: [&str; 6] = ["step_in", "step_via", "try_step_via", "complete_in", "complete_via", "complete_via_with"];
 
 /// Calls this method, and rolls back.
 #[derive(Serialize, Deserialize, Task)]
@@ -27,7 +26,6 @@ impl blocking::Handler<()> for Forgetful {
             "step_via" => context.step_via(&mut tx, "a", |_| Ok(()))?,
             "try_step_via" => context.try_step_via(&mut tx, "a", |_| anyhow::Ok(()))?,
             "complete_in" => context.complete_in(&mut tx)?,
-            "complete_in_with" => context.complete_in_with(&mut tx, "note")?,
             "complete_via" => context.complete_via(&mut tx)?,
             _ => context.complete_via_with(&mut tx, "note")?,
         }
@@ -49,7 +47,6 @@ impl r#async::Handler<()> for Forgetful {
             "step_via" => context.step_via(&mut tx, "a", async |_| Ok(())).await?,
             "try_step_via" => context.try_step_via(&mut tx, "a", async |_| anyhow::Ok(())).await?,
             "complete_in" => context.complete_in(&tx).await?,
-            "complete_in_with" => context.complete_in_with(&tx, "note").await?,
             "complete_via" => context.complete_via(&mut tx).await?,
             _ => context.complete_via_with(&mut tx, "note").await?,
         }

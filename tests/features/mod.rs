@@ -21,6 +21,7 @@ mod method_names;
 mod metrics;
 mod on_call;
 mod outages;
+mod recovery_grace;
 mod replacing;
 mod retries;
 mod rollouts;

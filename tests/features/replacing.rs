@@ -128,7 +128,7 @@ impl Site {
 
     fn lose_the_worker(&self) {
         self.schema.advance(2 * HOUR).unwrap();
-        self.queue.recover_stale().unwrap();
+        self.queue.recover_stale_after(Duration::ZERO).unwrap();
     }
 
     #[track_caller]
@@ -206,7 +206,7 @@ fn a_job_whose_worker_is_lost_is_replaced_also_under_a_former_name_and_before_th
                 assert_eq!(waits_for, "earlier job");
             }
             site.sql("UPDATE live SET claim_expires_at = now() WHERE state = 2");
-            site.queue.recover_stale().unwrap();
+            site.queue.recover_stale_after(Duration::ZERO).unwrap();
             client.batch_execute("COMMIT").unwrap();
 
             assert_eq!(ask!(site, enqueue(SetPrice(300))).unwrap().id, later);

@@ -262,7 +262,10 @@ fn a_crash_counts_by_the_policy_of_its_own_kind_whoever_recovers_it() {
         );
 
         site.crash(webhook);
-        assert_eq!((site.queue.recover_stale().unwrap().repended, site.hours_until(webhook)), (1, 5));
+        assert_eq!(
+            (site.queue.recover_stale_after(Duration::ZERO).unwrap().repended, site.hours_until(webhook)),
+            (1, 5)
+        );
 
         site.crash(webhook);
         drain!(site, Arc::clone(&site.log), .backstop(None).register::<Undo>());
@@ -280,7 +283,7 @@ fn the_backstop_of_a_worker_is_the_policy_of_its_kinds_until_other_code_runs() {
         let status_after_a_crash = || {
             let id = site.queue.enqueue(Plain).unwrap().id;
             site.crash(id);
-            site.queue.recover_stale().unwrap();
+            site.queue.recover_stale_after(Duration::ZERO).unwrap();
             site.job(id).status
         };
         drain!(site, Arc::clone(&site.log), .backstop(Some(1)).register::<Plain>());

@@ -281,14 +281,6 @@ macro_rules! front {
             }
 
             #[test]
-            fn a_schedule_that_an_older_worker_cannot_read_goes_on() {
-                let schema = schema();
-                sql(&schema, "INSERT INTO schedule (name, kind, times) VALUES ('s', 'report', '@every 1s')");
-                sql(&schema, "UPDATE schedule SET next_at = 'infinity', problem = 'not valid'");
-                await_job(&schema);
-            }
-
-            #[test]
             fn locked_schedules_hide_no_other() {
                 let schema = schema();
                 sql(

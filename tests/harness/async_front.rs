@@ -221,7 +221,7 @@ impl Producer for Handle {
     }
 
     fn recover_stale(&self) -> Result<RecoveredStale, Error> {
-        self.executor.complete(self.queue.recover_stale())
+        self.executor.complete(self.queue.recover_stale_after(Duration::ZERO))
     }
 
     fn visit(&self, url: &str, schema: &str, lab: &Lab, steps: Vec<Inside>) -> Vec<Result<Vec<Enqueued>, Error>> {

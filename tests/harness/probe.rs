@@ -476,18 +476,18 @@ impl<B: Breed, S: Borrow<Arc<Lab>> + Send + Sync + 'static> BlockingHandler<S> f
                 Next::Hold(charge) => held.push(charge),
                 Next::WaitFor(token) => {
                     token.wait_timeout(LONGEST);
-                    visit.cancelled(context.cancel_reason());
+                    visit.cancelled(context.token().reason());
                 }
                 Next::WaitForSignal => {
                     context.token().wait_timeout(LONGEST);
-                    visit.cancelled(context.cancel_reason());
+                    visit.cancelled(context.token().reason());
                 }
                 Next::AskForSignal => {
                     let begun = Instant::now();
                     while !context.is_cancelled() && begun.elapsed() < LONGEST {
                         std::thread::sleep(ASK_AGAIN);
                     }
-                    visit.cancelled(context.cancel_reason());
+                    visit.cancelled(context.token().reason());
                 }
                 Next::Stored(answer) => visit.answered(stored(answer.wait())),
                 Next::Recalled(answer) => visit.answered(recalled(answer.wait())),
@@ -521,19 +521,19 @@ impl<B: Breed, S: Borrow<Arc<Lab>> + Send + Sync + 'static> venturi::r#async::Ha
                     Next::WaitFor(token) => {
                         let too_long = async { _ = smol::Timer::after(LONGEST).await };
                         futures_lite::future::or(token.cancelled(), too_long).await;
-                        visit.cancelled(context.cancel_reason());
+                        visit.cancelled(context.token().reason());
                     }
                     Next::WaitForSignal => {
                         let too_long = async { _ = smol::Timer::after(LONGEST).await };
                         futures_lite::future::or(context.cancelled(), too_long).await;
-                        visit.cancelled(context.cancel_reason());
+                        visit.cancelled(context.token().reason());
                     }
                     Next::AskForSignal => {
                         let begun = Instant::now();
                         while !context.is_cancelled() && begun.elapsed() < LONGEST {
                             smol::Timer::after(ASK_AGAIN).await;
                         }
-                        visit.cancelled(context.cancel_reason());
+                        visit.cancelled(context.token().reason());
                     }
                     Next::Stored(answer) => visit.answered(stored(answer.await)),
                     Next::Recalled(answer) => visit.answered(recalled(answer.await)),
@@ -575,7 +575,7 @@ impl Step {
             Self::FailDeep => Err(Layer("outer", Some(&Layer("middle", Some(&Layer("innermost", None))))).into()),
             Self::Rant(bytes) => Err(TaskError::permanent("x".repeat(*bytes))),
             Self::Permanent(text) => Err(TaskError::permanent(text.as_str())),
-            Self::Pause(time) => Ok(Outcome::pause_in_with(*time, "a pause")),
+            Self::Pause(time) => Ok(Outcome::Pause { resume_in: *time, note: Some("a pause".to_owned()) }),
             _ => Ok(Outcome::completed()),
         }
     }

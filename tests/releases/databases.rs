@@ -1,5 +1,7 @@
 //! The database of each release opens whole. All work is done in the roles that the release has described.
 
+mod last_release;
+mod old_rows;
 mod older;
 
 use std::collections::BTreeSet;
@@ -20,16 +22,19 @@ use super::chains::{Auction, Subscription};
 use super::chats::Chat;
 use super::coalescing::{Refresh, refresh};
 use super::cooling::Poll;
-use super::frozen::{Frozen, file, recorded, releases, releases_of_tier};
+use super::frozen::{Frozen, file, last_release, releases, releases_of_tier};
 use super::policies::{Apology, Refund};
 use super::tasks::{Chore, HOUR, Hand, Held, chore};
 use super::workflows::{Booking, Order};
 
 const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Of tables, and of the columns of tables on which the role lacks them as a whole.
-const PRIVILEGES: &str = "SELECT relname::text, grantee::regrole, privilege_type FROM pg_class, aclexplode(relacl)
-    WHERE relnamespace = 'frozen_schema'::regnamespace AND grantee <> relowner
+/// Of tables, and of the columns of tables on which the role lacks them as a whole. The operator of
+/// a release inherits some from other roles. The upgrade drops `shared_rule`.
+const PRIVILEGES: &str = "SELECT relname::text, holder::regrole, privilege_type
+    FROM pg_class, aclexplode(relacl),
+      LATERAL (SELECT grantee UNION SELECT member FROM pg_auth_members WHERE roleid = grantee) holders (holder)
+    WHERE relnamespace = 'frozen_schema'::regnamespace AND grantee <> relowner AND relname <> 'shared_rule'
     UNION SELECT relname || '.' || attname, grantee::regrole, privilege_type
     FROM pg_class c JOIN pg_attribute ON attrelid = c.oid, aclexplode(attacl)
     WHERE relnamespace = 'frozen_schema'::regnamespace AND NOT has_table_privilege(grantee, c.oid, privilege_type)";
@@ -51,13 +56,15 @@ fn inventory(frozen: &mut Frozen) -> BTreeSet<String> {
     &frozen.rows(&inventory) | &frozen.rows(include_str!("definitions.sql"))
 }
 
-/// Queries for all that is stored, which name the columns that there are now.
+/// Queries for all that is stored, which name the columns that there are now. They leave out
+/// the rows that `old_rows` is about, and the table `shared_rule`, which is empty.
 fn queries_of_contents(frozen: &mut Frozen) -> Vec<String> {
     let queries = frozen.rows(&format!(
-        "SELECT format('SELECT %L, %s FROM %s', relname, string_agg('t.' || attname, ', '), c.oid::regclass || ' t')
+        "SELECT format('SELECT %L, %s FROM %s t %s', relname, string_agg('t.' || attname, ', '), c.oid::regclass,
+           CASE relname WHEN 'once' THEN 'WHERE ascii(key) > 1' END)
          FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
          WHERE relnamespace = 'frozen_schema'::regnamespace AND relkind IN ('r', 'S') AND attnum > 0
-           AND relname <> 'migration' AND attname <> ALL ({DROPPED_COLUMNS}) GROUP BY c.oid"
+           AND relname NOT IN ('migration', 'shared_rule') AND attname <> ALL ({DROPPED_COLUMNS}) GROUP BY c.oid"
     ));
     queries.iter().map(|row| row.trim_matches(['(', '"', ')']).to_owned()).collect()
 }
@@ -86,21 +93,30 @@ fn each_way_to_migrate_keeps_all_rows_and_leads_to_the_schema_and_privileges_of_
         assert_same(&contents(&mut frozen), &before, version);
         assert_same(&frozen.rows(PRIVILEGES), &(&privileges | &granted), version);
         assert_a_reader_finds_no_damage(&frozen, version);
+        frozen.drop_leftovers();
         // The manual allows this.
         frozen.run("DROP FUNCTION IF EXISTS frozen_schema.enqueue_4, frozen_schema.enqueue_keyed_4");
         frozen.run("DROP FUNCTION IF EXISTS frozen_schema.enqueue_16, frozen_schema.enqueue_keyed_16");
         assert_same(&inventory(&mut frozen), &pieces, version);
-        let refusing = frozen.rows(&format!("SELECT * FROM frozen_schema.migration WHERE compatible_from > {version}"));
-        assert!(refusing.is_empty(), "workers of {version} could not start again: {refusing:?}");
+        assert_only_the_last_release_may_go_on(&mut frozen, version);
     }
+}
+
+/// Programs read the last row.
+#[track_caller]
+fn assert_only_the_last_release_may_go_on(frozen: &mut Frozen, from: i32) {
+    let newest = pending_migrations(&frozen.database("reader")).expect("an answer").newest_known;
+    let oldest = if from == last_release() { from } else { newest };
+    let recorded = frozen.rows("SELECT compatible_from FROM frozen_schema.migration ORDER BY version DESC LIMIT 1");
+    assert_eq!(Vec::from_iter(recorded), [format!("({oldest})")], "from {from}");
 }
 
 #[test]
 fn a_release_whose_record_of_migrations_is_lost_is_adopted_and_upgraded() {
-    let record = "SELECT version, name, compatible_from FROM frozen_schema.migration";
+    let record = "SELECT version, name FROM frozen_schema.migration";
     let mut fresh = Frozen::fresh();
     let (pieces, steps) = (inventory(&mut fresh), fresh.rows(record));
-    // Schema 4 has other steps than a schema of today, so it is not adopted.
+    // Schema 4 is not adopted.
     for version in releases_of_tier().split_off(&5) {
         let mut frozen = Frozen::of(version);
         frozen.run("TRUNCATE frozen_schema.migration");
@@ -108,6 +124,8 @@ fn a_release_whose_record_of_migrations_is_lost_is_adopted_and_upgraded() {
         assert!(pending.adopts && pending.version == version, "{pending:?}");
         frozen.migrate();
         assert_same(&frozen.rows(record), &steps, version);
+        assert_only_the_last_release_may_go_on(&mut frozen, version);
+        frozen.drop_leftovers();
         frozen.run("DROP FUNCTION IF EXISTS frozen_schema.enqueue_16, frozen_schema.enqueue_keyed_16");
         assert_same(&inventory(&mut frozen), &pieces, version);
         assert!(!work(&frozen, false).is_empty());
@@ -118,7 +136,9 @@ fn a_release_whose_record_of_migrations_is_lost_is_adopted_and_upgraded() {
 fn assert_a_reader_learns_what_is_pending(frozen: &Frozen, version: i32) {
     let reader = frozen.database("reader");
     let pending = pending_migrations(&reader).expect("it can be migrated");
-    assert!(pending.steps.iter().map(|step| step.version).eq(version + 1..=pending.newest_known), "{pending:?}");
+    let mut later = releases();
+    later.insert(pending.newest_known);
+    assert!(pending.steps.iter().map(|step| step.version).eq(later.split_off(&(version + 1))), "{pending:?}");
     assert_eq!((pending.version, pending.functions), (version, vec![]));
     if version < pending.newest_known {
         let error = Queue::lazy(&reader).doctor().expect_err("it is too old");
@@ -135,25 +155,26 @@ fn assert_a_reader_finds_no_damage(frozen: &Frozen, version: i32) {
     assert!(!findings.iter().any(|it| it.code.starts_with("schema") || it.code.starts_with("index")), "{findings:?}");
     assert_eq!(queue.paused_kinds().expect("kinds").len(), 1);
     assert_eq!(queue.workers().expect("workers").len(), if version < 50 { 1 } else { 2 });
-    let live = queue.live_workers().expect("workers");
-    let first = live.first().and_then(|worker| worker.kinds.first());
-    assert!(version != 10 || first.is_some_and(|kind| kind.limits.ordered), "{live:?}");
     queue.stats().expect("counts");
     for job in queue.jobs(JobFilter::new()).expect("jobs").jobs {
         queue.journal(job.id, None).expect("a journal");
     }
 }
 
-/// The privileges that `docs/operate/security.md` names today, and those of earlier callers.
+/// The privileges that `grant_role` gives today, and those of earlier callers.
 fn privileges_of_the_manual(fresh: &mut Frozen) -> BTreeSet<String> {
-    let page = file("docs/operate/security.md");
-    let of_callers = include_str!("caller_grants.sql").splitn(3, '\n').last();
-    for grants in page.split("```").filter_map(|block| block.strip_prefix("sql\n")).chain(of_callers) {
-        for grant in grants.split(';').filter(|it| it.trim_start().starts_with("GRANT") && it.contains("venturi")) {
-            fresh.run(&grant.replace("venturi", "frozen_schema").replace(" TO ", " TO frozen_schema_"));
-        }
+    for role in ["producer", "worker", "reader", "operator"] {
+        fresh.run(&format!("SELECT frozen_schema.grant_role('{role}', 'frozen_schema_{role}')"));
     }
+    fresh.run(
+        &include_str!("caller_grants.sql").replace("venturi", "frozen_schema").replace(" TO ", " TO frozen_schema_"),
+    );
     fresh.rows(PRIVILEGES)
+}
+
+/// The program of each release since schema 10 has declared it, and the upgraded one still does.
+fn rare() -> Schedule {
+    Schedule::every("rare", 240 * HOUR).expect("a schedule").of(chore("scheduled", 0))
 }
 
 /// Runs all that is due, and returns the effects in their order.
@@ -236,9 +257,9 @@ fn each_job_is_finished_once_and_none_early() {
     for (version, is_async) in releases_of_tier().into_iter().zip([false, true].into_iter().cycle()) {
         let mut frozen = Frozen::of(version);
         frozen.migrate();
-        // The program of the release has declared it, and the upgraded one still does.
-        let rare = Schedule::every("rare", 240 * HOUR).expect("a schedule").of(chore("scheduled", 0));
-        let work = |frozen: &Frozen| work_with(frozen, is_async, (version >= 10).then(|| rare.clone()));
+        // The leases of the oldest releases had to end for the upgrade. Here they end later.
+        frozen.run("UPDATE frozen_schema.live SET claim_expires_at = now() + '15 min' WHERE state = 2");
+        let work = |frozen: &Frozen| work_with(frozen, is_async, (version >= 10).then(rare));
         let [producer, operator] = ["producer", "operator"].map(|role| Queue::lazy(&frozen.database(role)));
         let ready = repeat_the_calls_of_the_release(&mut frozen, &producer, version);
         assert_effects(work(&frozen), version, &ready, &["booking 2.0", "booking 2.1"]);
@@ -247,7 +268,7 @@ fn each_job_is_finished_once_and_none_early() {
         }
 
         frozen.schema.advance(2 * HOUR).expect("time passes");
-        producer.recover_stale().expect("the claims are taken back");
+        producer.recover_stale_after(Duration::ZERO).expect("the claims are taken back");
         frozen.schema.advance(HOUR).expect("their backoff passes");
         let mut due = vec![
             "debounced: 1 bytes, carry 0",
@@ -307,7 +328,7 @@ fn jobs_that_were_fetched_ahead_a_failed_step_and_declared_schedules_are_as_they
     assert_eq!(Vec::from_iter(steps), ["(transfer)"]);
 
     frozen.schema.advance(2 * HOUR).expect("time passes");
-    operator.recover_stale().expect("the claims are taken back");
+    operator.recover_stale_after(Duration::ZERO).expect("the claims are taken back");
     work(&frozen, false);
     let ended = frozen.rows("SELECT id, failure_count FROM frozen_schema.finished WHERE status = 3");
     assert!(ahead.len() > 1 && ahead.is_subset(&ended), "{ahead:?}");
@@ -344,18 +365,6 @@ fn assert_the_chat_has_all_its_output(queue: &Queue) {
         other => panic!("{other:?}"),
     });
     assert_eq!(Vec::from_iter(updates), ["one", "two", "three", "3 of 3", "one two three"]);
-}
-
-#[test]
-fn only_the_notes_of_old_waits_become_waits() {
-    let mut frozen = Frozen::fresh();
-    let waits = frozen.rows(
-        "SELECT w ->> 'for', w ->> 'name', w ->> 'or_dead'
-         FROM unnest(ARRAY['sleeps', 'waits for children', 'waits for Ada: soon', ': ', '', NULL, 'sleeps: a:_b', 'sleeps: a: b',
-                           'waits for children or a dead one: c']) note,
-           jsonb_array_elements(frozen_schema.waits_in_note(note, 1)) w",
-    );
-    assert_eq!(Vec::from_iter(waits), ["(children,c,true)", "(sleep,\"a: b\",)", "(sleep,a:_b,)"]);
 }
 
 #[test]
@@ -433,13 +442,13 @@ fn default_privileges_on_tables_are_enough_for_a_worker_in_a_new_schema() {
 }
 
 #[test]
-fn no_released_migration_was_edited() {
-    // Schema 4 has a step of its own instead of its migrations.
-    for version in releases().split_off(&5) {
-        for line in recorded(version, "migrations.sha256").lines() {
-            let (released, path) = line.split_once("  ").expect("a line of sha256sum");
-            let hash: String = Sha256::digest(file(path)).iter().map(|byte| format!("{byte:02x}")).collect();
-            assert_eq!(hash, released, "{path} is released; undo the change and add a migration");
-        }
+fn no_released_upgrade_was_edited() {
+    let hashes = include_str!("upgrades.sha256");
+    // No upgrade leads to the first release.
+    assert_eq!(hashes.lines().count(), releases().len() - 1);
+    for line in hashes.lines() {
+        let (released, path) = line.split_once("  ").expect("a line of sha256sum");
+        let hash: String = Sha256::digest(file(path)).iter().map(|byte| format!("{byte:02x}")).collect();
+        assert_eq!(hash, released, "{path} is released; undo the change, and make it in the newest upgrade");
     }
 }

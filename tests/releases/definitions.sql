@@ -21,13 +21,12 @@ FROM relation
 JOIN pg_attrdef ON adrelid = relation.oid
 JOIN pg_attribute ON attrelid = adrelid AND attnum = adnum
 UNION
--- The order of the columns. Schema 4 has another one in `live`, and a new schema gets the columns
--- for older releases last.
+-- The order of the columns. Schema 4 has another one in `live`.
 SELECT relname, string_agg(
   concat_ws(' ', attname, format_type(atttypid, atttypmod), attcollation), ', ' ORDER BY attnum)
 FROM relation
 JOIN pg_attribute ON attrelid = relation.oid AND attnum > 0 AND NOT attisdropped
-WHERE relkind IN ('c', 'r', 'v') AND relname NOT IN ('live', 'lane', 'kind_state')
+WHERE relkind IN ('c', 'r', 'v') AND relname <> 'live'
 GROUP BY relname
 UNION
 SELECT tgname, translate(pg_get_triggerdef(pg_trigger.oid), '()', '')
@@ -39,8 +38,11 @@ SELECT conname, replace(translate(pg_get_constraintdef(oid), '()', ''), ' NOT VA
 FROM pg_constraint
 WHERE connamespace = 'frozen_schema'::regnamespace
 UNION
+-- The script of an upgrade leaves out the comments.
 SELECT proname, concat(
-  translate(pg_get_functiondef(oid), CASE WHEN prosqlbody IS NULL THEN '' ELSE '()' END, ''),
+  translate(
+    regexp_replace(pg_get_functiondef(oid), E'[ \n]*--[^\n]*', '', 'g'),
+    CASE WHEN prosqlbody IS NULL THEN '' ELSE '()' END, ''),
   has_function_privilege('public', oid, 'EXECUTE'))
 FROM pg_proc
 WHERE pronamespace = 'frozen_schema'::regnamespace

@@ -37,6 +37,11 @@ pub(super) fn releases() -> BTreeSet<i32> {
     all
 }
 
+/// The last release. Only its workers may run during an upgrade.
+pub(super) fn last_release() -> i32 {
+    releases().last().copied().expect("a release")
+}
+
 /// Those that a test upgrades from: all under `--full`, and otherwise the last one.
 pub(super) fn releases_of_tier() -> BTreeSet<i32> {
     let all = releases();
@@ -47,7 +52,7 @@ pub(super) fn file(path: &str) -> String {
     fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).expect(path)
 }
 
-pub(super) fn recorded(version: i32, name: &str) -> String {
+fn recorded(version: i32, name: &str) -> String {
     file(&format!("tests/releases/schema_{version}/{name}"))
 }
 
@@ -71,8 +76,17 @@ impl Frozen {
         Self::with_roles(migrated(), false)
     }
 
-    /// The database as this release has left it.
+    /// The database as this release has left it, when it is ready for `migrate`.
     pub(super) fn of(version: i32) -> Self {
+        let mut this = Self::with_live_workers(version);
+        if version < last_release() {
+            this.let_workers_expire();
+        }
+        this
+    }
+
+    /// The database at the moment when the workers of this release were killed.
+    pub(super) fn with_live_workers(version: i32) -> Self {
         let vacant = VACANT.lock().expect("no panic").pop();
         let mut this = Self::with_roles(vacant.unwrap_or_else(migrated), true);
         this.run("DROP SCHEMA IF EXISTS frozen_schema CASCADE");
@@ -83,6 +97,15 @@ impl Frozen {
         owner.batch_execute(&this.named(&recorded(version, "database.sql"))).expect("the dump");
         this.run(TO_THE_PRESENT);
         this
+    }
+
+    /// Before the table `worker`, only claims have shown that a worker runs.
+    pub(super) fn let_workers_expire(&mut self) {
+        if self.rows("SELECT 1 WHERE to_regclass('frozen_schema.worker') IS NOT NULL").is_empty() {
+            self.run("UPDATE frozen_schema.live SET claim_expires_at = now() WHERE state = 2");
+        } else {
+            self.run("UPDATE frozen_schema.worker SET expires_at = least(expires_at, now())");
+        }
     }
 
     fn with_roles(schema: Arc<TestSchema>, is_restored: bool) -> Self {
@@ -104,6 +127,12 @@ impl Frozen {
 
     pub(super) fn migrate(&self) {
         venturi::blocking::migrate(&self.database("owner")).expect("a release can be migrated");
+    }
+
+    /// Does what the upgrade of the next release begins with.
+    pub(super) fn drop_leftovers(&self) {
+        let script = file("migrations/upgrades/next.sql").replace("{schema_in_text}", "frozen_schema");
+        self.run_as("owner", &script.replace("{schema}", "frozen_schema"));
     }
 
     pub(super) fn named(&self, sql: &str) -> String {

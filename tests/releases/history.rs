@@ -46,10 +46,7 @@ fn read_by_upgrade(frozen: &mut Frozen, version: i32) -> RowsRead {
 
 #[test]
 fn the_upgrade_from_schema_31_reads_only_a_few_rows_of_the_history() {
-    let mut frozen = Frozen::of(31);
-    // Step 31 is only a comment. To repeat it installs the functions again, whether or not there are later steps.
-    frozen.run("DELETE FROM frozen_schema.migration WHERE version = 31");
-    let read = read_by_upgrade(&mut frozen, 30);
+    let read = read_by_upgrade(&mut Frozen::of(31), 31);
     assert!(
         read.finished < FEW && read.journal < FEW,
         "{read:?} of {ROWS}; see \"Add a migration\" in CONTRIBUTING.md"

@@ -52,23 +52,35 @@ fn migrate_beside(transactions: &[String]) {
 
 #[test]
 fn a_call_that_waits_for_the_migration_stores_its_job() {
-    for version in releases() {
-        let mut frozen = Frozen::of(version);
-        let [mut owner, mut caller] =
-            ["owner", "caller"].map(|role| Client::connect(&frozen.url(role), NoTls).expect(role));
-        let script = frozen.database("owner").migration_script(version).expect("a script");
-        let script = script.strip_suffix("COMMIT;\n").expect("one transaction");
-        owner.batch_execute(&frozen.named(&format!("{script} LOCK frozen_schema.live"))).expect("it migrates");
-        let call = frozen.named("SET lock_timeout = '1h'; SELECT frozen_schema.enqueue('mail', dedup_key => 'key')");
-        let call = thread::spawn(move || caller.batch_execute(&call));
-        let waiting = "SELECT pid FROM pg_locks WHERE relation = 'frozen_schema.live'::regclass AND NOT granted";
-        while frozen.rows(waiting).is_empty() && !call.is_finished() {
-            thread::sleep(Duration::from_millis(10));
-        }
-        owner.batch_execute("COMMIT").expect("it ends");
-        call.join().expect("no panic").expect("the call goes on");
-        assert_eq!(frozen.rows("SELECT id FROM frozen_schema.jobs WHERE kind = 'mail'").len(), 1);
+    // Each waits in another function.
+    let calls = [
+        "enqueue('mail')",
+        "enqueue('mail', lane => 'acme', delay => 60)",
+        "enqueue('mail', dedup_key => 'key')",
+        "enqueue('mail', once_key => 'key', once_for => 60)",
+    ];
+    // The programs of older releases are stopped for the upgrade.
+    let version = releases().pop_last().expect("a release");
+    let mut frozen = Frozen::of(version);
+    let connect = |role| Client::connect(&frozen.url(role), NoTls).expect("a connection");
+    let (mut owner, callers) = (connect("owner"), calls.map(|call| (connect("producer"), call)));
+    let script = frozen.database("owner").migration_script(version).expect("a script");
+    let script = script.strip_suffix("COMMIT;\n").expect("one transaction");
+    owner.batch_execute(&frozen.named(&format!("{script} LOCK frozen_schema.live"))).expect("it migrates");
+    let calls = callers.map(|(mut caller, call)| {
+        let call = frozen.named(&format!("SET lock_timeout = '1h'; SELECT frozen_schema.{call}"));
+        thread::spawn(move || caller.batch_execute(&call))
+    });
+    let waiting = "SELECT pid FROM pg_locks JOIN pg_class ON oid = relation
+        WHERE relnamespace = 'frozen_schema'::regnamespace AND NOT granted";
+    while frozen.rows(waiting).len() < calls.iter().filter(|call| !call.is_finished()).count() {
+        thread::sleep(Duration::from_millis(10));
     }
+    owner.batch_execute("COMMIT").expect("it ends");
+    for call in calls {
+        call.join().expect("no panic").expect("the call goes on");
+    }
+    assert_eq!(frozen.rows("SELECT id FROM frozen_schema.jobs WHERE kind = 'mail'").len(), 4);
 }
 
 #[test]

@@ -11,6 +11,7 @@ mod databases;
 mod frozen;
 mod history;
 mod locks;
+mod old_workers;
 mod policies;
 mod renames;
 mod slow_steps;

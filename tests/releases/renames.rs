@@ -1,10 +1,5 @@
 //! The upgrade of kinds that the functions of schema 31 have renamed.
 
-use std::thread;
-use std::time::Duration;
-
-use postgres::{Client, NoTls};
-
 use super::frozen::Frozen;
 
 /// A limit and a cooldown for the kind `old`, and each of them for two of its lanes.
@@ -46,6 +41,12 @@ fn deploy(frozen: &mut Frozen, names: &str) {
     ));
 }
 
+/// The rows of killed workers stay, and tell the upgrade which names were in use.
+fn upgrade(frozen: &mut Frozen) {
+    frozen.let_workers_expire();
+    frozen.migrate();
+}
+
 /// Those of `RULES` that apply to this name.
 fn rules(frozen: &mut Frozen, name: &str) -> Vec<String> {
     Vec::from_iter(frozen.rows(&format!(
@@ -65,7 +66,7 @@ fn a_kind_keeps_its_rules_and_its_withdrawn_name_loses_the_copies() {
             stop(&mut frozen);
         }
         assert_eq!(rules(&mut frozen, "old"), ALL);
-        frozen.migrate();
+        upgrade(&mut frozen);
         assert_eq!(rules(&mut frozen, "new"), KEPT);
         assert_eq!(rules(&mut frozen, "old"), [""; 0]);
     }
@@ -81,7 +82,7 @@ fn a_withdrawn_name_that_has_had_workers_again_keeps_its_rules() {
         if is_stopped {
             deploy(&mut frozen, "{new}");
         }
-        frozen.migrate();
+        upgrade(&mut frozen);
         assert_eq!(rules(&mut frozen, "new"), KEPT);
         assert_eq!(rules(&mut frozen, "old"), ALL);
     }
@@ -93,8 +94,9 @@ fn a_withdrawal_that_has_copied_some_rules_ends_with_all_of_them() {
     frozen.run(MANY_RULES);
     deploy(&mut frozen, "{new}");
     frozen.run(ONE_STEP);
-    frozen.migrate();
-    let heartbeat = "UPDATE frozen_schema.worker SET seen_at = now(); SELECT frozen_schema.expire_workers(false)";
+    upgrade(&mut frozen);
+    let heartbeat = "UPDATE frozen_schema.worker SET seen_at = now(), expires_at = now() + '1 h';
+        SELECT frozen_schema.expire_workers(false)";
     frozen.run_as("worker", heartbeat);
     assert_eq!(rules(&mut frozen, "new"), ALL);
     assert_eq!(rules(&mut frozen, "old"), [""; 0]);
@@ -110,36 +112,6 @@ fn a_copy_of_a_removed_rule_that_a_join_has_yet_to_drop_does_not_come_back() {
     frozen.run(REMOVE);
     deploy(&mut frozen, "{new,old}");
     assert_eq!(rules(&mut frozen, "new"), ALL);
-    frozen.migrate();
+    upgrade(&mut frozen);
     assert_eq!(rules(&mut frozen, "new"), KEPT);
-}
-
-/// A function that waits for a table goes on with its old body, and calls the helpers that it knows.
-#[test]
-fn calls_that_wait_for_the_upgrade_succeed() {
-    let calls = [
-        "SELECT frozen_schema.reset_limits('new', 'none')",
-        "SELECT frozen_schema.lift_cooldown('new', 'none')",
-        "UPDATE frozen_schema.worker SET seen_at = now(); SELECT frozen_schema.expire_workers(false)",
-        "SELECT frozen_schema.claim_by_turns(
-           'w', '{9}', ('{a}', '{1}', 0, 1, 0, '{}', true), NULL, false, NULL, NULL, 0, NULL)",
-    ];
-    let mut frozen = renamed();
-    frozen.run("SELECT enqueue('a', lane => 'x')");
-    let script = frozen.database("owner").migration_script(31).expect("a script");
-    let mut owner = Client::connect(&frozen.url("owner"), NoTls).expect("a connection");
-    owner.batch_execute(script.strip_suffix("COMMIT;\n").expect("a transaction")).expect("it migrates");
-    let callers = calls.map(|call| {
-        let (url, sql) = (frozen.url("worker"), frozen.named(call));
-        thread::spawn(move || Client::connect(&url, NoTls)?.batch_execute(&sql))
-    });
-    let waiting = "SELECT pid FROM pg_locks JOIN pg_class c ON c.oid = relation
-        WHERE NOT granted AND relnamespace = 'frozen_schema'::regnamespace";
-    while frozen.rows(waiting).len() < callers.iter().filter(|it| !it.is_finished()).count() {
-        thread::sleep(Duration::from_millis(5));
-    }
-    owner.batch_execute("COMMIT").expect("it commits");
-    for (caller, call) in callers.into_iter().zip(calls) {
-        caller.join().expect("no panic").expect(call);
-    }
 }

@@ -9,7 +9,7 @@ const SLOW_STEP: &str = "
     CREATE FUNCTION frozen_schema.take_long() RETURNS trigger LANGUAGE plpgsql
     AS 'BEGIN PERFORM pg_sleep(4); RETURN NULL; END';
     CREATE TRIGGER take_long AFTER INSERT ON frozen_schema.migration
-    FOR EACH ROW WHEN (NEW.version = 47) EXECUTE FUNCTION frozen_schema.take_long()";
+    FOR EACH ROW WHEN (NEW.version = 50) EXECUTE FUNCTION frozen_schema.take_long()";
 
 /// A busy server reads nothing. If more is sent than its buffer holds, Linux takes it for dead.
 #[test]

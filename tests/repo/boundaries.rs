@@ -9,7 +9,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The folders of `src/`, from the top to the bottom.
-const FOLDERS: [&str; 12] = [
+const FOLDERS: [&str; 13] = [
+    "internal",
     "testing",
     "features",
     "api",
@@ -85,6 +86,7 @@ const RULES: &[Rule] = &[
             "src/testing/",
             "src/api/",
             "src/handler/ending.rs",
+            "src/internal.rs",
             "src/queue/by_search_path.rs",
             "src/queue/runner.rs",
             "src/queue/transactions.rs",
@@ -105,7 +107,7 @@ const RULES: &[Rule] = &[
     Rule {
         folders: &["src"],
         forbidden: &["crate::blocking", "crate::r#async"],
-        exempt: &["src/testing/", "src/api/", "api"],
+        exempt: &["src/testing/", "src/api/", "src/internal.rs", "api"],
     },
     // The core decides whether to encrypt. Only those who talk to the server do it.
     Rule {
@@ -386,7 +388,7 @@ fn both_queues_have_the_same_methods_with_the_same_documents() {
 
 #[test]
 fn both_front_ends_have_the_same_steps_with_the_same_documents() {
-    let methods = |file: &str| documented_methods(&text(file), "pub trait Steps {");
+    let methods = |file: &str| documented_methods(&text(file), "pub trait Steps: Sealed {");
     assert_same_methods(&methods("blocking/steps.rs"), &methods("async/steps.rs"), &["step"]);
 }
 

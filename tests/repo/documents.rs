@@ -27,10 +27,7 @@ fn text(path: impl AsRef<Path>) -> String {
 fn documents() -> Vec<PathBuf> {
     let mut found = Vec::new();
     let manual = ["docs", "docs/start", "docs/guides", "docs/operate", "docs/reference", "docs/internals"];
-    for folder in ["", "migrations", "migrations/functions", "migrations/older_releases", "benches", "examples"]
-        .into_iter()
-        .chain(manual)
-    {
+    for folder in ["", "migrations", "migrations/functions", "benches", "examples"].into_iter().chain(manual) {
         let entries = fs::read_dir(root().join(folder)).expect("the folder is there");
         let paths = entries.map(|entry| entry.expect("its entries can be read").path());
         found.extend(paths.filter(|path| path.extension().is_some_and(|it| it == "md")));

@@ -176,7 +176,8 @@ fn the_statements_of_the_documents_do_what_they_say() -> Outcome {
     client.batch_execute(
         "INSERT INTO old_job (name, data, run_at)
          SELECT 'remind', '{\"to\": \"ada\"}', now() + n * interval '1 day' FROM generate_series(1, 3) AS n;
-         CREATE TABLE account AS SELECT 7 AS id",
+         CREATE TABLE account AS SELECT 7 AS id;
+         CREATE ROLE app",
     )?;
     let pages = [
         include_str!("../../docs/guides/enqueueing.md"),
@@ -242,7 +243,7 @@ impl Example {
         self.client
             .execute("UPDATE venturi.live SET claim_expires_at = now() - interval '1 second' WHERE state = 2", &[])?;
         let queue = venturi::blocking::Queue::connect(&venturi::Database::new(url)?)?;
-        queue.recover_stale()?;
+        queue.recover_stale_after(Duration::ZERO)?;
         queue.run_now_all(venturi::JobFilter::new())?;
         Ok(())
     }

@@ -69,9 +69,13 @@ fn every_public_parameter_and_column_and_every_table_is_listed() -> Outcome {
         |query: &str| -> Outcome<Vec<String>> { Ok(client.query(query, &[])?.iter().map(|row| row.get(0)).collect()) };
 
     let functions = "FROM pg_proc WHERE pronamespace = 'venturi'::regnamespace";
-    for (heading, pattern) in
-        [("`enqueue`", "enqueue"), ("Signals", "(push_)?signal(_key)?"), ("`demand`", "demand"), ("`repair`", "repair")]
-    {
+    for (heading, pattern) in [
+        ("`enqueue`", "enqueue"),
+        ("Signals", "(push_)?signal(_key)?"),
+        ("`demand`", "demand"),
+        ("`repair`", "repair"),
+        ("`grant_role`", "grant_role"),
+    ] {
         let parameters = names(&format!("SELECT unnest(proargnames) {functions} AND proname ~ '^{pattern}$'"))?;
         assert_listed(SQL, heading, &parameters);
     }

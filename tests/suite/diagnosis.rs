@@ -264,12 +264,7 @@ pub(crate) fn the_doctor_reports_other_things_with_the_names_of_our_tables(front
         error(&stage, "schema_replaced"),
         "partitioned table live is in the place of table live, table jobs is in the place of view jobs"
     );
-    assert_eq!(
-        error(&stage, "schema_changed"),
-        "function delete_locked(bigint[]) is another one",
-        "it returns the old rows"
-    );
-    for code in ["schema_missing", "schema_foreign", "index_missing"] {
+    for code in ["schema_missing", "schema_changed", "schema_foreign", "index_missing"] {
         assert_eq!(found(&stage, code), None, "they are there, and all else of them is another matter");
     }
 }

@@ -235,17 +235,10 @@ pub(crate) fn names_full_of_metacharacters_are_only_names(front: &dyn Front) {
     stage.fixture.run(&format!("DROP SCHEMA \"{quoted}\" CASCADE"));
 }
 
-const RIGHTS: &str = include_str!("../../docs/operate/security.md");
-
-/// Makes a role that can log in, with the rights from the page.
+/// Makes a role that can log in, with these privileges.
 fn role(stage: &Stage<'_>, part: &str) -> String {
-    let named = format!("TO {part};");
-    let block =
-        RIGHTS.split("```").find(|block| block.starts_with("sql\n") && block.contains(&named)).expect("a block");
     let name = format!("{}_{part}", stage.fixture.schema);
-    let grants = block.trim_start_matches("sql\n").replace("venturi", &stage.fixture.schema);
-    let grants = grants.replace(&named, &format!("TO {name};"));
-    stage.fixture.run(&format!("CREATE ROLE {name} LOGIN PASSWORD 'secret'; {grants}"));
+    stage.fixture.run(&format!("CREATE ROLE {name} LOGIN PASSWORD 'secret'; SELECT grant_role('{part}', '{name}')"));
     name
 }
 

@@ -144,17 +144,16 @@ pub(crate) fn a_schema_that_was_never_migrated_is_refused(front: &dyn Front) {
     assert_eq!(kinds, [Some(ErrorKind::SchemaMissing), Some(ErrorKind::SchemaMissing), None]);
 }
 
-/// Versions 1 to 3.
 pub(crate) fn a_schema_of_a_version_that_was_never_released_is_refused(front: &dyn Front) {
     let stage = Stage::new(front);
-    stage.fixture.run("DELETE FROM migration WHERE version > 5; UPDATE migration SET version = 3, compatible_from = 1");
+    stage.fixture.run("DELETE FROM migration WHERE version > 10; UPDATE migration SET version = 30");
     let database = stage.fixture.database();
     for error in crate::harness::front::refusals(front, &database) {
         assert_eq!((error.kind(), error.is_retryable()), (ErrorKind::SchemaTooOld, false), "{error}");
-        said(&error, &["version 3", "never released", "3e9f81d", "run `migrate`"]);
+        said(&error, &["version 30", "never released", "version 31", "63858f24", "run `migrate`"]);
     }
     assert_eq!(front.pending_migrations(&database).expect_err("as well").kind(), ErrorKind::SchemaTooOld);
-    assert_eq!(stage.fixture.number("SELECT max(version)::bigint FROM migration"), 3);
+    assert_eq!(stage.fixture.number("SELECT max(version)::bigint FROM migration"), 30);
 }
 
 /// Errors tell users to run `migrate`. So `migrate` must say what is wrong.
@@ -329,12 +328,8 @@ pub(crate) fn a_role_that_may_not_use_the_tables_gets_a_clear_error(front: &dyn 
     let stage = Stage::new(front);
     let role = Role::new(&stage.fixture);
     assert_eq!(refusals(front, &role.database()), [Some(ErrorKind::Permission); 3]);
-    let schema = &stage.fixture.schema;
-    stage.fixture.run(&format!(
-        "GRANT USAGE ON SCHEMA {schema} TO {0}; GRANT ALL ON ALL TABLES IN SCHEMA {schema} TO {0}; \
-         GRANT ALL ON ALL SEQUENCES IN SCHEMA {schema} TO {0}",
-        role.name
-    ));
+    said(&front.connect(&role.database()).err().expect("it is refused"), &["`venturi grant`"]);
+    stage.fixture.run(&format!("SELECT grant_role('worker', '{}')", role.name));
     // This role may not create anything. That is enough if nothing has to be made.
     front.migrate(&role.database()).expect("there is nothing to do");
     let id = stage.enqueue(crate::harness::probe::job("granted"));

@@ -293,6 +293,7 @@ pub(crate) mod slow_line;
 pub(crate) mod standby;
 pub(crate) mod surrounding;
 pub(crate) mod transactions;
+pub(crate) mod versions;
 pub(crate) mod waiting;
 
 /// Mounts tests in a module that has a function `front`.
@@ -378,6 +379,12 @@ macro_rules! bodies {
     };
     (queue) => {
         $crate::suite::bodies! { tests:
+            versions: [
+                a_worker_that_misses_its_schema_on_open_connections_joins_the_next_one,
+                a_worker_stops_after_a_reconnect_to_a_schema_that_is_too_new,
+                a_queue_refuses_calls_after_a_reconnect_until_the_schema_fits,
+                a_worker_and_a_queue_go_on_after_their_schema_was_made_anew,
+            ]
             migrating: [
                 callers_who_migrate_at_once_go_one_after_another,
                 a_migration_that_is_cut_half_way_leaves_nothing_behind,

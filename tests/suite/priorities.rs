@@ -65,7 +65,7 @@ pub(crate) fn by_default_high_priorities_get_three_quarters(front: &dyn Front) {
     );
 }
 
-/// The same as in `scripts/bench figures`: a ratio of 4, 1,600 claims and sixteen slots.
+/// A ratio of 4, 1,600 claims and sixteen slots.
 pub(crate) fn sixteen_slots_are_shared_in_the_promised_parts(front: &dyn Front) {
     const CLAIMS: usize = 1_600;
     let stage = Stage::new(front);

@@ -453,7 +453,7 @@ pub(crate) fn jobs_whose_notifications_are_relayed_need_no_poll(front: &dyn Fron
     let mut slow = stage.fixture.session();
     let id = stage.enqueue(job("slow").delayed(Duration::from_secs(3_600)));
     eventually("a transaction uses the outbox", || {
-        stage.fixture.run("SELECT relay_news(0, true)");
+        stage.fixture.run("SELECT relay_notifications(true)");
         slow.batch_execute(&format!("ROLLBACK; BEGIN; SELECT enqueue(kind, payload) FROM live WHERE id = {id}"))
             .unwrap();
         slow.query_opt("SELECT FROM outbox WHERE xid = txid_current()", &[]).unwrap()
@@ -461,7 +461,7 @@ pub(crate) fn jobs_whose_notifications_are_relayed_need_no_poll(front: &dyn Fron
     for (tag, task) in
         [("plain", job("plain")), ("lane", job("lane").in_lane("x")), ("later", job("later").delayed(200 * MS))]
     {
-        stage.fixture.run("SELECT relay_news(0, true)");
+        stage.fixture.run("SELECT relay_notifications(true)");
         stage.visit(vec![BEGIN, Inside::Enqueue(task), COMMIT]);
         stage.wait_start(tag, 1);
     }

@@ -19,8 +19,8 @@ fn insert_quietly(stage: &Stage<'_>, tag: &str) -> i64 {
         .insert(&format!("INSERT INTO live (kind, payload) VALUES ('plain', '{{\"script\":{payload}}}') RETURNING id"))
 }
 
-/// Only the notification can wake the worker, because there are no polls and no other job is due. `scripts/bench figures`
-/// prints how fast this is.
+/// Only the notification can wake the worker, because there are no polls and no other job is due.
+/// `scripts/bench latency` prints how fast this is.
 pub(crate) fn an_idle_worker_is_woken_by_each_job(front: &dyn Front) {
     let stage = Stage::new(front);
     stage.work_idle(&WorkerSpec::without_polls());

@@ -20,7 +20,7 @@ use tower::ServiceExt;
 
 use shared::Fixture;
 
-const PAGES: [&str; 30] = [
+const PAGES: [&str; 32] = [
     "overview",
     "overview?period=day",
     "failures",
@@ -35,6 +35,8 @@ const PAGES: [&str; 30] = [
     "jobs?note=timed+out+77",
     "jobs?kind=none",
     "jobs?state=ready",
+    "jobs?order=oldest_due",
+    "jobs?state=abandoned",
     "jobs?state=retrying",
     "jobs?state=waiting",
     "jobs?state=delayed",

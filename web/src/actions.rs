@@ -5,6 +5,7 @@ use axum::http::StatusCode;
 use axum::response::Redirect;
 use serde::Deserialize;
 use serde_json::value::RawValue;
+use venturi::internal::awaits_series;
 use venturi::{
     CancelOutcome, DeleteOutcome, Effect, JobFilter, JobId, JobStatus, Recipient, RequeueOutcome, RetryOutcome,
     RunNowOutcome, SignalOutcome,
@@ -16,6 +17,7 @@ use crate::pages::job::{id_of, signal_form};
 use crate::pages::{enqueue, limits, repair, schedule, signal_key};
 use crate::pending;
 use crate::seen::Seen;
+use crate::unknown_kind;
 use crate::visit::Visit;
 
 type Done = Result<Redirect, Failure>;
@@ -112,8 +114,12 @@ fn conflict(other: JobId) -> Failure {
 pub(crate) async fn repair(visit: Visit, Form(form): Form<repair::Fields>) -> Done {
     let id = id_of(&form.id)?;
     let queue = Seen::check(&visit, id, form.seen).await?.queue(&visit);
+    form.check_preview(&visit, id).await?;
     let repaired = queue.requeue_workflow(id, form.options()).await?;
-    let done = requeued(id, repaired.outcome)?;
+    let done = match requeued(id, repaired.outcome)? {
+        "requeued" if !repaired.children.is_empty() => "requeued_family",
+        done => done,
+    };
     let (steps, children) = (repaired.forgotten_steps, repaired.children.len());
     visit.note(&format!("asked to requeue job {id} with {children} children, and to forget {steps:?} ({done})"));
     Ok(Redirect::to(&format!("job?id={id}&done={done}")))
@@ -133,10 +139,15 @@ pub(crate) async fn signal(visit: Visit, Form(SendSignal { id, name, value, push
     let id = meant_job(&visit, &id, seen).await?;
     let job = Seen::job(&visit, id, seen).await?;
     let json = value_of(&value).map_err(|failure| failure.with(signal_form(id, Seen::of(&job), &name, &value)))?;
-    let is_pushed = push.is_some() || job.awaits_series(&name);
+    let is_pushed = push.is_some() || awaits_series(&job, &name);
+    let had_unread = signal_key::has_unread(&visit, Some(id), &name).await;
     let done = match send(&visit, id.into(), &name, &json, is_pushed).await? {
         SignalOutcome::Sent => "signalled",
-        SignalOutcome::NotNeeded => "not_needed",
+        SignalOutcome::NotNeeded => {
+            let is_late = !had_unread && signal_key::has_unread(&visit, Some(id), &name).await;
+            let job = [("id", &*id.to_string())];
+            return Err(signal_key::not_delivered(&visit.access, is_late, "signal", &job, &name, &value));
+        }
         SignalOutcome::AlreadyFinished => "takes_none",
         _ => return Err(Failure::no_job(id)),
     };
@@ -145,16 +156,23 @@ pub(crate) async fn signal(visit: Visit, Form(SendSignal { id, name, value, push
 }
 
 pub(crate) async fn signal_by_key(visit: Visit, Form(form): Form<signal_key::Fields>) -> Done {
+    let form = form.trimmed(&visit).await;
     let again = |failure: Failure| failure.with(signal_key::form(&form));
-    let signal_key::Fields { kind, key, name, value } = &form;
+    let signal_key::Fields { kind, key, name, value, push } = &form;
     let json = value_of(value).map_err(again)?;
     let job = format!("job of the kind {kind:?} with the once key {key:?}");
     let found = visit.queue().job_by_raw_key(kind, key.as_str()).await.map_err(|error| again(error.into()))?;
-    let is_pushed = found.is_some_and(|job| job.awaits_series(name));
+    let id = found.as_ref().map(|job| job.id);
+    let had_unread = signal_key::has_unread(&visit, id, name).await;
+    let is_pushed = push.is_some() || found.is_some_and(|job| awaits_series(&job, name));
     let sent = send(&visit, Recipient::raw_key(kind, key.as_str()), name, &json, is_pushed).await;
     let done = match sent.map_err(again)? {
         SignalOutcome::Sent => "signalled_key",
-        SignalOutcome::NotNeeded => "not_needed",
+        SignalOutcome::NotNeeded => {
+            let is_late = !had_unread && signal_key::has_unread(&visit, id, name).await;
+            let job = [("kind", kind.as_str()), ("key", key)];
+            return Err(signal_key::not_delivered(&visit.access, is_late, "signal_key", &job, name, value));
+        }
         SignalOutcome::AlreadyFinished => "takes_none",
         _ => return Err(again(Failure::new(StatusCode::NOT_FOUND, format!("There is no {job}.")))),
     };
@@ -192,7 +210,10 @@ pub(crate) async fn set_aside(visit: Visit, Form(SetAside { id, name, number }):
 
 fn value_of(signal: &str) -> Result<Box<RawValue>, Failure> {
     let wrong = |error| {
-        Failure::of_input(format!("{} is no JSON: {error}. Put text into double quotes.", venturi::quoted(signal)))
+        Failure::of_input(format!(
+            "{} is no JSON: {error}. Put text into double quotes.",
+            venturi::internal::quoted(signal)
+        ))
     };
     serde_json::from_str(signal.trim()).map_err(wrong)
 }
@@ -205,14 +226,15 @@ pub(crate) struct ChangeKind {
 
 pub(crate) async fn change_kind(visit: Visit, Form(ChangeKind { kind, to }): Form<ChangeKind>) -> Done {
     let done = match to.as_str() {
-        "pause" => {
-            visit.queue().pause_kind(&kind).await?;
-            if is_unknown(&visit, &kind).await { "paused_unknown" } else { "paused" }
+        "pause" if visit.queue().pause_kind(&kind).await? => {
+            if is_unknown(&visit, &kind).await {
+                "paused_unknown"
+            } else {
+                "paused"
+            }
         }
-        "resume" => {
-            visit.queue().resume_kind(&kind).await?;
-            "resumed"
-        }
+        "resume" if visit.queue().resume_kind(&kind).await? => "resumed",
+        "pause" | "resume" => "none",
         other => return Err(unknown(other)),
     };
     visit.note(&format!("has {to}d the kind {kind:?}"));
@@ -254,22 +276,14 @@ pub(crate) async fn resume_lane(visit: Visit, Form(ResumeLane { kind, lane }): F
     Ok(Redirect::to(&format!("limits?done={done}")))
 }
 
-pub(crate) async fn change_limits(visit: Visit, Form(form): Form<limits::Fields>) -> Done {
-    let lane = Some(form.lane.as_str()).filter(|lane| !lane.is_empty());
+pub(crate) async fn change_limits(visit: Visit, Form(mut form): Form<limits::Fields>) -> Done {
+    let lane = form.lane();
     let done = match form.what.as_str() {
         "reset" if visit.queue().reset_limits(&form.kind, lane).await? => "changed",
         "lift" if visit.queue().lift_cooldown(&form.kind, lane).await? => "resumed",
         "reset" | "lift" => "none",
         "set" => {
-            let set = async {
-                let overrides = form.applied_to(&visit.queue().limits_for(&form.kind, lane).await?)?;
-                match overrides {
-                    Some(overrides) => visit.queue().replace_limits(&form.kind, lane, overrides).await?,
-                    None => _ = visit.queue().reset_limits(&form.kind, lane).await?,
-                }
-                Ok(())
-            };
-            set.await.map_err(|failure: Failure| failure.with(limits::form(&form)))?;
+            form.store(&visit).await.map_err(|failure| failure.with(limits::form(&form)))?;
             "changed"
         }
         other => return Err(unknown(other)),
@@ -286,29 +300,36 @@ pub(crate) struct ChangeSchedule {
 
 pub(crate) async fn change_schedule(visit: Visit, Form(ChangeSchedule { name, what }): Form<ChangeSchedule>) -> Done {
     let done = match what.as_str() {
-        "run" => {
-            let job = visit.queue().run_schedule_now(&name).await?;
-            visit.note(&format!("ran the schedule {name:?} as job {job}"));
-            return Ok(Redirect::to(&format!("job?id={job}&done=enqueued")));
-        }
-        "pause" => visit.queue().pause_schedule(&name).await.map(|_| "paused")?,
-        "resume" => visit.queue().resume_schedule(&name).await.map(|_| "resumed")?,
+        "run" => return run_schedule(&visit, &name).await,
+        "pause" if visit.queue().pause_schedule(&name).await? => "paused",
+        "resume" if visit.queue().resume_schedule(&name).await? => "resumed",
         "remove" if visit.queue().remove_schedule(&name).await? => "removed",
-        "remove" => "none",
+        "pause" | "resume" | "remove" => "none",
         other => return Err(unknown(other)),
     };
     visit.note(&format!("asked to {what} the schedule {name:?} ({done})"));
     Ok(Redirect::to(&format!("schedules?done={done}")))
 }
 
-pub(crate) async fn set_schedule(visit: Visit, Form(form): Form<schedule::Fields>) -> Done {
+async fn run_schedule(visit: &Visit, name: &str) -> Done {
+    // A pending job with the schedule's dedup key stands for a new one, and has an older ID.
+    let newest = visit.queue().jobs(JobFilter::new().without_content().limit(1)).await?.jobs.pop();
+    let job = visit.queue().run_schedule_now(name).await?;
+    let done = if newest.is_some_and(|newest| job <= newest.id) { "was_pending" } else { "enqueued" };
+    visit.note(&format!("ran the schedule {name:?} as job {job} ({done})"));
+    Ok(Redirect::to(&format!("job?id={job}&done={done}")))
+}
+
+pub(crate) async fn set_schedule(visit: Visit, Form(mut form): Form<schedule::Fields>) -> Done {
     form.store(&visit).await.map_err(|failure| failure.with(schedule::form(&visit.access, &form)))?;
     visit.note(&format!("stored the schedule {:?}: {:?} {:?}", form.name, form.times, form.zone));
     Ok(Redirect::to("schedules?done=stored"))
 }
 
-pub(crate) async fn enqueue(visit: Visit, Form(form): Form<enqueue::Fields>) -> Done {
+pub(crate) async fn enqueue(visit: Visit, Form(mut form): Form<enqueue::Fields>) -> Done {
+    let is_known = unknown_kind::point_out(&visit, &form.kind, &mut form.accepted_kind).await;
     let again = |failure: Failure| failure.with(enqueue::form(&form));
+    is_known.map_err(again)?;
     let job = form.job().map_err(again)?;
     let stored = visit.queue().enqueue_raw(job).await.map_err(|error| again(error.into()))?;
     let done = match stored.effect {

@@ -1,198 +1,256 @@
-//! Changes many jobs, part by part.
+//! Changes many jobs part by part, and shows what has become of them.
 
 use axum::Form;
+use axum::response::Redirect;
 use maud::{Markup, html};
-use serde::Deserialize;
-use venturi::r#async::Queue;
-use venturi::{Cursor, Error, JobFilter};
+use serde::{Deserialize, Serialize};
+use venturi::{Cursor, JobFilter};
 
+use crate::confirmed::{Run, Step, Work, begin, fields_of, take_step};
 use crate::failure::Failure;
+use crate::fitting::{Fitting, Search};
 use crate::frame::Shown;
 use crate::page::Page;
-use crate::pages::change::What;
-use crate::part::{Part, next_part};
+use crate::pages::change::{What, time_of};
+use crate::pages::confirmed::{body, has_lower_bounds, jobs_left, title, watch};
 use crate::text::number;
 use crate::visit::Visit;
 use crate::which::Which;
 
-/// Jobs that one call changes. The time of a request is looked at after each.
+/// Jobs that one part changes.
 const AT_ONCE: u32 = 500;
 
 #[derive(Deserialize)]
-pub(crate) struct Change {
+pub(crate) struct Sent {
     what: What,
-    newest: i64,
+    token: Option<String>,
+    newest: Option<i64>,
     asked_at: Option<u64>,
-    #[serde(default)]
-    children: u64,
-    #[serde(default)]
-    left_behind: u64,
-    /// Dead jobs whose cancel is recorded.
-    #[serde(default)]
-    stay_dead: u64,
-    #[serde(default)]
-    dead_parents: u64,
-    #[serde(default)]
-    changed: u64,
-    #[serde(default)]
-    others: u64,
-    #[serde(default)]
-    skipped: u64,
-    /// `after` says where to go on.
+    named: Option<u64>,
+    /// These two come from the page of a change that has begun.
+    run: Option<String>,
+    step: Option<Step>,
     #[serde(flatten)]
     which: Which,
 }
 
-pub(crate) async fn change(visit: Visit, Form(mut change): Form<Change>) -> Shown {
-    let (queue, part) = (visit.queue_as_user(), Part::begin());
-    let asked = format!("asked to {} all {:?}", change.what.name(), change.what.words(&change.which));
-    if change.which.after.is_empty() {
-        visit.note(&asked);
+pub(crate) async fn change(visit: Visit, Form(sent): Form<Sent>) -> Result<Redirect, Failure> {
+    let change = Change::new(sent.what, &sent.which)?;
+    if let Some((run, step)) = sent.run.zip(sent.step) {
+        return take_step(visit, change, &run, step).await;
     }
-    loop {
-        let filter = change.what.filter(&change.which, change.asked_at)?.up_to(change.newest.into()).limit(AT_ONCE);
-        let next = match change.go_on(&queue, filter).await {
-            Ok(next) => next,
-            Err(error) => return Err(Failure::from(error).with(change.stopped())),
-        };
-        match next {
-            Some(next) => change.which.after = next.to_string(),
-            None => break,
-        }
-        if part.is_over() {
-            return Ok(change.so_far());
-        }
-    }
-    visit.note(&format!("{asked}, which is done: {:?}", change.counts()));
-    Ok(change.done())
+    let incomplete = || Failure::of_input("This form does not say which job is the newest. Open its page again.");
+    let newest = sent.newest.ok_or_else(incomplete)?;
+    let asked_at = match sent.asked_at {
+        Some(asked_at) => asked_at,
+        None => time_of(&visit).await?,
+    };
+    let progress = Progress { newest, asked_at, named: sent.named, ..Progress::default() };
+    begin(visit, change, sent.token.as_deref(), progress).await
 }
 
-impl Change {
-    /// Changes the next jobs, and returns where to go on.
-    async fn go_on(&mut self, queue: &Queue, filter: JobFilter) -> Result<Option<Cursor>, Error> {
-        let (changed, others, skipped, next) = match self.what {
+pub(crate) struct Change {
+    pub(crate) what: What,
+    pub(crate) which: Which,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Progress {
+    newest: i64,
+    asked_at: u64,
+    /// The number in the question, if its count had ended.
+    named: Option<u64>,
+    after: Option<Cursor>,
+    // These five are about the jobs that the question has named.
+    changed: u64,
+    requested: u64,
+    /// Dead jobs whose cancel is recorded.
+    marked: u64,
+    conflicts: u64,
+    skipped: u64,
+    // These are about other jobs.
+    children: u64,
+    requested_children: u64,
+    marked_children: u64,
+    left_behind: u64,
+    cancelled_before: u64,
+    dead_parents: u64,
+}
+
+impl Work for Change {
+    type Progress = Progress;
+    const PAGE: &'static str = "change";
+
+    fn fields(&self) -> Vec<(&'static str, String)> {
+        [vec![("what", self.what.name().to_owned())], self.which.carried()].concat()
+    }
+
+    fn words(&self) -> String {
+        format!("{} all {:?}", self.what.name(), self.what.words(&self.which))
+    }
+
+    fn summary(&self, progress: &Progress) -> String {
+        format!("{:?}", [self.of_named(progress), self.of_others(progress)].concat())
+    }
+
+    async fn next_part(&self, visit: &Visit, it: &mut Progress) -> Result<bool, Failure> {
+        let queue = visit.queue_as_user();
+        let filter = self.filter(it.newest, it.asked_at)?.limit(AT_ONCE);
+        let filter = it.after.into_iter().fold(filter, JobFilter::after);
+        let (changed, skipped, next) = match self.what {
             What::Retry => {
                 let done = queue.retry_all(filter).await?;
-                self.children += done.children;
-                self.left_behind += done.left_behind;
-                self.stay_dead += done.cancelled;
-                self.dead_parents += done.dead_parents;
-                (done.requeued + done.ready, done.conflicts, done.skipped, done.next)
+                it.conflicts += done.conflicts;
+                it.children += done.children;
+                it.left_behind += done.left_behind;
+                it.cancelled_before += done.cancelled;
+                it.dead_parents += done.dead_parents;
+                (done.requeued + done.ready, done.skipped, done.next)
             }
             What::Requeue => {
                 let done = queue.requeue_all(filter).await?;
-                self.stay_dead += done.cancelled;
-                (done.requeued, done.conflicts, done.skipped, done.next)
+                it.conflicts += done.conflicts;
+                it.cancelled_before += done.cancelled;
+                (done.requeued, done.skipped, done.next)
             }
-            What::Run => {
-                let done = queue.run_now_all(filter).await?;
-                (done.ready, 0, done.skipped, done.next)
-            }
-            What::Replay => {
-                let done = queue.replay_all(filter).await?;
-                (done.ready, 0, done.skipped, done.next)
-            }
+            What::Run => queue.run_now_all(filter).await.map(|done| (done.ready, done.skipped, done.next))?,
+            What::Replay => queue.replay_all(filter).await.map(|done| (done.ready, done.skipped, done.next))?,
             What::Cancel => {
                 let done = queue.cancel_all(filter).await?;
-                self.stay_dead += done.dead;
-                (done.cancelled, done.requested, done.skipped, done.next)
+                it.requested += done.requested.saturating_sub(done.requested_children);
+                it.marked += done.dead;
+                it.children += done.cancelled_children;
+                it.requested_children += done.requested_children;
+                it.marked_children += done.dead_children;
+                (done.cancelled.saturating_sub(done.cancelled_children), done.skipped, done.next)
             }
             What::SetPriority(priority) => {
-                let done = queue.set_priority_all(filter, priority).await?;
-                (done.changed, 0, done.skipped, done.next)
+                queue.set_priority_all(filter, priority).await.map(|done| (done.changed, done.skipped, done.next))?
             }
-            What::Delete => {
-                let done = queue.delete_all(filter).await?;
-                (done.deleted, 0, done.skipped, done.next)
-            }
+            What::Delete => queue.delete_all(filter).await.map(|done| (done.deleted, done.skipped, done.next))?,
         };
-        self.changed += changed;
-        self.others += others;
-        self.skipped += skipped;
-        Ok(next)
+        it.changed += changed;
+        it.skipped += skipped;
+        it.after = next;
+        Ok(next.is_none())
+    }
+}
+
+impl Change {
+    /// Refuses a choice of jobs that makes no sense for this action.
+    pub(crate) fn new(what: What, which: &Which) -> Result<Self, Failure> {
+        let which = Which { after: String::new(), ..which.clone() };
+        what.filter(&which, None).map(|_| Self { what, which })
     }
 
-    /// The results with their numbers of jobs. The first one is always there.
-    fn counts(&self) -> Vec<(u64, &'static str)> {
-        let (changed, others) = match self.what {
-            What::Retry if self.which.status() == "pending" => ("ready now", ""),
-            What::Retry | What::Requeue => ("pending again", "in conflict with another job"),
-            What::Run => ("ready now", ""),
-            What::Replay => ("ready for a replay", ""),
-            What::Cancel => ("cancelled", "asked to end"),
-            What::Delete => ("deleted", ""),
-            What::SetPriority(_) => ("got the new priority", ""),
+    pub(crate) fn filter(&self, newest: i64, asked_at: u64) -> Result<JobFilter, Failure> {
+        Ok(self.what.filter(&self.which, Some(asked_at))?.up_to(newest.into()))
+    }
+
+    /// The page of a confirmed change. If it has halted, it counts the jobs that are left.
+    pub(crate) async fn show(&self, visit: &Visit, id: &str, so_far: Fitting, after: &str) -> Shown {
+        let run = watch(visit, self, id).await?;
+        let Progress { newest, asked_at, conflicts, skipped, .. } = run.record.progress;
+        let mut left = html! {};
+        if run.has_halted() {
+            let found = Search { change: self, newest, asked_at, only_left: true }.count(visit, so_far, after).await?;
+            left = html! {
+                p {
+                    (jobs_left(found.jobs, found.is_complete()))
+                    @if conflicts + skipped > 0 { ", with those that were in conflict or skipped" } "."
+                }
+                (found.rest(&fields_of(self, id)))
+            };
+        }
+        let is_partial = run.is_done() && skipped > 0;
+        let body = html! {
+            p { strong { (self.what.short()) ":" } " " (self.what.words(&self.which)) "." }
+            (body(visit, self, &run, self.numbers(&run), left))
+            @if is_partial || run.is_done() && run.record.progress.unaccounted() > 0 {
+                p { a href={ (self.which.link("change")) "&what=" (self.what.name()) } { "Count the jobs that fit now" } }
+            }
+            p { a href=(self.which.link("jobs")) { "Back to the jobs" } }
+        };
+        let title = title(&run).unwrap_or(if is_partial { "Done in part" } else { "Done" });
+        Ok(Page { name: "jobs", title: title.to_owned(), refreshes: false, body })
+    }
+
+    fn numbers(&self, run: &Run<Progress>) -> Markup {
+        let progress = &run.record.progress;
+        let may_be_more = has_lower_bounds::<Self>(run);
+        let items = |counts: Vec<(u64, &str)>, may_be_more: bool| {
+            let bound = if may_be_more { "At least " } else { "" };
+            html! { @for (jobs, became) in counts { li { (bound) strong { (number(jobs)) } " " (became) } } }
+        };
+        let unaccounted = if run.record.has_gap {
+            "changed just before the interruption, or by somebody else"
+        } else {
+            "left alone, because they had changed since the question, as when a worker or a colleague was faster"
+        };
+        let others = self.of_others(progress);
+        html! {
+            @if let Some(total) = progress.named.filter(|_| run.is_under_way) {
+                (crate::progress::bar(venturi::Progress { done: progress.accounted().min(total), total }))
+            }
+            ul {
+                (items(self.of_named(progress), may_be_more && progress.named != Some(progress.accounted())))
+                @if run.is_done() && progress.unaccounted() > 0 {
+                    li { strong { (number(progress.unaccounted())) } " " (unaccounted) }
+                }
+            }
+            @if !others.is_empty() { p { "Apart from these:" } ul { (items(others, may_be_more)) } }
+        }
+    }
+
+    /// What has become of the jobs that the question has named. It has at least one entry.
+    fn of_named(&self, it: &Progress) -> Vec<(u64, &'static str)> {
+        let changed = match self.what {
+            What::Retry if self.which.status() == "pending" => "ready now",
+            What::Retry | What::Requeue => "pending again",
+            What::Run => "ready now",
+            What::Replay => "ready for a replay",
+            What::Cancel => "cancelled",
+            What::Delete => "deleted",
+            What::SetPriority(_) => "got the new priority",
         };
         let skipped = match self.what {
             What::Retry => "skipped, because another transaction had them or their cancelled children still run",
             _ => "skipped, because another transaction had them",
         };
-        let left_behind = "children passed over, because of a cancellation or because their parent has gone on";
-        let more = [
-            (self.children, "more as their children"),
-            (self.left_behind, left_behind),
-            (self.stay_dead, "stay dead, because they were cancelled"),
-            (self.dead_parents, "of their parents stay dead until you retry them, too"),
-            (self.others, others),
-            (self.skipped, skipped),
-        ]
-        .into_iter()
-        .filter(|(jobs, _)| *jobs > 0);
-        std::iter::once((self.changed, changed)).chain(more).collect()
-    }
-
-    fn list(&self) -> Markup {
-        html! {
-            ul { @for (jobs, became) in self.counts() { li { strong { (number(jobs)) } " " (became) } } }
-        }
-    }
-
-    fn fields(&self) -> Vec<(&'static str, String)> {
-        let mut fields = vec![
-            ("what", self.what.name().to_owned()),
-            ("newest", self.newest.to_string()),
-            ("changed", self.changed.to_string()),
-            ("others", self.others.to_string()),
-            ("skipped", self.skipped.to_string()),
-            ("children", self.children.to_string()),
-            ("left_behind", self.left_behind.to_string()),
-            ("stay_dead", self.stay_dead.to_string()),
-            ("dead_parents", self.dead_parents.to_string()),
+        let mut counts = vec![
+            (it.changed, changed),
+            (it.requested, "asked to end"),
+            (it.marked, "marked as cancelled, and still dead"),
+            (it.conflicts, "in conflict with another job"),
+            (it.skipped, skipped),
         ];
-        fields.extend(self.asked_at.map(|at| ("asked_at", at.to_string())));
-        fields
+        counts.retain(|(jobs, _)| *jobs > 0);
+        if counts.is_empty() { vec![(0, changed)] } else { counts }
     }
 
-    fn back(&self) -> String {
-        Which { after: String::new(), ..self.which.clone() }.link("jobs")
+    fn of_others(&self, it: &Progress) -> Vec<(u64, &'static str)> {
+        let children = if self.what == What::Cancel { "of their children cancelled" } else { "more as their children" };
+        let mut counts = vec![
+            (it.children, children),
+            (it.requested_children, "of their children asked to end"),
+            (it.marked_children, "of their children marked as cancelled, and still dead"),
+            (it.left_behind, "children passed over, because of a cancellation or because their parent has gone on"),
+            (it.cancelled_before, "stay dead, because they were cancelled"),
+            (it.dead_parents, "of their parents stay dead until you retry them, too"),
+        ];
+        counts.retain(|(jobs, _)| *jobs > 0);
+        counts
+    }
+}
+
+impl Progress {
+    fn accounted(&self) -> u64 {
+        self.changed + self.requested + self.marked + self.conflicts + self.skipped
     }
 
-    fn so_far(&self) -> Page {
-        let body = html! {
-            p { "Keep this page open until all jobs are done." }
-            div #part {
-                (self.list())
-                (next_part("post", "Continue", &self.fields(), &self.which))
-            }
-            p { a.action href=(self.back()) { "Stop here" } }
-        };
-        Page { name: "jobs", title: "Not done yet".to_owned(), refreshes: false, body }
-    }
-
-    /// The results before a failure, and a button to go on.
-    fn stopped(&self) -> Markup {
-        html! {
-            p { "So far:" }
-            (self.list())
-            (next_part("post", "Continue", &self.fields(), &self.which))
-        }
-    }
-
-    fn done(&self) -> Page {
-        let body = html! {
-            (self.list())
-            p { a href=(self.back()) { "Back to the jobs" } }
-        };
-        Page { name: "jobs", title: "Done".to_owned(), refreshes: false, body }
+    /// The jobs that the question has named, and that no part has counted.
+    fn unaccounted(&self) -> u64 {
+        self.named.unwrap_or_default().saturating_sub(self.accounted())
     }
 }

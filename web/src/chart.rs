@@ -38,21 +38,32 @@ const VISIBLE: f64 = 2.0;
 #[derive(Clone, Copy, Default)]
 struct Bar {
     completed: u64,
+    paused: u64,
     retried: u64,
     dead: u64,
 }
 
 impl Bar {
     fn all(self) -> u64 {
-        self.completed + self.retried + self.dead
+        self.completed + self.paused + self.retried + self.dead
     }
 
     fn lines(self) -> Vec<(&'static str, String)> {
-        vec![("completed", number(self.completed)), ("retried", number(self.retried)), ("dead", number(self.dead))]
+        vec![
+            ("completed", number(self.completed)),
+            ("paused", number(self.paused)),
+            ("retried", number(self.retried)),
+            ("dead", number(self.dead)),
+        ]
     }
 
     fn and(self, it: &Throughput) -> Self {
-        Self { completed: self.completed + it.completed, retried: self.retried + it.retried, dead: self.dead + it.dead }
+        Self {
+            completed: self.completed + it.completed,
+            paused: self.paused + it.paused,
+            retried: self.retried + it.retried,
+            dead: self.dead + it.dead,
+        }
     }
 }
 
@@ -85,9 +96,10 @@ impl Chart {
     /// The sentence for those who can't see the chart.
     fn words(&self) -> String {
         let sum = |of: fn(&Bar) -> u64| number(self.bars.iter().map(of).sum());
-        let (completed, retried, dead) = (sum(|it| it.completed), sum(|it| it.retried), sum(|it| it.dead));
+        let (completed, paused) = (sum(|it| it.completed), sum(|it| it.paused));
+        let (retried, dead) = (sum(|it| it.retried), sum(|it| it.dead));
         format!(
-            "Runs in the last {}: {completed} completed, {retried} retried, {dead} dead",
+            "Runs in the last {}: {completed} completed, {paused} paused, {retried} retried, {dead} dead",
             self.period.pick("hour", "day")
         )
     }
@@ -116,9 +128,12 @@ impl Chart {
         let period = self.period;
         html! {
             strong { (period.pick("Runs per minute", "Runs per half hour")) }
-            span.completed { "completed" } span.retried { "retried" } span.dead { "dead" }
+            span.completed { "completed" }
+            span.paused title="The job sleeps, or waits for a signal or for children" { "paused" }
+            span.retried title="The run or one of its steps has failed, and has another attempt" { "retried" }
+            span.dead { "dead" }
             small {
-                "Times in UTC · "
+                "Without cancelled and lost runs · Times in UTC · "
                 a href=(period.pick("overview?period=day", "overview")) { "Show the last " (period.pick("day", "hour")) }
             }
         }
@@ -143,7 +158,8 @@ fn bar(x: usize, runs: Bar, top: u64, visible: f64) -> Markup {
     let raised = |runs: u64, height: f64, least: f64| if runs == 0 { 0.0 } else { height.max(least) };
     let dead = raised(runs.dead, height(runs.dead), visible);
     let retried = raised(runs.retried, height(runs.retried), visible);
-    let completed = raised(runs.completed, height(runs.all()) - dead - retried, 1.0);
+    let paused = height(runs.paused);
+    let completed = raised(runs.completed, height(runs.all()) - dead - retried - paused, 1.0);
     let part = |class: &str, below: f64, height: f64| {
         let y = (HEIGHT - below - height).max(0.0);
         html! { @if height > 0.0 { rect class=(class) x=(x) y=(format!("{y:.1}")) width="8" height=(format!("{height:.1}")) {} } }
@@ -151,7 +167,8 @@ fn bar(x: usize, runs: Bar, top: u64, visible: f64) -> Markup {
     html! {
         (part("dead", 0.0, dead))
         (part("retried", dead, retried))
-        (part("completed", dead + retried, completed))
+        (part("paused", dead + retried, paused))
+        (part("completed", dead + retried + paused, completed))
     }
 }
 

@@ -7,11 +7,13 @@ use std::time::Duration;
 
 use maud::{Markup, html};
 use venturi::r#async::Queue;
+use venturi::internal::failures_up_to;
 use venturi::{Error, Failures, KindStats, ScheduledCounts, Stats};
 
+use crate::pages::jobs::oldest_due_link;
 use crate::state::State;
 use crate::table::Column;
-use crate::text::{age, none, number};
+use crate::text::{age, age_at_least, none, number};
 use crate::which::Which;
 
 /// Counting the jobs of a kind stops here, so that the page is quick and harmless.
@@ -45,7 +47,7 @@ pub(crate) struct Count {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Precision {
     Exact,
-    /// It may be too high, and is displayed as `~1,200`.
+    /// It is an estimate, and is displayed as `~1,200`.
     About,
     /// It may be too low, and is displayed as `1,200+`.
     AtLeast,
@@ -61,18 +63,19 @@ pub(crate) fn sums(queues: &[(String, &Counts)]) -> Markup {
     let totals = || queues.iter().map(|(_, queue)| queue.stats.total());
     let oldest = totals().filter_map(|total| total.oldest_ready).max();
     let for_worker = totals().filter_map(|total| total.waits_for_worker).max();
-    let to_oldest = link(queues, |it| it.stats.total().oldest_ready == oldest, Counts::due_jobs);
-    let to_finished = link(queues, |it| it.stats.total().finished_last_minute > 0, |it| it.last_minute(""));
-    let finished: u64 = totals().map(|total| total.finished_last_minute).sum();
+    let is_sampled = queues.iter().any(|(_, queue)| queue.has_unread_ready(None));
+    let to_oldest = link(queues, |it| it.stats.total().oldest_ready == oldest, |_, list| oldest_due_link(list, ""));
+    let to_finished = link(queues, |it| it.finished(None).jobs > 0, |it, list| it.last_minute("").link(list));
+    let finished: Count = queues.iter().map(|(_, queue)| queue.finished(None)).sum();
     html! {
         @for state in COUNTED { (sum(queues, state)) }
         div.wide {
             dt { a href=(to_oldest) { "Oldest due" } }
-            dd { (oldest.map_or("–".to_owned(), age)) (held_back(oldest, for_worker)) }
+            dd { (oldest.map_or("–".to_owned(), |oldest| age_at_least(oldest, is_sampled))) (held_back(oldest, for_worker)) }
         }
         div.wide {
-            dt { @if finished > 0 { a href=(to_finished) { "Finished last minute" } } @else { "Finished last minute" } }
-            dd { (number(finished)) }
+            dt { @if finished.jobs > 0 { a href=(to_finished) { "Finished last minute" } } @else { "Finished last minute" } }
+            dd { (finished) }
         }
     }
 }
@@ -82,26 +85,22 @@ fn sum(queues: &[(String, &Counts)], state: State) -> Markup {
     let has_some = |queue: &Counts| queue.of(None, state).is_some_and(|count| !count.is_zero());
     html! {
         div class=[sum.alarm(state)] title=(state.meaning()) {
-            dt { a href=(link(queues, has_some, |_| state.jobs(""))) { (state.title()) } }
+            dt { a href=(link(queues, has_some, |_, list| state.jobs("").link(list))) { (state.title()) } }
             dd { (sum) }
         }
     }
 }
 
 /// No list has the jobs of several queues, so their sum leads to the table that splits it.
-fn link(queues: &[(String, &Counts)], has_some: impl Fn(&Counts) -> bool, jobs: impl Fn(&Counts) -> Which) -> String {
+fn link(
+    queues: &[(String, &Counts)],
+    has_some: impl Fn(&Counts) -> bool,
+    jobs: impl Fn(&Counts, &str) -> String,
+) -> String {
     let with_some = Vec::from_iter(queues.iter().filter(|(_, queue)| queues.len() == 1 || has_some(queue)));
     match with_some.as_slice() {
-        [(list, only)] => jobs(only).link(list),
+        [(list, only)] => jobs(only, list),
         _ => "#queues".to_owned(),
-    }
-}
-
-/// The age of the oldest due job, for a cell of a table.
-pub(crate) fn oldest_ready(it: &KindStats) -> Markup {
-    html! {
-        @if let Some(oldest) = it.oldest_ready { (age(oldest)) } @else { (none()) }
-        (held_back(it.oldest_ready, it.waits_for_worker))
     }
 }
 
@@ -124,7 +123,7 @@ impl Counts {
         let stats = queue.stats_up_to(MOST).await?;
         let large_kinds: u32 = stats.kinds.values().map(|it| u32::from(it.scheduled >= MOST.into())).sum();
         let share = MOST.min(LATER_IN_ALL / large_kinds.max(1));
-        Ok(Self { stats, later: queue.scheduled_up_to(share).await?, failures: queue.failures_up_to(MOST).await? })
+        Ok(Self { stats, later: queue.scheduled_up_to(share).await?, failures: failures_up_to(queue, MOST).await? })
     }
 
     /// True if counting has stopped early somewhere, and so has taken much longer than a list does.
@@ -169,10 +168,34 @@ impl Counts {
         self.kinds(kind).flat_map(|(_, stats)| [stats.ready, stats.scheduled]).map(Count::limited).sum()
     }
 
-    /// A job that is due is ready or retrying, and no list has both.
-    fn due_jobs(&self) -> Which {
-        let has_ready = self.of(None, State::Ready).is_some_and(|count| count.jobs > 0);
-        if has_ready || self.stats.total().ready == 0 { State::Ready.jobs("") } else { State::Retrying.jobs("") }
+    pub(crate) fn abandoned(&self, kind: Option<&str>) -> Count {
+        self.kinds(kind).map(|(_, stats)| Count::new(stats.abandoned, true)).sum()
+    }
+
+    /// The jobs that have finished in the last minute.
+    pub(crate) fn finished(&self, kind: Option<&str>) -> Count {
+        let count = |(_, stats): (_, &KindStats)| Count {
+            jobs: stats.finished_last_minute,
+            precision: if stats.is_finished_estimated { Precision::About } else { Precision::Exact },
+        };
+        self.kinds(kind).map(count).sum()
+    }
+
+    /// The age of the oldest due job, for a cell of a table. It links to the page `list`.
+    pub(crate) fn oldest_due(&self, kind: Option<&str>, list: &str) -> Markup {
+        let oldest = self.kinds(kind).filter_map(|(_, stats)| stats.oldest_ready).max();
+        let for_worker = self.kinds(kind).filter_map(|(_, stats)| stats.waits_for_worker).max();
+        html! {
+            @if let Some(oldest) = oldest {
+                a href=(oldest_due_link(list, kind.unwrap_or_default())) { (age_at_least(oldest, self.has_unread_ready(kind))) }
+            } @else { (none()) }
+            (held_back(oldest, for_worker))
+        }
+    }
+
+    /// True if counting has stopped before the last job that is due, so an older one may be missed.
+    pub(crate) fn has_unread_ready(&self, kind: Option<&str>) -> bool {
+        self.kinds(kind).any(|(_, stats)| stats.ready >= MOST.into())
     }
 
     fn kinds(&self, only: Option<&str>) -> impl Iterator<Item = (&String, &KindStats)> {

@@ -3,10 +3,13 @@
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
+use venturi::internal::has_met_lock;
 use venturi::{ErrorKind, JobId};
 
 use crate::page::Page;
 use crate::seen::HAS_CHANGED;
+
+const UNKNOWN_RESULT: &str = "That may have been done or not";
 
 /// A page that could not be shown, or a change that was not made.
 #[derive(Clone, Debug)]
@@ -20,6 +23,8 @@ pub(crate) struct Failure {
     form: Option<Markup>,
     /// The same request is safe, and may succeed later.
     is_retryable: bool,
+    /// The change may have been made all the same.
+    is_in_doubt: bool,
 }
 
 impl Failure {
@@ -31,6 +36,7 @@ impl Failure {
             details: None,
             form: None,
             is_retryable: false,
+            is_in_doubt: false,
         }
     }
 
@@ -65,13 +71,32 @@ impl Failure {
     }
 
     pub(crate) fn sent_before() -> Self {
-        let message = "This form was sent before, so it was not carried out again. Check the result of the first time. \
-                       To repeat it, open its page again.";
+        let message = "This form was sent before, so it was not carried out again. To repeat it, open its page again.";
         Self { title: "Sent already", ..Self::new(StatusCode::CONFLICT, message) }
+    }
+
+    pub(crate) fn sent_with_unknown_outcome() -> Self {
+        let message = "This form was sent before, but it is not known whether its change was made. It may also still be \
+                       under way. It was not carried out again. To repeat it, open its page again.";
+        Self { title: UNKNOWN_RESULT, is_in_doubt: true, ..Self::new(StatusCode::CONFLICT, message) }
+    }
+
+    pub(crate) fn is_in_doubt(&self) -> bool {
+        self.is_in_doubt
     }
 
     pub(crate) fn title(&self) -> &'static str {
         self.title
+    }
+
+    /// True if the database may do later what it has not done now, or not reported.
+    pub(crate) fn may_pass(&self) -> bool {
+        self.is_retryable || self.title == UNKNOWN_RESULT
+    }
+
+    /// Its cause as text, for a page that is shown later.
+    pub(crate) fn cause(self) -> String {
+        self.details.unwrap_or(self.message)
     }
 
     /// Shows this form below the message.
@@ -86,6 +111,10 @@ impl Failure {
         }
     }
 
+    pub(crate) fn edit_form(&mut self, edit: impl FnOnce(Markup) -> Markup) {
+        self.form = self.form.take().map(edit);
+    }
+
     /// The page of a request that `changes` something, or not.
     pub(crate) fn page(self, changes: bool) -> Page {
         let refreshes = self.status == StatusCode::SERVICE_UNAVAILABLE && !changes;
@@ -95,7 +124,7 @@ impl Failure {
                 p { "This page tries again by itself." noscript { " Without JavaScript, reload it." } }
             }
             @else if self.status == StatusCode::SERVICE_UNAVAILABLE && self.form.is_none() {
-                p { "Go back and try again when that is solved." }
+                p { "Open the page of the form again when that is solved." }
             }
             @if let Some(details) = self.details { p.small { "The exact message: " (details) } }
             @if let Some(form) = self.form { (form) }
@@ -108,7 +137,14 @@ impl From<venturi::Error> for Failure {
     fn from(error: venturi::Error) -> Self {
         if let Some((title, message)) = explained(&error) {
             let (details, is_retryable) = (Some(error.to_string()), error.is_retryable());
-            return Self { title, details, is_retryable, ..Self::new(StatusCode::SERVICE_UNAVAILABLE, message) };
+            let is_in_doubt = matches!(error.kind(), ErrorKind::Unknown | ErrorKind::Internal | ErrorKind::Partly);
+            return Self {
+                title,
+                details,
+                is_retryable,
+                is_in_doubt,
+                ..Self::new(StatusCode::SERVICE_UNAVAILABLE, message)
+            };
         }
         let is_conflict = error.kind() == ErrorKind::Conflict;
         let status = if is_conflict { StatusCode::CONFLICT } else { StatusCode::BAD_REQUEST };
@@ -131,8 +167,8 @@ fn explained(error: &venturi::Error) -> Option<(&'static str, &'static str)> {
         ErrorKind::SchemaTooNew => ("The tables are too new", "Update the program that serves this dashboard."),
         ErrorKind::Permission => (
             "The database user lacks a privilege",
-            "Give the dashboard's database user the privileges of a reader, or those of an operator to change something. The page \
-             docs/operate/security.md of venturi lists them.",
+            "Give the dashboard's database user the privileges of a reader, or those of an operator to change something. The \
+             command `venturi grant` does that.",
         ),
         ErrorKind::Authentication | ErrorKind::Tls => (
             "The database rejects the connection",
@@ -144,13 +180,13 @@ fn explained(error: &venturi::Error) -> Option<(&'static str, &'static str)> {
              server.",
         ),
         ErrorKind::Unknown => (
-            "That may have been done or not",
+            UNKNOWN_RESULT,
             "The connection to the database ended before the reply arrived. Check the result before you try again.",
         ),
         ErrorKind::Database | ErrorKind::Internal => {
             ("The database rejected that", "The exact message says why. The doctor may know more.")
         }
-        _ if error.has_met_lock() => (
+        _ if has_met_lock(error) => (
             "Another transaction holds a lock",
             "It has locked a job, a key or a table that this request needs. Try again when it has ended.",
         ),

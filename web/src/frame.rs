@@ -112,6 +112,7 @@ impl Frame {
                         @if let Some(user) = access.user() { span.user { (user) } }
                     }
                     p #offline.failure role="alert" hidden {}
+                    p #paused role="status" hidden {}
                     // It is outside of the content, so that a refresh leaves it alone.
                     div.times { label.check { input #exact-times type="checkbox"; "Exact times" } }
                     main #content data-refreshes[page.refreshes] {

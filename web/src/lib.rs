@@ -4,7 +4,8 @@
 //! retry, cancel, delete and enqueue jobs, pause kinds, change limits and schedules, and erase lanes. It needs no JavaScript, but with it the
 //! numbers refresh.
 //!
-//! Your application decides who may see it:
+//! Your application decides who may see it. The pages show the jobs of all customers, so name
+//! those who may come in, and refuse everybody else:
 //!
 //! ```no_run
 //! use venturi::Database;
@@ -16,14 +17,15 @@
 //! struct User {
 //!     name: String,
 //!     is_operator: bool,
+//!     is_support: bool,
 //! }
 //!
 //! # async fn example() -> Result<axum::Router, venturi::Error> {
 //! let queue = Queue::connect(&Database::from_env()?).await?;
 //! let dashboard = venturi_web::router(queue, |request| match request.extensions.get::<User>() {
 //!     Some(user) if user.is_operator => Access::act(&user.name),
-//!     Some(_) => Access::look(),
-//!     None => Access::nothing(),
+//!     Some(user) if user.is_support => Access::look().without_payloads(),
+//!     _ => Access::nothing(),
 //! });
 //! let application = axum::Router::new().nest_service("/queue", dashboard);
 //! # Ok(application)
@@ -37,13 +39,18 @@ mod access;
 mod actions;
 mod bulk;
 mod chart;
+mod confirmed;
 mod counts;
+mod detached;
 mod distribution;
 mod failure;
+mod family;
+mod fitting;
 mod frame;
 mod kept;
 mod list;
 mod mounts;
+mod names;
 mod once;
 mod output;
 mod page;
@@ -53,6 +60,7 @@ mod pending;
 mod plot;
 mod progress;
 mod seen;
+mod sending;
 mod state;
 mod suggestions;
 mod table;
@@ -61,6 +69,8 @@ mod text;
 mod ticked;
 mod time_chart;
 mod timeline;
+mod typed;
+mod unknown_kind;
 mod visible;
 mod visit;
 mod which;
@@ -103,12 +113,18 @@ pub fn router(queue: Queue, access: impl Fn(&Parts) -> Access + Send + Sync + 's
 /// use venturi::r#async::Queue;
 /// use venturi_web::Access;
 ///
+/// # #[derive(Clone)]
+/// # struct User { name: String, is_operator: bool }
 /// # fn example() -> Result<axum::Router, venturi::Error> {
 /// let database = Database::from_env()?;
 /// let north = Queue::lazy(&database.clone().schema("north")?);
 /// let south = Queue::lazy(&database.schema("south")?);
-/// let dashboard = venturi_web::router_of([("north", north), ("south", south)], |_request| Access::look());
-/// # Ok(dashboard)
+/// let queues = [("north", north), ("south", south)];
+/// let pages = venturi_web::router_of(queues, |request| match request.extensions.get::<User>() {
+///     Some(user) if user.is_operator => Access::act(&user.name),
+///     _ => Access::nothing(),
+/// });
+/// # Ok(pages)
 /// # }
 /// ```
 pub fn router_of<Name: Into<String>>(
@@ -140,13 +156,11 @@ fn pages(queue: Queue, frame: &Frame) -> Router {
         .route("/jobs", get(pages::jobs::show))
         .route("/failures", get(pages::failures::show))
         .route("/times", get(pages::times::show))
-        .route("/erase", get(pages::erase::show).post(pages::erase::erase))
         .route("/search", get(pages::search::show))
         .route("/ticked", post(ticked::change))
         .route("/job", get(pages::job::show).post(actions::change_job))
         .route("/repair", get(pages::repair::show).post(actions::repair))
         .route("/enqueue", get(pages::enqueue::show).post(actions::enqueue))
-        .route("/change", get(pages::change::show).post(bulk::change))
         .route("/workers", get(pages::workers::show).post(actions::end_leases))
         .route("/postpone", post(pending::postpone))
         .route("/limits", get(pages::limits::show).post(actions::change_limits))
@@ -160,7 +174,10 @@ fn pages(queue: Queue, frame: &Frame) -> Router {
         .route("/signal_key", get(pages::signal_key::show).post(actions::signal_by_key))
         // Inside of the guard, which finishes a change even if its browser has left.
         .layer(from_fn_with_state(Arc::clone(&site), visit::forget_after_change))
-        .layer(from_fn_with_state(queue, once::guard));
+        .layer(from_fn_with_state(queue, once::guard))
+        // These work in parts, and `confirmed` lets their forms act once.
+        .route("/change", get(pages::change::show).post(bulk::change))
+        .route("/erase", get(pages::erase::show).post(pages::erase::erase));
     framed(pages.with_state(site), frame)
 }
 

@@ -4,6 +4,7 @@ use maud::{Markup, html};
 use venturi::{Cooldown, JobInfo, JobStatus, Progress};
 
 use crate::access::Access;
+use crate::names::Names;
 use crate::once::token;
 use crate::pages::change::What;
 use crate::pages::job::waits;
@@ -12,7 +13,7 @@ use crate::seen::Seen;
 use crate::state::word_of;
 use crate::table::Column::{self, Number, Text};
 use crate::table::cards;
-use crate::text::{cut, none, number, short, when};
+use crate::text::{cut, none, number, short, when, when_known};
 
 /// The characters that the library returns of a payload. A preview of this length may be cut off.
 const PREVIEW: usize = 200;
@@ -23,8 +24,11 @@ const TOOLTIP: usize = 1_000;
 pub(crate) fn list(access: &Access, jobs: &[JobInfo], cooldowns: &[Cooldown]) -> Markup {
     html! {
         @if access.user().is_some() {
-            form method="post" action="ticked" {
+            // Back would restore the ticks by their positions, and so on other jobs.
+            form method="post" action="ticked" autocomplete="off" {
                 (token())
+                // Enter on a checkbox presses the first button, so that one does nothing.
+                div hidden { button formmethod="dialog" { "Do nothing" } }
                 @for job in jobs { input type="hidden" name={ "seen-" (job.id) } value=(Seen::of(job)); }
                 (table(access, jobs, cooldowns))
                 div.actions {
@@ -40,24 +44,35 @@ pub(crate) fn list(access: &Access, jobs: &[JobInfo], cooldowns: &[Cooldown]) ->
 }
 
 /// The optional columns that a list has. One that would be empty leaves its room to the others.
-struct Shown {
-    keys: bool,
-    lanes: bool,
+struct Shown<'a> {
+    keys: Names<'a>,
+    lanes: Names<'a>,
     parents: bool,
+    due_times: bool,
     payloads: bool,
     notes: bool,
 }
 
-impl Shown {
-    fn of(access: &Access, jobs: &[JobInfo]) -> Self {
+impl<'a> Shown<'a> {
+    fn of(access: &Access, jobs: &'a [JobInfo]) -> Self {
         let has = |field: fn(&JobInfo) -> bool| jobs.iter().any(field);
         Self {
-            keys: has(|job| key(job).is_some()),
-            lanes: has(|job| job.lane.is_some()),
+            keys: Names::of(jobs.iter().filter_map(key)),
+            lanes: Names::of(jobs.iter().filter_map(|job| job.lane.as_deref())),
+            due_times: has(|job| job.status == JobStatus::Pending),
             parents: has(|job| job.parent.is_some()),
             payloads: access.shows_payloads(),
             notes: has(has_note),
         }
+    }
+
+    fn is_crowded(&self) -> bool {
+        !self.keys.is_empty() && !self.lanes.is_empty()
+    }
+
+    /// A crowded list has room for only one time.
+    fn has_enqueue_times(&self) -> bool {
+        !(self.due_times && self.is_crowded())
     }
 
     fn columns(&self) -> impl Iterator<Item = Column> {
@@ -65,10 +80,11 @@ impl Shown {
             (true, Text("Job")),
             (true, Text("Kind")),
             (true, Text("State")),
-            (self.keys, Text("Key")),
-            (self.lanes, Text("Lane")),
+            (!self.keys.is_empty(), Text("Key")),
+            (!self.lanes.is_empty(), Text("Lane")),
             (self.parents, Text("Parent")),
-            (true, Text("Enqueued")),
+            (self.has_enqueue_times(), Text("Enqueued")),
+            (self.due_times, Text("Due")),
             (true, Number("Runs")),
             (self.payloads, Text("Payload")),
             (self.notes, Text("Error or note")),
@@ -80,11 +96,11 @@ impl Shown {
 fn table(access: &Access, jobs: &[JobInfo], cooldowns: &[Cooldown]) -> Markup {
     let shown = Shown::of(access, jobs);
     let rows = html! { @for job in jobs { (row(access, &shown, job, cooldowns)) } };
-    html! { div.jobs.crowded[shown.keys && shown.lanes] { (cards(None, shown.columns(), rows)) } }
+    html! { div.jobs.crowded[shown.is_crowded()] { (cards(None, shown.columns(), rows)) } }
 }
 
 /// The style sheet cuts each text at the end of its cell, so each has a tooltip.
-fn row(access: &Access, shown: &Shown, job: &JobInfo, cooldowns: &[Cooldown]) -> Markup {
+fn row(access: &Access, shown: &Shown<'_>, job: &JobInfo, cooldowns: &[Cooldown]) -> Markup {
     html! {
         tr {
             th.id scope="row" {
@@ -95,14 +111,15 @@ fn row(access: &Access, shown: &Shown, job: &JobInfo, cooldowns: &[Cooldown]) ->
             }
             td.kind title=(job.kind) { (job.kind) }
             (state_cell(job, cooldowns))
-            @if shown.keys { (name_cell("Key", key(job))) }
-            @if shown.lanes { (name_cell("Lane", job.lane.as_deref())) }
+            @if !shown.keys.is_empty() { (name_cell("Key", key(job), &shown.keys)) }
+            @if !shown.lanes.is_empty() { (name_cell("Lane", job.lane.as_deref(), &shown.lanes)) }
             @if shown.parents {
                 td.id data-label="Parent" {
                     @if let Some(id) = job.parent { a href={ "job?id=" (id) } { (id) } } @else { (none()) }
                 }
             }
-            td { (when(job.created_at)) }
+            @if shown.has_enqueue_times() { td data-label="Enqueued" { (when(job.created_at)) } }
+            @if shown.due_times { td data-label="Due" { (when_known(job.due_time())) } }
             td.number data-label="Runs" { (job.run_count) }
             @let takes_both = shown.payloads && shown.notes && !has_note(job);
             @if shown.payloads { (payload_cell(job, takes_both)) }
@@ -126,8 +143,8 @@ fn progress_words(progress: Progress) -> String {
     if progress.total > 0 { format!("{done} of {}", number(progress.total)) } else { format!("{done} done") }
 }
 
-fn name_cell(label: &str, name: Option<&str>) -> Markup {
-    html! { td.name title=[name] data-label=(label) { @if let Some(name) = name { (name) } @else { (none()) } } }
+fn name_cell(label: &str, name: Option<&str>, all: &Names<'_>) -> Markup {
+    html! { td.name title=[name] data-label=(label) { @if let Some(name) = name { (all.shorten(name)) } @else { (none()) } } }
 }
 
 /// The payload of a job without a note also takes the column of the notes.

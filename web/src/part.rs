@@ -1,18 +1,15 @@
-//! Long work in parts: each request does one, and its page goes on with the next.
+//! Long work in parts. A page that reads does one, and asks for the next.
 
 use std::time::{Duration, Instant};
 
 use maud::{Markup, html};
 
-use crate::once::token;
-use crate::which::Which;
-
-/// A request begins nothing more after this time.
+/// A change stores its progress after this time.
 const LENGTH: Duration = Duration::from_millis(300);
-/// The same for one that only reads, so that each page comes within 200 ms.
+/// A request that reads begins nothing more after this time, so that each page comes within 200 ms.
 const LENGTH_OF_READING: Duration = Duration::from_millis(50);
 
-/// The work of one request.
+/// The work between two reports of the progress.
 pub(crate) struct Part {
     began: Instant,
     length: Duration,
@@ -34,13 +31,10 @@ impl Part {
 }
 
 /// The form of the next part. Inside of an element with the id `part`, the script sends it by itself.
-pub(crate) fn next_part(method: &str, button: &str, fields: &[(&str, String)], which: &Which) -> Markup {
-    html! {
-        form method=(method) action="change" {
-            @if method == "post" { (token()) }
-            @for (name, value) in fields { input type="hidden" name=(name) value=(value); }
-            (which.hidden())
-            button { (button) }
-        }
-    }
+pub(crate) fn next_part(page: &str, button: &str, fields: &[(&str, String)]) -> Markup {
+    html! { form method="get" action=(page) { (hidden(fields)) button { (button) } } }
+}
+
+pub(crate) fn hidden(fields: &[(&str, String)]) -> Markup {
+    html! { @for (name, value) in fields { input type="hidden" name=(name) value=(value); } }
 }

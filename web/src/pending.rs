@@ -35,7 +35,7 @@ pub(crate) fn form(access: &Access, job: &JobInfo) -> Markup {
 
 fn postponement(id: JobId, delay: &str) -> Markup {
     html! {
-        form.filters method="post" action="postpone" {
+        form.filters method="post" action="postpone" autocomplete="off" {
             (token())
             input type="hidden" name="id" value=(id);
             label { "Start in" input name="delay" value=(delay) placeholder="2h" required; }

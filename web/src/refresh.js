@@ -11,10 +11,21 @@ const SHARE = 20;
 
 const content = () => document.getElementById("content");
 
-// A tick must not move to another job, or leave the page with its job.
-const isBusy = () => content().contains(document.activeElement) && document.activeElement.matches("input, select, textarea, button")
-    || content().querySelector("td :checked, th :checked") !== null
-    || !document.getSelection().isCollapsed;
+// The reason why the content has to stay as it is, or null.
+function whyBusy() {
+    // A tick must not move to another job, or leave the page with its job.
+    if (content().querySelector("td :checked, th :checked")) {
+        return "a job is ticked";
+    }
+    if (document.activeElement?.matches("#content :is(input, select, textarea, button)")) {
+        return "a field or a button has the focus";
+    }
+    // A click is lost if its element is replaced meanwhile.
+    if (content().matches(":active")) {
+        return "the mouse button is down";
+    }
+    return document.getSelection().isCollapsed ? null : "text is selected";
+}
 
 // The user's changes by the key of their element. They outlast a page that only says that the database is away.
 const changes = new Map();
@@ -26,7 +37,8 @@ function keyOf(element) {
     const purpose = element.matches(".table") ? [element.querySelector("thead th").textContent, element.querySelector("thead th + th")?.textContent]
         : element.matches(".output") ? ["output"]
         : element.matches("pre") ? [element.previousElementSibling?.textContent]
-        : element.matches("details") ? hidden(element)
+        // A question is about its job as it was, so it closes when the job has changed.
+        : element.matches("details") ? [element.className, hidden(element), element.querySelector("[name=seen]")?.value]
         : [element.form?.getAttribute("action"), hidden(element.form), element.name, element.type === "checkbox" && element.value];
     return JSON.stringify([element.tagName, ...purpose]);
 }
@@ -89,6 +101,20 @@ function setOnline(isOnline, who = "The dashboard's server") {
     offline.hidden = isOnline;
 }
 
+// When the content was last known to be the present state.
+let currentAt = new Date();
+
+function setPaused(why) {
+    const paused = document.getElementById("paused");
+    currentAt = why ? currentAt : new Date();
+    const text = why ? `Not refreshed since ${currentAt.toLocaleTimeString()}, because ${why}.` : "";
+    // A screen reader would repeat the same text.
+    if (paused.textContent !== text) {
+        paused.textContent = text;
+    }
+    paused.hidden = !why;
+}
+
 // The tokens of the forms differ in each answer.
 const withoutTokens = element => element.innerHTML.replace(/ name="token" value="\w*"/g, "");
 
@@ -101,9 +127,11 @@ async function refresh(pause) {
         try {
             const page = await read(location.href, { signal: AbortSignal.timeout(TIMEOUT) });
             const fresh = withoutTokens(page.getElementById("content"));
+            const why = whyBusy();
             // A page that is in use stays, so the banner has to say it.
-            setOnline(!(page.hasFailed && isBusy()), "The database");
-            if (!isBusy() && fresh !== shown) {
+            setOnline(!(page.hasFailed && why), "The database");
+            setPaused(why);
+            if (!why && fresh !== shown) {
                 shown = fresh;
                 show(page);
                 goOn();
@@ -128,23 +156,22 @@ async function goOn() {
     button.disabled = true;
     try {
         const fields = new URLSearchParams(new FormData(form));
-        const page = form.method === "get"
-            ? await read(`${form.action}?${fields}`)
-            : await read(form.action, { method: "POST", body: fields });
+        const page = await read(`${form.action}?${fields}`, { signal: AbortSignal.timeout(LONGEST_PAUSE) });
+        setOnline(true);
         const next = page.getElementById("part");
-        if (next) {
+        if (next && page.title === document.title) {
             // The rest of the page stays, so that its buttons can be used all the time.
             part.replaceWith(next);
-            goOn();
         } else {
             show(page);
             content().tabIndex = -1;
             content().focus({ preventScroll: true });
         }
+        goOn();
     } catch {
-        // The user can go on by hand.
+        // A part only reads, so it is safe to ask again.
         setOnline(false);
-        button.disabled = false;
+        setTimeout(goOn, PAUSE);
     }
 }
 
@@ -159,6 +186,51 @@ function keepExactTimes() {
     }
 }
 
+// Back and each refresh load the forms with new tokens. So the entry of the browser's history
+// remembers the first token that it has sent, and the same form then counts as sent already.
+function keepToken() {
+    // Whoever reloads a page or opens it again means a new change. Other entries stay untouched,
+    // because `replaceState` makes a browser forget the form that a reload has to send.
+    if (history.state && performance.getEntriesByType("navigation")[0]?.type !== "back_forward") {
+        history.replaceState(null, "");
+    }
+    addEventListener("submit", ({ target: form }) => {
+        const { token } = form.elements;
+        const count = document.getElementById("part")?.textContent;
+        if (token) {
+            if (history.state && !isNewQuestion(form, count)) {
+                token.value = history.state.token;
+            }
+            history.replaceState({ token: token.value, count }, "");
+        }
+    });
+}
+
+// Back counts the jobs of a question again. A job that the first answer has changed no longer fits,
+// so even the same number means other jobs, or new failures. That is not so while the change goes
+// on, or if it has started jobs over, because those complete again.
+function isNewQuestion(form, count) {
+    if (!["change", "erase"].includes(form.getAttribute("action"))) {
+        return false;
+    }
+    const goesOn = document.querySelector("#earlier[data-goes-on]") !== null;
+    const startsOver = form.querySelector("[name=status][value=completed]") !== null
+        && form.elements.what.value === "requeue";
+    return count !== history.state.count || !(goesOn || startsOver);
+}
+
+// The second click of a double click would hide the reply to the first. Or it would press the
+// button that the next page has in that place, such as "Resume" after "Pause".
+function ignoreSecondClicks() {
+    addEventListener("click", event => {
+        if (event.detail > 1 && event.target.closest("form[method=post] button")) {
+            event.preventDefault();
+        }
+    });
+}
+
+keepToken();
+ignoreSecondClicks();
 keepExactTimes();
 setTimeout(refresh, PAUSE, PAUSE);
 goOn();

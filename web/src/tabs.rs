@@ -22,6 +22,8 @@ pub(crate) fn tabs(which: &Which, counts: Option<&Counts>) -> Markup {
     let kind = Some(which.kind.as_str()).filter(|kind| !kind.is_empty());
     let mut tabs = vec![Tab::plain("All", Which::default()), Tab::pending(kind, counts)];
     tabs.extend(State::ALL.map(|state| Tab::of(state, kind, counts)));
+    // A healthy queue has none, so it needs no tab for them.
+    tabs.extend(Some(Tab::abandoned(kind, counts)).filter(|tab| tab.alarm.is_some() || tab.jobs.has_states_of(which)));
     // An address may name states for which there is no tab.
     if !tabs.iter().any(|tab| tab.jobs.has_states_of(which)) {
         tabs.push(Tab::plain(which.state_words(), which.clone()));
@@ -44,6 +46,16 @@ impl Tab {
             meaning: Some("The ready, scheduled, waiting and retrying jobs together"),
             count: counts.map(|counts| counts.pending(kind)),
             ..Self::plain("Pending", Which::of("", Some(JobStatus::Pending)))
+        }
+    }
+
+    fn abandoned(kind: Option<&str>, counts: Option<&Counts>) -> Self {
+        let count = counts.map(|counts| counts.abandoned(kind));
+        Self {
+            meaning: Some("The running jobs whose workers are no longer live"),
+            count,
+            alarm: count.is_some_and(|count| count.jobs > 0).then_some("bad"),
+            ..Self::plain("Abandoned", Which::abandoned(""))
         }
     }
 

@@ -46,6 +46,11 @@ pub(crate) fn age(time: Duration) -> String {
     whole.split(' ').take(2).collect::<Vec<_>>().join(" ")
 }
 
+/// As [`age`]. The age of the oldest job of a sample gets a `+`.
+pub(crate) fn age_at_least(time: Duration, is_sampled: bool) -> String {
+    age(time) + if is_sampled { "+" } else { "" }
+}
+
 /// A time in its two largest units, or more exactly if it is short. The CLI shows run times in the same way.
 #[must_use]
 pub fn length(time: Duration) -> String {
@@ -86,7 +91,17 @@ pub(crate) fn number(number: u64) -> String {
 
 /// A number at which counting stopped is at least this.
 pub(crate) fn count(jobs: u64, most: u64) -> String {
-    format!("{}{}", number(jobs), if jobs >= most { "+" } else { "" })
+    at_least(jobs, jobs < most)
+}
+
+/// A number that may be too low gets a `+`.
+pub(crate) fn at_least(jobs: u64, is_exact: bool) -> String {
+    number(jobs) + if is_exact { "" } else { "+" }
+}
+
+/// Such as `1 lane` or `2 lanes`.
+pub(crate) fn counted(count: u64, noun: &str) -> String {
+    format!("{} {noun}{}", number(count), if count == 1 { "" } else { "s" })
 }
 
 /// JSON with line breaks. Each value stays as it is written, because a parser might round a number.

@@ -1,6 +1,6 @@
 //! Spells out the characters with which a text could rearrange a page or a line of the log.
 
-use venturi::rearranges;
+use venturi::internal::rearranges;
 
 /// The attributes that people read. All others may go back to the server.
 const READ: [&str; 5] = [" title=", " placeholder=", " alt=", " aria-label=", " data-label="];

@@ -36,6 +36,11 @@ impl Site {
     pub(crate) fn new(queue: Queue, name: Option<String>) -> Self {
         Self { queue, name, counts: Kept::new(), suggestions: Kept::new() }
     }
+
+    fn forget(&self) {
+        self.counts.forget();
+        self.suggestions.forget();
+    }
 }
 
 /// Users expect to see their own changes at once. Even a change that fails may have done a part.
@@ -43,8 +48,7 @@ pub(crate) async fn forget_after_change(State(site): State<Arc<Site>>, request: 
     let changes = !request.method().is_safe();
     let response = next.run(request).await;
     if changes {
-        site.counts.forget();
-        site.suggestions.forget();
+        site.forget();
     }
     response
 }
@@ -82,6 +86,11 @@ impl Visit {
         let queue = self.queue().clone();
         let read = async move { Suggestions::read(&queue).await.unwrap_or_default() };
         self.site.suggestions.latest(AGE_OF_SUGGESTIONS, read).unwrap_or_default()
+    }
+
+    /// As [`forget_after_change`], for a change that outlasts its request.
+    pub(crate) fn forget_counts(&self) {
+        self.site.forget();
     }
 
     /// The queue for changes, whose journal names the user.

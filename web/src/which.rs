@@ -3,12 +3,13 @@
 use std::time::SystemTime;
 
 use maud::{Markup, html};
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
 use venturi::{JobFilter, JobId, JobStatus, PendingState};
 
 use crate::failure::Failure;
 use crate::pages::job::id_of;
 use crate::state::word;
+use crate::typed::trimmed;
 
 const STATUSES: [JobStatus; 5] =
     [JobStatus::Pending, JobStatus::Claimed, JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled];
@@ -16,16 +17,19 @@ const STATUSES: [JobStatus; 5] =
 /// One choice for both states of a workflow that waits.
 pub(crate) const WAITING_OR_SLEEPING: &str = "waiting or sleeping";
 
+/// The running jobs whose workers are no longer live.
+const ABANDONED: &str = "abandoned";
+
 /// One choice for all states in which a job is due later. No page links to it.
 const DUE_LATER: &str = "scheduled";
 
 /// The jobs that a form or a link names. A field that was left empty means any.
 #[derive(Clone, Debug, Default, Deserialize)]
-#[serde(default)]
+#[serde(default, remote = "Self")]
 pub(crate) struct Which {
     pub(crate) kind: String,
     pub(crate) status: String,
-    /// Of pending jobs.
+    /// Of pending jobs, or `abandoned`.
     pub(crate) state: String,
     pub(crate) lane: String,
     pub(crate) key: String,
@@ -41,6 +45,35 @@ pub(crate) struct Which {
     pub(crate) after: String,
 }
 
+/// Spaces around a typed name don't count. A link to a stored name that has some says `exact`.
+impl<'de> Deserialize<'de> for Which {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        #[derive(Deserialize)]
+        struct Sent {
+            #[serde(flatten, with = "Which")]
+            which: Which,
+            exact: Option<String>,
+        }
+        let Sent { mut which, exact } = Sent::deserialize(deserializer)?;
+        if exact.is_none() {
+            [&mut which.kind, &mut which.lane, &mut which.key].into_iter().for_each(trim);
+        }
+        Ok(which)
+    }
+}
+
+/// A name of only spaces stays, because an empty one would choose all jobs.
+pub(crate) fn trim(name: &mut String) {
+    if !trimmed(name).is_empty() {
+        *name = trimmed(name).to_owned();
+    }
+}
+
+/// The field that keeps the spaces around these names, if there are any.
+pub(crate) fn exact(names: &[&str]) -> Option<(&'static str, String)> {
+    names.iter().any(|name| trimmed(name) != *name).then(|| ("exact", "on".to_owned()))
+}
+
 impl Which {
     pub(crate) fn of(kind: &str, status: Option<JobStatus>) -> Self {
         let status = status.map_or("", JobStatus::as_str).to_owned();
@@ -51,6 +84,10 @@ impl Which {
         Self { state: state.to_string(), ..Self::of(kind, None) }
     }
 
+    pub(crate) fn abandoned(kind: &str) -> Self {
+        Self { state: ABANDONED.to_owned(), ..Self::of(kind, Some(JobStatus::Claimed)) }
+    }
+
     /// The retrying ones of these jobs.
     pub(crate) fn retrying(&self) -> Self {
         Self { state: PendingState::Retrying.to_string(), ..self.clone() }
@@ -59,6 +96,7 @@ impl Which {
     /// The status of all these jobs, as it is stored. Empty means any.
     pub(crate) fn status(&self) -> &str {
         match self.status.as_str() {
+            "" if self.state == ABANDONED => JobStatus::Claimed.as_str(),
             "" if !self.state.is_empty() => JobStatus::Pending.as_str(),
             "running" => JobStatus::Claimed.as_str(),
             status => status,
@@ -79,7 +117,7 @@ impl Which {
     }
 
     pub(crate) fn link(&self, page: &str) -> String {
-        format!("{page}?{}", serde_urlencoded::to_string(self.fields()).unwrap_or_default())
+        format!("{page}?{}", serde_urlencoded::to_string(self.carried()).unwrap_or_default())
     }
 
     pub(crate) fn filter(&self) -> Result<JobFilter, Failure> {
@@ -94,6 +132,8 @@ impl Which {
         } else if self.state == DUE_LATER {
             let later = PendingState::ALL.iter().filter(|state| **state != PendingState::Ready);
             filter = later.copied().fold(filter, JobFilter::state);
+        } else if self.state == ABANDONED {
+            filter = filter.abandoned();
         } else if !self.state.is_empty() {
             filter = filter.state(self.state.parse()?);
         }
@@ -123,7 +163,13 @@ impl Which {
 
     /// The same choice as fields of a form.
     pub(crate) fn hidden(&self) -> Markup {
-        html! { @for (name, value) in self.fields() { input type="hidden" name=(name) value=(value); } }
+        html! { @for (name, value) in self.carried() { input type="hidden" name=(name) value=(value); } }
+    }
+
+    /// The fields of a link or a form.
+    pub(crate) fn carried(&self) -> Vec<(&'static str, String)> {
+        let fields = self.fields().into_iter().map(|(name, value)| (name, value.clone()));
+        fields.chain(exact(&[&self.kind, &self.lane, &self.key])).collect()
     }
 
     fn fields(&self) -> Vec<(&'static str, &String)> {

@@ -149,12 +149,17 @@ fn excerpts(queue: Queue, north: Queue, south: Queue) {
     struct User {
         name: String,
         is_operator: bool,
+        is_support: bool,
     }
     let dashboard = venturi_web::router(queue, |request| match request.extensions.get::<User>() {
         Some(user) if user.is_operator => Access::act(&user.name),
-        Some(_) => Access::look(),
-        None => Access::nothing(),
+        Some(user) if user.is_support => Access::look().without_payloads(),
+        _ => Access::nothing(),
     });
     let app: Router = Router::new().nest_service("/queue", dashboard);
-    let dashboard = venturi_web::router_of([("north", north), ("south", south)], access);
+    let queues = [("north", north), ("south", south)];
+    let dashboard = venturi_web::router_of(queues, |request| match request.extensions.get::<User>() {
+        Some(user) if user.is_operator => Access::act(&user.name),
+        _ => Access::nothing(),
+    });
 }

@@ -3,6 +3,7 @@
 use sqlx::{PgConnection, PgPool};
 use venturi::r#async::enqueue_with;
 use venturi::enqueue::Enqueued;
+use venturi::internal::into_enqueue_error;
 use venturi::{Error, Submit, Task};
 
 use crate::Sqlx;
@@ -33,9 +34,9 @@ impl Enqueue for &mut PgConnection {
 impl Enqueue for &PgPool {
     async fn enqueue<'a, T: Task>(self, task: impl Into<Submit<'a, T>> + Send) -> Result<Enqueued, Error> {
         // Without a transaction, a pooler might send the parts of one statement to different sessions.
-        let mut tx = self.begin().await.map_err(|error| with_sqlstate(error).into_enqueue_error(false))?;
+        let mut tx = self.begin().await.map_err(|error| into_enqueue_error(with_sqlstate(error), false))?;
         let enqueued = enqueue_with(&mut Sqlx(&mut tx), task).await?;
-        tx.commit().await.map_err(|error| with_sqlstate(error).into_enqueue_error(true))?;
+        tx.commit().await.map_err(|error| into_enqueue_error(with_sqlstate(error), true))?;
         Ok(enqueued)
     }
 }

@@ -7,7 +7,6 @@
 //! ../../scripts/with-server cargo run --release -- empty 'batches,pgmq'   # only their backlogs of empty jobs
 //! ../../scripts/with-server cargo run --release -- soak    # a steady rate beside an open transaction; a name may follow
 //! ../../scripts/with-server cargo run --release -- dump    # the buffers for a job under limits, beside such a transaction
-//! ../../scripts/with-server cargo run --release -- connections   # one connection for claims against two
 //! cargo run --release -- service    # the cost of single jobs, on servers of its own; parts of the names of cases may follow
 //! cargo run --release -- service features    # the price of each feature; names of cases may follow
 //! cargo run --release -- service buffers     # the buffers for a job in a lane under strain; likewise
@@ -65,27 +64,9 @@ async fn main() -> Result<()> {
         "commits" => service::commits::compare().await,
         "soak" => soak::run(&Server::from_env().await?, &argument(2)).await,
         "dump" => soak::limits::compare(&Server::from_env().await?).await,
-        "connections" => compare_connections(&Server::from_env().await?).await,
         "empty" => compare_empty(&Server::from_env().await?, &argument(2)).await,
         filter => compare(&Server::from_env().await?, filter).await,
     }
-}
-
-async fn compare_connections(server: &Server) -> Result<()> {
-    let jobs = count("JOBS", 100_000)?;
-    let limit = Duration::from_secs(count("SECONDS", 10)? as u64);
-    println!("| slots | jobs/s with two connections, against one |\n|--:|--:|");
-    for slots in [128, 256, 1_000] {
-        let [one, two] = queues::contenders_by_connections(slots);
-        let mut ratios = Vec::new();
-        for _ in 0..count("ROUNDS", 3)? {
-            let reference = measure::drain(server, &one, jobs, Some(Duration::ZERO), limit).await?;
-            let drained = measure::drain(server, &two, jobs, Some(Duration::ZERO), limit).await?;
-            ratios.push(drained.jobs_per_second / reference.jobs_per_second);
-        }
-        println!("| {slots} | {} |", report::with_spread(ratios));
-    }
-    Ok(())
 }
 
 async fn compare_empty(server: &Server, filter: &str) -> Result<()> {

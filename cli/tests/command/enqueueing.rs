@@ -11,7 +11,7 @@ fn a_payload_comes_from_the_arguments_a_file_or_standard_input() {
     fs::write(&file, "{\"from\": \"a file\"}\n").expect("a file");
     let given = ["{\"from\": 1}".to_owned(), format!("@{}", file.display()), "-".to_owned()];
     for payload in &given {
-        let done = fixture.venturi_reading(&["enqueue", "mail", "--payload", payload, "--json"], "[\"piped\"]");
+        let done = fixture.venturi_reading(&["enqueue", "mail", payload, "--json"], "[\"piped\"]");
         assert_eq!((done.code, &done.json()["effect"]), (0, &"inserted".into()), "{payload}: {}", done.err);
     }
     assert!(fixture.venturi(&["enqueue", "mail"]).out.starts_with("job "));
@@ -70,9 +70,7 @@ fn no_more_of_a_payload_is_read_than_can_be_stored() {
     let fixture = Fixture::new();
     let file = std::env::temp_dir().join(format!("{}_large.json", fixture.schema));
     let from_file = format!("@{}", file.display());
-    let enqueue = |payload: &str, piped: &str| {
-        fixture.venturi_reading(&["enqueue", "mail", "--payload", payload, "--json"], piped)
-    };
+    let enqueue = |payload: &str, piped: &str| fixture.venturi_reading(&["enqueue", "mail", payload, "--json"], piped);
     let largest = format!("\"{}\"\r\n", "x".repeat(999_998));
     fs::write(&file, &largest).expect("a file");
     for (payload, piped) in [(from_file.as_str(), ""), ("-", &largest)] {
@@ -121,7 +119,7 @@ fn a_job_is_as_urgent_and_as_late_as_it_was_given() {
 fn a_key_that_is_pending_is_replaced_kept_or_doubled_as_asked() {
     let fixture = Fixture::new();
     let enqueue = |payload: &str, more: &[&str]| {
-        let fixed = ["enqueue", "page", "--key", "7", "--payload", payload, "--json"];
+        let fixed = ["enqueue", "page", "--key", "7", payload, "--json"];
         let done = fixture.venturi(&fixed.iter().chain(more).copied().collect::<Vec<_>>());
         assert_eq!(done.code, 0, "{}", done.err);
         let done = done.json();
@@ -216,14 +214,13 @@ fn a_job_belongs_to_the_trace_that_is_given() {
 fn an_impossible_job_is_refused_with_exit_code_two() {
     let fixture = Fixture::new();
     let long = "k".repeat(201);
-    let cases: [&[&str]; 15] = [
+    let cases: [&[&str]; 14] = [
         &["enqueue"],
         &["enqueue", "mail", "{"],
-        &["enqueue", "mail", "1", "--payload", "2"],
+        &["enqueue", "mail", "1", "2"],
         &["enqueue", "mail", "1", "--lines", "-"],
         &["enqueue", ""],
-        &["enqueue", "mail", "--payload", "{"],
-        &["enqueue", "mail", "--payload", "@/nowhere/at/all"],
+        &["enqueue", "mail", "@/nowhere/at/all"],
         &["enqueue", "mail", "--key", &long],
         &["enqueue", "mail", "--on-duplicate", "keep"],
         &["enqueue", "mail", "--once", "k"],
@@ -238,12 +235,4 @@ fn an_impossible_job_is_refused_with_exit_code_two() {
         assert!(refused.code == 2 && !refused.err.is_empty(), "{arguments:?}: {} {}", refused.code, refused.err);
     }
     assert_eq!(fixture.value::<i64>("SELECT count(*) FROM {schema}.live"), 0);
-}
-
-#[test]
-fn a_capital_m_in_a_duration_means_months_and_gets_a_warning() {
-    let fixture = Fixture::new();
-    let done = fixture.venturi(&["enqueue", "mail", "--delay", "1M"]);
-    assert!(done.code == 0 && done.err.contains("M means months, so 1M is 30 days"), "{}", done.err);
-    assert_eq!(fixture.value::<i32>("SELECT extract(day FROM visible_at - now())::int FROM {schema}.live"), 30);
 }

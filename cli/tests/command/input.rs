@@ -20,7 +20,7 @@ fn files_times_and_filters_mean_what_they_say() {
     for bytes in encodings("{\n\t\"to\": \"Zoë 🦀\"\n}\n") {
         fs::write(&file, bytes).unwrap();
         let due = "2099-01-31T14:00:00.123+02:00";
-        let done = fixture.venturi(&["enqueue", "mail", "--payload", &from_file, "--due-at", due, "--lane", "-100123"]);
+        let done = fixture.venturi(&["enqueue", "mail", &from_file, "--due-at", due, "--lane", "-100123"]);
         assert_eq!(done.code, 0, "{}", done.err);
     }
     let right = "SELECT count(*) FROM {schema}.jobs WHERE payload ->> 'to' = 'Zoë 🦀' AND visible_at = '2099-01-31 12:00:00.123Z'";
@@ -29,10 +29,10 @@ fn files_times_and_filters_mean_what_they_say() {
     let shown = fixture.venturi(&["jobs", "show", "1"]).out;
     assert!(shown.contains("payload      {\n               \"to\": \"Zoë 🦀\"\n             }\ncarry"), "{shown}");
     for (bytes, says) in
-        [(&b"1\x002\x00"[..], "UTF-16"), (b"\xff\xfe\"\x00\x00\xdc\"\x00", "UTF-16"), (b"\"\xe4\"", "UTF-8")]
+        [(&b"1\x002\x00"[..], "column 2"), (b"\xff\xfe\"\x00\x00\xdc\"\x00", "UTF-16"), (b"\"\xe4\"", "UTF-8")]
     {
         fs::write(&file, bytes).unwrap();
-        let refused = fixture.venturi(&["enqueue", "mail", "--payload", &from_file]);
+        let refused = fixture.venturi(&["enqueue", "mail", &from_file]);
         assert!(refused.code == 2 && refused.err.contains(says), "{}", refused.err);
     }
     fs::remove_file(file).unwrap();
@@ -67,7 +67,7 @@ fn json_shows_stored_text_unchanged() {
     let fixture = Fixture::new();
     let deep = format!("{}{}", "[".repeat(200), "]".repeat(200));
     let text = format!(r#"{{"z": 123456789012345678901, "a": [51.248178375505404, 1e400, "\ud800", {deep}]}}"#);
-    assert_eq!(fixture.venturi(&["enqueue", "mail", "--payload", "1"]).code, 0);
+    assert_eq!(fixture.venturi(&["enqueue", "mail", "1"]).code, 0);
     assert_eq!(fixture.venturi(&["schedules", "set", "s", "mail", "--every", "1H"]).code, 0);
     assert_eq!(fixture.venturi(&["jobs", "signal", "1", "paid", "1"]).code, 0);
     // Each way in refuses this text, but an older release may have stored it.

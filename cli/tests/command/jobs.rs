@@ -105,13 +105,13 @@ fn a_signal_is_sent_and_says_if_the_job_waits_for_another_one() {
     assert_eq!(signal("early"), "sent\n");
     fixture.run(
         "UPDATE {schema}.live SET run_count = 1; \
-         INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note) \
-         SELECT id, 1, 7, 'ada', 'waits for signal: paid' FROM {schema}.live",
+         INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, waits) \
+         SELECT id, 1, 7, 'ada', '[{\"for\": \"signal\", \"name\": \"paid\"}]' FROM {schema}.live",
     );
     assert_eq!(signal("payed"), "sent, but the job waits for the signal \"paid\" now\n");
     assert_eq!(signal("paid"), "sent\n");
     let repeated = fixture.venturi(&["jobs", "signal", &id, "paid", "true"]);
-    assert!(repeated.code == 0 && repeated.out.contains("the job has this signal already"), "{}", repeated.out);
+    assert!(repeated.code == 1 && repeated.err.contains("has a signal of this name already"), "{}", repeated.err);
     let text = fixture.venturi(&["jobs", "signal", &id, "who", "ada"]);
     assert!(text.code == 2 && text.err.contains("put text into quotes"), "{}", text.err);
 }
@@ -129,7 +129,7 @@ fn old_jobs_of_one_kind_are_deleted() {
 #[test]
 fn kinds_are_paused_and_leases_that_ran_out_recovered() {
     let fixture = Fixture::new();
-    assert!(fixture.venturi(&["kinds", "pause", "mail"]).out.contains("no job of this kind yet"));
+    assert!(fixture.venturi(&["kinds", "pause", "mail"]).err.contains("is unknown"));
     assert_eq!(fixture.venturi(&["kinds", "resume", "mail"]).out, "resumed\n");
     assert_eq!(fixture.venturi(&["enqueue", "mail"]).code, 0);
     assert_eq!(fixture.venturi(&["kinds", "pause", "mail"]).out, "paused\n");
@@ -142,7 +142,7 @@ fn kinds_are_paused_and_leases_that_ran_out_recovered() {
     let workers = fixture.venturi(&["workers", "--json"]).json();
     assert_eq!((&workers[0]["worker"], &workers[0]["expired"]), (&"gone".into(), &1.into()));
     assert!(fixture.venturi(&["workers"]).out.contains("expired"));
-    assert_eq!(fixture.venturi(&["recover"]).out, "1 pending again, 0 dead, 0 cancelled\n");
+    assert_eq!(fixture.venturi(&["recover", "--grace", "0s"]).out, "1 pending again, 0 dead, 0 cancelled\n");
     assert_eq!(fixture.venturi(&["workers", "--json"]).json(), serde_json::json!([]));
 }
 
@@ -230,7 +230,7 @@ fn no_text_of_a_job_rearranges_a_line_and_json_is_unchanged() {
     let fixture = Fixture::new();
     let (text, marks) = ("a\u{202e}\u{61c}\u{2028}b", ['\u{202e}', '\u{61c}', '\u{2028}']);
     let payload = format!("\"{text}\"");
-    assert_eq!(fixture.venturi(&["enqueue", "mail", "--key", text, "--lane", text, "--payload", &payload]).code, 0);
+    assert_eq!(fixture.venturi(&["enqueue", "mail", "--key", text, "--lane", text, &payload]).code, 0);
     fixture.add_dead();
     fixture.run(&format!("UPDATE {{schema}}.finished SET note = '{text}'"));
     for command in

@@ -14,7 +14,7 @@ fn answer(fixture: &Fixture, arguments: &[&str]) -> Value {
 fn changes_are_reported_as_json() {
     let fixture = Fixture::empty("json");
     let made = answer(&fixture, &["migrate"]);
-    assert_eq!(made["applied"][0], json!({"version": 5, "name": "create_queue"}));
+    assert_eq!(made["applied"][0], json!({"version": 10, "name": "add_lanes_and_steps"}));
     assert_eq!(
         answer(&fixture, &["migrate"]),
         json!({"version": made["version"], "applied": [], "functions": [], "adopted": false})
@@ -25,7 +25,10 @@ fn changes_are_reported_as_json() {
     let all = answer(&fixture, &["jobs", "requeue", "--all", "--status", "cancelled", "--yes"]);
     assert_eq!(all, json!({"requeued": 1, "cancelled": 0, "conflicts": 0, "skipped": 0}));
     let all = answer(&fixture, &["jobs", "cancel", "--all", "--yes"]);
-    assert_eq!(all, json!({"cancelled": 1, "requested": 0, "dead": 0, "skipped": 0}));
+    assert_eq!(
+        all,
+        json!({"cancelled": 1, "requested": 0, "cancelled_children": 0, "requested_children": 0, "dead": 0, "dead_children": 0, "skipped": 0})
+    );
     let none = json!({"requeued": 0, "cancelled": 0, "conflicts": 0, "skipped": 0});
     assert_eq!(answer(&fixture, &["dead", "requeue", "--yes"]), none);
     let kind = |paused, changed| json!({"kind": "mail", "paused": paused, "changed": changed});
@@ -38,7 +41,7 @@ fn changes_are_reported_as_json() {
         "INSERT INTO {schema}.live (kind, payload, state, run_count, claimed_by, claim_expires_at) \
          VALUES ('mail', '1', 2, 1, 'nobody', now() - interval '1 minute')",
     );
-    assert_eq!(answer(&fixture, &["recover"]), json!({"pending": 1, "dead": 0, "cancelled": 0}));
+    assert_eq!(answer(&fixture, &["recover", "--grace", "0s"]), json!({"pending": 1, "dead": 0, "cancelled": 0}));
 }
 
 #[test]

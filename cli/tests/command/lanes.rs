@@ -41,7 +41,7 @@ fn each_declared_rate_is_listed_and_outlasts_an_override_of_another_limit() {
     let fixture = Fixture::new();
     fixture.value::<String>(
         "INSERT INTO {schema}.limits (kind, declared, kind_starts, kind_period, kind_windows)
-         SELECT 'sync', true, 1, 2, '{{60,120}}' FROM set_config('venturi.declaring', 'derived', true) RETURNING kind",
+         VALUES ('sync', true, 1, 2, '{{60,120}}') RETURNING kind",
     );
     assert!(fixture.venturi(&["limits", "list"]).out.contains("1 starts in all in 2s, 60 starts in all in 120s"));
     assert_eq!(fixture.venturi(&["limits", "list", "--json"]).json()[0]["other_rates_in_all"][0]["starts"], 60);

@@ -29,7 +29,10 @@ fn said_by_psql(fixture: &Fixture, script: &str) -> String {
 fn a_dry_run_says_what_would_be_applied_and_applies_nothing() {
     let fixture = Fixture::empty("dry");
     let before = fixture.venturi(&["migrate", "--dry-run", "--json"]).json();
-    assert_eq!((&before["version"], &before["steps"][0]), (&json!(0), &json!({"version": 5, "name": "create_queue"})));
+    assert_eq!(
+        (&before["version"], &before["steps"][0]),
+        (&json!(0), &json!({"version": 10, "name": "add_lanes_and_steps"}))
+    );
     assert_eq!(fixture.venturi(&["status"]).code, 1, "there are no tables");
     assert!(fixture.venturi(&["migrate", "--dry-run"]).out.starts_with("there are no tables yet; they would be made"));
     let made = fixture.venturi(&["migrate"]);
@@ -65,33 +68,34 @@ fn the_printed_statements_make_the_same_tables_by_hand() {
     assert!(again.contains("this script is for version 0"), "{again}");
 }
 
+fn load_release(fixture: &Fixture, dump: &str) {
+    let (without_roles, _) = dump.split_once("\nGRANT ").expect("privileges come last");
+    let dump = without_roles.replace("frozen_schema", &fixture.schema);
+    // A dump relies on this setting, and does not set it.
+    fixture.run(&format!("SET array_nulls = on; CREATE SCHEMA {{schema}}; {dump}"));
+}
+
 #[test]
 fn the_printed_statements_bring_an_older_schema_on() {
     let fixture = Fixture::empty("older");
-    let whole = fixture.venturi(&["migrate", "--sql"]).out;
-    // Up to the second step, once there is one.
-    let end = whole.match_indices("\n-- Safe before").nth(1).or_else(|| whole.match_indices("COMMIT;").last());
-    let first = whole.get(..end.expect("there are steps").0).expect("text");
-    psql(&fixture, &format!("{first}\nCOMMIT;")).expect("a part of the script runs");
+    load_release(&fixture, include_str!("../../../tests/releases/schema_50/database.sql"));
     let version = fixture.venturi(&["migrate", "--dry-run", "--json"]).json()["version"].to_string();
-    assert_ne!(version, "0");
+    assert_eq!(version, "50");
     let rest = fixture.venturi(&["migrate", "--sql", "--from", &version]).out;
-    psql(&fixture, &rest).expect("the rest runs");
+    assert_eq!(said_by_psql(&fixture, &rest), "");
     assert_eq!(fixture.venturi(&["status"]).code, 0);
     assert_eq!(fixture.venturi(&["migrate", "--sql", "--from", "99"]).code, 2);
-    assert_eq!(fixture.venturi(&["migrate", "--sql", "--from", "1"]).code, 2, "it was never released");
+    assert_eq!(fixture.venturi(&["migrate", "--sql", "--from", "49"]).code, 2, "it was never released");
     assert_eq!(fixture.venturi(&["migrate", "--from", "5"]).code, 2);
 }
 
 #[test]
 fn schema_4_is_migrated_by_the_command_and_by_its_script() {
-    let frozen = include_str!("../../../tests/releases/schema_4/database.sql");
-    let (without_roles, _) = frozen.split_once("\nGRANT ").expect("privileges come last");
     for by_hand in [false, true] {
         let fixture = Fixture::empty("four");
-        fixture.run(&format!("CREATE SCHEMA {{schema}}; {}", without_roles.replace("frozen_schema", &fixture.schema)));
+        load_release(&fixture, include_str!("../../../tests/releases/schema_4/database.sql"));
         assert!(fixture.venturi(&["doctor"]).err.contains("run the `migrate`"));
-        assert!(fixture.venturi(&["migrate", "--dry-run"]).out.contains("0005 add_losses_and_needs"));
+        assert!(fixture.venturi(&["migrate", "--dry-run"]).out.contains("0010 add_lanes_and_steps"));
         if by_hand {
             assert_eq!(said_by_psql(&fixture, &fixture.venturi(&["migrate", "--sql", "--from", "4"]).out), "");
         }

@@ -147,7 +147,7 @@ fn the_job_of_a_killed_worker_is_named_and_freed() {
         fixture.venturi(&["workers", "--end-leases", "web 1:7", "--json"]).json(),
         json!({ "ended": 1, "skipped": 0, "held_by": null })
     );
-    assert_eq!(fixture.venturi(&["recover", "--json"]).json()["pending"], 1);
+    assert_eq!(fixture.venturi(&["recover", "--grace", "0s", "--json"]).json()["pending"], 1);
 }
 
 #[test]

@@ -36,7 +36,7 @@ fn a_retry_of_all_takes_children_of_other_kinds_along() {
 }
 
 #[test]
-fn a_completed_job_starts_over_only_for_a_script_or_after_a_yes() {
+fn a_completed_job_starts_over_only_after_a_yes() {
     let fixture = with_dead_import();
     fixture.run("UPDATE {schema}.finished SET status = 3, outcome = 3");
     let retried = fixture.venturi(&["jobs", "retry", "12", "--json"]).json();
@@ -48,7 +48,7 @@ fn a_completed_job_starts_over_only_for_a_script_or_after_a_yes() {
         session.exp_eof().expect("the end");
         assert_eq!((code(session), pending(&fixture)), expected);
     }
-    fixture.venturi(&["jobs", "requeue", "11"]);
+    fixture.venturi(&["jobs", "requeue", "11", "--yes"]);
     assert_eq!(pending(&fixture), 2);
 }
 
@@ -66,10 +66,11 @@ fn a_retry_of_all_says_which_jobs_stay_dead() {
 fn a_person_is_asked_before_the_sleep_of_a_chain_ends() {
     let fixture = Fixture::new();
     fixture.run(
-        "SELECT {schema}.hand_over({schema}.enqueue('plan'), 'plan', '1', true);
+        "SELECT {schema}.hand_over({schema}.enqueue('plan'), 'plan', '1', true, NULL);
          DELETE FROM {schema}.live WHERE id = 1;
          UPDATE {schema}.live SET state = 1, run_count = 1, visible_at = now() + interval '7 days';
-         INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note) VALUES (2, 1, 7, 'w', 'sleeps: grace')",
+         INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note, waits)
+         VALUES (2, 1, 7, 'w', 'sleeps: grace', '[{\"for\": \"sleep\", \"name\": \"grace\", \"seconds\": 604800}]')",
     );
     assert_eq!(fixture.venturi(&["jobs", "show", "1", "--json"]).json()["job"]["id"], 2);
     for (answer, expected) in [("n", (2, 0)), ("y", (0, 1))] {

@@ -10,32 +10,38 @@ use test_support::cluster::Cluster;
 use super::fixture::Fixture;
 
 /// A running dashboard that ends with the test.
-struct Dashboard {
+pub(crate) struct Dashboard {
     child: Child,
     address: String,
+    /// The query of the printed address. It is empty if the address has no secret.
+    pub(crate) query: String,
 }
 
 impl Dashboard {
-    fn start(fixture: &Fixture, listen: &str, more: &[&str]) -> Self {
+    pub(crate) fn start(fixture: &Fixture, listen: &str, more: &[&str]) -> Self {
         let mut command = fixture.command(&["ui", "--listen", listen]);
         let mut child = command.args(more).stdout(Stdio::piped()).spawn().expect("the binary runs");
         let mut line = String::new();
         BufReader::new(child.stdout.take().expect("a pipe")).read_line(&mut line).expect("it says its address");
-        let address = line.trim().trim_start_matches("http://").trim_end_matches('/').replace("0.0.0.0", "127.0.0.1");
-        Self { child, address }
+        let (address, rest) = line.trim().trim_start_matches("http://").split_once('/').unwrap_or_default();
+        let dashboard = Self { child, address: address.to_owned(), query: rest.trim_start_matches('?').to_owned() };
+        assert!(address.starts_with("127.0.0.1:"), "a browser can't open {line:?}");
+        dashboard
+    }
+
+    /// Asks as somebody who has the printed address.
+    pub(crate) fn ask(&self, request: &str, headers: &str) -> (String, String) {
+        let mark = if request.contains('?') { '&' } else { '?' };
+        self.send(&format!("{request}{mark}{}", self.query), headers.as_bytes(), "kind=mail&to=pause")
     }
 
     /// The first line and the rest of the answer.
-    fn ask(&self, request: &str, headers: &str) -> (String, String) {
+    pub(crate) fn send(&self, request: &str, headers: &[u8], body: &str) -> (String, String) {
         let mut stream = TcpStream::connect(&self.address).expect("it listens");
         stream.set_read_timeout(Some(Duration::from_secs(60))).expect("a timeout");
-        let body = "kind=mail&to=pause";
         let kind = "content-type: application/x-www-form-urlencoded";
-        let request = format!(
-            "{request} HTTP/1.1\r\nconnection: close\r\n{kind}\r\ncontent-length: {}\r\n{headers}\r\n\r\n{body}",
-            body.len()
-        );
-        stream.write_all(request.as_bytes()).expect("it reads");
+        let start = format!("{request} HTTP/1.1\r\nconnection: close\r\n{kind}\r\ncontent-length: {}\r\n", body.len());
+        stream.write_all(&[start.as_bytes(), headers, b"\r\n\r\n", body.as_bytes()].concat()).expect("it reads");
         let mut answer = String::new();
         stream.read_to_string(&mut answer).expect("text");
         let (first, rest) = answer.split_once("\r\n").expect("a status");
@@ -91,10 +97,10 @@ fn the_dashboard_shows_several_servers() {
 }
 
 #[test]
-fn on_other_addresses_changes_need_a_password_or_a_proxy() {
+fn on_other_addresses_each_way_in_checks_the_host() {
     let fixture = Fixture::new();
     let host = "host: jobs.example";
-    let open = Dashboard::start(&fixture, "0.0.0.0:0", &["--allow-host=jobs.example"]);
+    let open = Dashboard::start(&fixture, "0.0.0.0:0", &["--allow-host=jobs.example", "--allow-anyone", "--read-only"]);
     assert!(open.ask("GET /overview", host).0.contains("200"));
     assert!(open.ask("POST /kind", host).0.contains("403"));
     let file = std::env::temp_dir().join(format!("venturi-ui-{}", std::process::id()));

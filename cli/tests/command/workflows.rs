@@ -88,7 +88,7 @@ fn a_signal_finds_its_job_by_kind_and_once_key() {
     assert_eq!(sent, json!({ "kind": "order", "key": "o-7", "outcome": "sent" }));
     assert_eq!(fixture.value::<String>("SELECT note || attachment::text FROM {schema}.journal"), "paid12");
     let refused = signal(&["order", "o-7", "paid"]);
-    assert!(refused.code == 0 && refused.out.contains("add --push"), "{}", refused.out);
+    assert!(refused.code == 1 && refused.err.contains("add --push"), "{}", refused.err);
     assert_eq!(signal(&["order", "o-7", "paid", "--json"]).json()["outcome"], "not_needed");
     assert_eq!(signal(&["order", "o-7", "who", "ada"]).code, 2);
     let missing = signal(&["mail", "o-7", "paid"]);
@@ -147,6 +147,7 @@ fn a_workflow_is_requeued_with_its_children_or_from_a_step_and_a_dry_run_changes
     let plan = requeue(&["--from-step", "<b>charge", "--dry-run"]).out;
     let forgotten = r#"whose effects happen again: "<b>charge", "message 1", "pages""#;
     assert!(plan.contains(forgotten) && plan.contains(r#"forgotten signals: "message""#), "{plan}");
+    assert!(plan.contains("children that these steps enqueue again: 1\n"), "{plan}");
     let unknown = requeue(&["--from-step", "charge"]);
     assert!(unknown.code != 0 && unknown.err.contains("has not stored that step"), "{}", unknown.err);
     assert_eq!(fixture.venturi(&["jobs", "requeue", "--all", "--with-children", "--yes"]).code, 2);

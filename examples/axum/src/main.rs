@@ -7,10 +7,12 @@
 //! curl -d order=7 -d is_paid=true localhost:3000/payments
 //! ```
 //!
-//! `localhost:3000/queue` shows the jobs. `ADDRESS` sets where to listen. SIGTERM and Ctrl-C stop the shop in good order.
+//! `localhost:3000/queue` shows the jobs to those who know the password in `OPERATOR_PASSWORD`.
+//! `ADDRESS` sets where to listen. SIGTERM and Ctrl-C stop the shop in good order.
 //! `CHECKOUT_VERSION=2` deploys the second version of the workflow.
 
 mod checkout;
+mod login;
 mod routes;
 mod tracking;
 

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use axum::extract::State;
 use axum::http::StatusCode;
+use axum::middleware::from_fn;
 use axum::response::{IntoResponse, Response};
 use axum::routing::post;
 use axum::{Form, Router};
@@ -17,6 +18,7 @@ use venturi_web::Access;
 
 use crate::Error;
 use crate::checkout::{Checkout, IS_PAID};
+use crate::login::{Operator, require_operator};
 
 /// The page of an order finds its job for this long.
 const TIME_TO_TRACK: Duration = Duration::from_secs(30 * 86_400);
@@ -28,12 +30,14 @@ struct Shop {
 }
 
 pub fn all(pool: PgPool, queue: Queue) -> Router {
-    // A real shop would let its operators do more, and strangers nothing.
-    let dashboard = venturi_web::router(queue.clone(), |_request| Access::look().without_payloads());
+    let dashboard = venturi_web::router(queue.clone(), |request| match request.extensions.get::<Operator>() {
+        Some(operator) => Access::act(&operator.name),
+        None => Access::nothing(),
+    });
     Router::new()
         .route("/orders", post(order))
         .route("/payments", post(payment))
-        .nest_service("/queue", dashboard)
+        .nest_service("/queue", dashboard.layer(from_fn(require_operator)))
         .with_state(Shop { pool, queue })
 }
 

@@ -88,6 +88,7 @@ DECLARE
   kind     held_kind;
   held     held_kind[];
   lane     record;
+  lacking  boolean[];  -- for each kind, `lacks_lanes` of enter_lane
   in_lanes named_job[];
   rates    rate[];
   -- An assignment costs much less than PERFORM.
@@ -110,14 +111,15 @@ BEGIN
       kind    := coalesce(
         held[nth], room_for_named(job, is_unblocked => job.kind = ANY (unblocked)));
       left_as := CASE
-        WHEN least(kind.places, kind.starts) <= 0
+        WHEN least(kind.permits, kind.starts) <= 0
           OR kind.key IS NOT NULL AND job.kind <> ALL (unblocked) THEN {left.needs_lanes}
       END;
       held[nth] := kind;
     END IF;
     IF left_as IS NULL AND job.lane IS NOT NULL THEN
-      lane    := enter_lane(job, in_lanes, first_changes[nth]);
-      left_as := lane.left_as;
+      lane         := enter_lane(job, in_lanes, first_changes[nth], lacking[nth]);
+      left_as      := lane.left_as;
+      lacking[nth] := lane.lacks_lanes;
     END IF;
     IF left_as IS NULL THEN
       tid     := lock_named(job);
@@ -143,8 +145,8 @@ BEGIN
     -- The job starts.
     tids := tids || tid;
     IF job.is_limited THEN
-      kind.places := kind.places - 1;
-      kind.starts := kind.starts - 1;
+      kind.permits := kind.permits - 1;
+      kind.starts  := kind.starts - 1;
       held[nth]   := kind;
       counted     := counted || job.id;
     END IF;
@@ -169,7 +171,7 @@ $venturi_choose_named$;
 --   unblocked      the kinds with limits in which the worker knows of no waiting job
 --   first_changes  for each kind, as is_first_in_lane takes it. NULL: claim no job in a lane
 -- Rows:
---   the first has only `outbox_state`, as take_news returns it
+--   the first has only `outbox_state`, as take_notifications returns it
 --   each claimed job has the columns of src/worker/queries/claim.sql
 --   each ready job that is left has its id, kind and created_at, and
 --     left_as     why, as in src/sql/code.rs
@@ -193,7 +195,7 @@ DECLARE
   job     named_job;
 BEGIN
   IF is_beat THEN
-    taken        := take_news(opens => false);
+    taken        := take_notifications(opens => false);
     relayed      := taken.jobs;
     outbox_state := coalesce(taken.state, 'open');
   END IF;
@@ -201,7 +203,7 @@ BEGIN
 
   choice := choose_named(ids || relayed, kinds, room, want, skip, unblocked, first_changes);
   IF NOT relayed <@ choice.kept THEN
-    PERFORM send_news(taken.jobs, taken.news, choice.kept);
+    PERFORM send_notifications(taken.jobs, taken.notifications, choice.kept);
   END IF;
 
   FOR nth IN 1 .. coalesce(cardinality(choice.left_jobs), 0) LOOP

@@ -18,9 +18,9 @@ BEGIN
     RETURN hold_kind(ARRAY[job.kind], limited => true, since => job.created_at, waits => false);
   END IF;
 
-  -- `places` is the number of free permits. Without such a rule it stays NULL: any number.
+  -- Without such a rule, `permits` stays NULL: any number.
   held.names := ARRAY[job.kind];
-  SELECT 0 INTO held.places
+  SELECT 0 INTO held.permits
   FROM limits_of(held.names, of_lane => '') rule
   WHERE coalesce(rule.in_all, rule.kind_starts) IS NOT NULL;
   RETURN held;

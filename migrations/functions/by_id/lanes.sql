@@ -8,12 +8,13 @@
 -- workers could each count 1 running job, and each start another.
 
 -- Tries to lock the lane of a job, and finds out if the job may start.
---   starting  the jobs in lanes that this claim has chosen so far
---   left_as   why it may not, as in src/sql/code.rs
---   rate      the rate of the lane
+--   starting     the jobs in lanes that this claim has chosen so far
+--   lacks_lanes  some job of the kind lacks its lane. NULL: this claim has not looked yet
+--   left_as      why it may not, as in src/sql/code.rs
+--   rate         the rate of the lane
 CREATE OR REPLACE FUNCTION {schema}.enter_lane(
   job {schema}.named_job, starting {schema}.named_job[], first_change bigint,
-  OUT left_as int, OUT rate {schema}.rate)
+  INOUT lacks_lanes boolean, OUT left_as int, OUT rate {schema}.rate)
 LANGUAGE plpgsql VOLATILE
 AS $venturi_enter_lane$
 DECLARE
@@ -37,9 +38,10 @@ BEGIN
       beside := beside || other.id;
     END IF;
   END LOOP;
-  checked := check_lane(job, beside, first_change, clock_timestamp());
-  left_as := checked.left_as;
-  rate    := checked.rate;
+  checked     := check_lane(job, beside, first_change, clock_timestamp(), lacks_lanes);
+  lacks_lanes := checked.lacks_lanes;
+  left_as     := checked.left_as;
+  rate        := checked.rate;
   IF left_as IS NULL AND lane_entries_read() - entries > checked.rows_read + most_ended THEN
     PERFORM store_bound(job, checked.running_since, checked.rules_hash);
   END IF;
@@ -53,7 +55,7 @@ $venturi_enter_lane$;
 --   rows_read                  how many current turns and running jobs it has read at most
 CREATE OR REPLACE FUNCTION {schema}.check_lane(
   job {schema}.named_job, beside bigint[], first_change bigint, at timestamptz,
-  OUT left_as int, OUT rate {schema}.rate,
+  INOUT lacks_lanes boolean, OUT left_as int, OUT rate {schema}.rate,
   OUT running_since timestamptz, OUT rules_hash bigint, OUT rows_read int)
 LANGUAGE plpgsql STABLE
 AS $venturi_check_lane$
@@ -100,9 +102,16 @@ BEGIN
       cardinality(beside) < (room_in_rate(names, job.lane, rate, job.created_at, at)).room;
   END IF;
 
+  -- A search finds out whether a job that lacks its lane is ahead. An old snapshot keeps the
+  -- entries of all delayed jobs of the kind, so this reads only the latest.
+  IF rule.ordered AND has_capacity AND is_quiet AND lacks_lanes IS NULL THEN
+    SELECT least(missing.created_at, missing.due_at) < 'infinity' INTO lacks_lanes
+    FROM first_missing_lanes(names, due_since => at - interval '1 s') missing;
+  END IF;
+
   left_as := CASE
     WHEN NOT has_capacity AND is_queued THEN {left.queued_in_lane}
-    WHEN NOT has_capacity OR NOT is_quiet THEN {left.needs_lanes}
+    WHEN NOT has_capacity OR NOT is_quiet OR lacks_lanes THEN {left.needs_lanes}
     WHEN rule.ordered AND is_next_in_order(job, rule.stops, first_change, running_since, at)
       THEN NULL
     WHEN rule.ordered OR NOT is_first_in_lane(job, beside, first_change) THEN {left.needs_lanes}
@@ -168,9 +177,7 @@ BEGIN
   -- A delayed job may be due before its transaction commits, as in visit_lanes.
   RETURN (next_in_order(names, job.lane, stops, oldest)).id IS NOT DISTINCT FROM job.id
     AND (overdue_in_lane(names, job.lane, running_since - interval '10 s', at, most => 1)).id
-      IS NULL
-    -- An old snapshot keeps the entries of all delayed jobs of the kind, so it reads only a few.
-    AND NOT is_behind_missing_lane(names, job.id, due_since => at - interval '1 s');
+      IS NULL;
 END
 $venturi_is_next_in_order$;
 

@@ -93,9 +93,8 @@ BEGIN
       FROM unnest(spellings) spelling);
     used      record;
   BEGIN
-    -- Programs of schema 42 reserve IDs in this way.
-    sql := replace(sql, format('nextval(E''%s.job_id''::regclass)', spellings[2]),
-                   namespace || '.take_id()') || E'\n';
+    -- The pattern needs a character behind the last name.
+    sql := sql || E'\n';
     FOR used IN
       SELECT DISTINCT parts, rtrim(pg_get_viewdef(view.oid), ';') AS body
       FROM regexp_matches(sql, pattern, 'g') parts

@@ -75,11 +75,11 @@ BEGIN
   END
   $node$;
 
-  -- Stands for `take_news`. The outbox is never over here, because a remote session may come at
-  -- any time.
-  CREATE OR REPLACE FUNCTION {schema}.take_news_at_home(
+  -- Stands for `take_notifications`. The outbox is never over here, because a remote session may
+  -- come at any time.
+  CREATE OR REPLACE FUNCTION {schema}.take_notifications_at_home(
     opens boolean, OUT state text, OUT renewed boolean, OUT commits int, OUT jobs bigint[],
-    OUT news text[])
+    OUT notifications text[])
   LANGUAGE plpgsql VOLATILE SECURITY DEFINER
   SET search_path = pg_catalog, {schema}, pg_temp
   SET lock_timeout = '250ms'
@@ -124,7 +124,7 @@ BEGIN
       RETURNING note.*)
     SELECT count(*) FILTER (WHERE taken.nth = 1), array_agg(taken.job), array_agg(taken.news),
       bool_or(taken.nth = 0)
-    INTO commits, jobs, news, is_new
+    INTO commits, jobs, notifications, is_new
     FROM taken;
 
     -- The first workers here look in each time slice, until the remote sessions from before them

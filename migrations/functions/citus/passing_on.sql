@@ -88,8 +88,6 @@ BEGIN
     SELECT a.count INTO ignored FROM (SELECT count(*) FROM a) a, note_rules_on_node(of_kind, ''), wake_workers_on_node('*');
   END
   $node$;
-  DROP FUNCTION IF EXISTS {schema}.signal_from_coordinator(bigint, text[], text, text, json);
-  DROP FUNCTION IF EXISTS {schema}.signal_from_coordinator(bigint, text[], text, text, json, boolean, text);
   CREATE OR REPLACE FUNCTION {schema}.signal_from_coordinator(
     job_id bigint, kinds text[], once_key text, name text, value json, is_pushed boolean, signal_id text,
     notify boolean, OUT answer text, OUT job bigint, OUT kind text) LANGUAGE plpgsql
@@ -177,8 +175,6 @@ BEGIN
     END LOOP;
   END
   $node$;
-  ALTER FUNCTION {schema}.renumber_jobs_on_node SET search_path = pg_catalog, {schema}, pg_temp;
-  ALTER FUNCTION {schema}.recheck_all_on_node SET search_path = pg_catalog, {schema}, pg_temp;
   -- Citus writes a time in the session's style, and the node may read it in another one.
   ALTER FUNCTION {schema}.enqueue_from_coordinator SET DateStyle = ISO;
   ALTER FUNCTION {schema}.demand_from_coordinator SET DateStyle = ISO;

@@ -1,4 +1,26 @@
--- How store_keyed takes the keys of a task, and finds the jobs that have them.
+-- How store_keyed locks the keys of a task, and finds the jobs that have them.
+--
+-- Two requests enqueue a task with the dedup key `price:7` at the same time. Neither sees the row
+-- of the other, so there would be two jobs. So an enqueue first takes an advisory lock on each key,
+-- and looks for jobs in a later statement. The pending job that it finds is the *candidate*. It
+-- locks that row, too, or a worker could claim the job before the task is merged into it.
+--
+-- There are two sorts of callers, and `wait` tells them apart:
+--
+-- * A transaction of the application waits for a lock, and keeps it until its commit.
+-- * A queue's own connection stores the jobs of many callers, so it never waits. It answers 'busy',
+--   and tries again later. Claims skip a locked row, too.
+--
+-- Transactions that overlap would thus keep a queue or a claim out for ever. So they give way:
+--
+--   want_lock           a queue notes that it has missed a key              ../giving_way.sql
+--   give_way            a transaction waits while such a note is fresh      ../giving_way.sql
+--   review_wanted_keys  the queue removes its note, or renews it            ../giving_way.sql
+--   show_hold           lets a claim note that it has missed the candidate  wanted.sql
+--
+-- A job that a claim has missed is no candidate any more (takes_tasks), so nobody locks it again.
+--
+-- meet_keys is the entry. Its parameters `expected`, `skip` and `wait` are those of store_keyed.
 
 -- Locks these keys in their order, until the transaction ends. False if one is busy and the caller
 -- does not wait.
@@ -9,7 +31,8 @@ DECLARE
   key     text;
   lock_id bigint;
 BEGIN
-  -- A caller that does not wait is a queue's own connection, which holds them for one statement.
+  -- A queue need not give way, because it holds the keys for only one statement. A transaction does
+  -- so before its first lock, so that it holds none of these keys while it waits.
   IF wait THEN
     FOREACH key IN ARRAY keys LOOP
       PERFORM give_way(job => NULL, key_lock => key_lock_id(key));
@@ -77,19 +100,23 @@ END
 $venturi_takes_tasks$;
 
 -- Locks the candidate if it is the expected one. Otherwise the answer is 'changed' or 'busy'.
+-- A caller that merges payloads reads the candidate in one call, and writes in the next. It expects
+-- the version that it has read, so that it overwrites no task that has come in between.
 CREATE OR REPLACE FUNCTION {schema}.hold_candidate(
   task {schema}.new_task, expected text, skip bigint[], wait boolean,
   OUT answer text, OUT pending {schema}.merge_candidate)
 LANGUAGE plpgsql VOLATILE
 AS $venturi_hold_candidate$
 DECLARE
-  held    bigint;
-  ignored boolean;
+  -- What a caller expects whose decision does not depend on the candidate, such as 'replace'.
+  any_version CONSTANT text := '*';
+  held        bigint;
+  ignored     boolean;
 BEGIN
   -- It looks once more after the lock, because the job may have changed before that.
   LOOP
     pending := find_candidate(task, skip);
-    IF expected IS DISTINCT FROM '*' AND expected IS DISTINCT FROM pending.version THEN
+    IF expected IS DISTINCT FROM any_version AND expected IS DISTINCT FROM pending.version THEN
       answer := 'changed';
     END IF;
     EXIT WHEN answer IS NOT NULL OR pending.id IS NULL OR pending.id = held;
@@ -111,6 +138,7 @@ BEGIN
         RETURN;
       END IF;
     END IF;
+    -- An assignment costs much less than PERFORM.
     ignored := show_hold(held);
   END LOOP;
 END
@@ -128,10 +156,15 @@ CREATE OR REPLACE FUNCTION {schema}.meet_keys(
 LANGUAGE plpgsql VOLATILE
 AS $venturi_meet_keys$
 DECLARE
-  limits_wait CONSTANT boolean := wait AND current_setting('lock_timeout') = '0';
-  keys        text[];
-  held        record;
-  ignored     text;
+  -- A forgotten transaction with the key must not block requests for ever. A timeout that the
+  -- session has set takes precedence.
+  longest_wait CONSTANT text := '5s';
+  limits_wait  CONSTANT boolean := wait AND current_setting('lock_timeout') = '0';
+  -- The keys with their kinds, as key_lock_id takes them. NULL: the task has no such key.
+  dedup_lock   CONSTANT text := task.kind || ' ' || task.dedup_key;
+  once_locks   text[];
+  held         record;
+  ignored      text;
 BEGIN
   IF NOT sees_new_commits() THEN
     RAISE EXCEPTION
@@ -143,15 +176,15 @@ BEGIN
   END IF;
 
   IF limits_wait THEN
-    ignored := set_config('lock_timeout', '5s', true);
+    ignored := set_config('lock_timeout', longest_wait, true);
   END IF;
   IF task.once_key IS NOT NULL THEN
-    keys := ARRAY(SELECT name || ' once ' || task.once_key FROM unnest(names) name);
+    once_locks := ARRAY(SELECT name || ' once ' || task.once_key FROM unnest(names) name);
   END IF;
 
   -- The statements after the locks have later snapshots, which show what the last holder has
   -- committed.
-  IF NOT lock_task_keys(array_remove(keys || (task.kind || ' ' || task.dedup_key), NULL), wait) THEN
+  IF NOT lock_task_keys(array_remove(once_locks || dedup_lock, NULL), wait) THEN
     answer := 'busy';
   ELSIF task.once_key IS NOT NULL THEN
     -- One statement, so that key and job are seen on the same side of a handover.
@@ -165,6 +198,7 @@ BEGIN
     INTO earlier_job, answer
     FROM once call
     WHERE call.kind = ANY (names COLLATE "C") AND call.key = task.once_key
+    -- A renamed kind may have the key under several names. One that still counts decides.
     ORDER BY 2 NULLS LAST
     LIMIT 1;
     IF answer = 'repeated' THEN
@@ -178,7 +212,7 @@ BEGIN
   END IF;
 
   IF wait IS NOT TRUE THEN
-    PERFORM review_wanted_keys(keys, task.kind || ' ' || task.dedup_key, expected, answer);
+    PERFORM review_wanted_keys(once_locks, dedup_lock, expected, answer);
   END IF;
 
   -- An error resets it as well, because the setting is the transaction's.

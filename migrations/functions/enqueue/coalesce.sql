@@ -144,7 +144,7 @@ BEGIN
 
   -- A run may have come and stored a step between the snapshot and the lock.
   IF pending.id IS NULL OR NOT takes_tasks(pending.id, run_count => NULL) THEN
-    RETURN insert_task(task, at);
+    RETURN insert_task(task, at, replaces_earlier => false);
   END IF;
 
   PERFORM show_hold(pending.id);

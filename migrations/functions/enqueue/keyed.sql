@@ -201,7 +201,7 @@ BEGIN
             HINT = 'Pass dedup_key. To do without it, pass on_duplicate => ''independent''.';
       END IF;
     END IF;
-    stored := insert_task(task, at);
+    stored := insert_task(task, at, replaces_earlier => false);
   ELSE
     stored := store_with_key(task, pending, decision, formerly, at);
   END IF;

@@ -29,7 +29,7 @@ $venturi_due_time$;
 --   replaces_earlier   as in replacing.sql. Such a job is never ready at once, so that workers
 --                      hear of a due time, and promotion decides
 CREATE OR REPLACE FUNCTION {schema}.insert_task(
-  task {schema}.new_task, at timestamptz, replaces_earlier boolean DEFAULT false)
+  task {schema}.new_task, at timestamptz, replaces_earlier boolean)
 RETURNS {schema}.stored_task
 LANGUAGE plpgsql VOLATILE
 AS $venturi_insert_task$
@@ -252,7 +252,7 @@ BEGIN
       task, at,
       replaces_earlier => follows_earlier_task(task.kind, names, task.dedup_key, task.lane));
   END IF;
-  RETURN insert_task(task, at);
+  RETURN insert_task(task, at, replaces_earlier => false);
 END
 $venturi_store_with_key$;
 

@@ -1,72 +1,97 @@
--- The functions for live workers and their declarations.
+-- Derives the limits of each kind from what its live workers declare, and removes dead workers.
 --
--- A transaction locks the row of a worker before it changes its declarations. Then it calls apply_declarations.
+-- Limits are written in the workers' code, but the server enforces them. During a deployment, old
+-- workers may say `in_all(10)` and new ones `in_all(40)`. If the last one to start decided, a
+-- restart of an old worker would flip the limit. So each worker stores a *declaration* for each of
+-- its kinds, and the strictest applies: 10 until the last old worker has gone, and then 40.
 --
--- The setting `venturi.declaring` tells the triggers whose write it is: 'derived' in store_strictest_limits, 'inherited' in
--- move_rules, 'older' in the statement of a worker of schema 10.
+-- A worker that stops says so (src/features/fleet/queries/leave.sql). One that is killed only stops
+-- sending heartbeats, and the heartbeats of the others remove it.
+--
+-- A transaction locks the row of a worker before it changes that worker's declarations. Then it
+-- calls apply_declarations. schema/fleet.sql describes the tables.
 
--- The strictest of all declarations for these names, field by field.
+-- The strictest of the declarations of live workers, field by field.
+--   all_names  the names of one kind. Only a renamed kind has several
 CREATE OR REPLACE FUNCTION {schema}.strictest_limits(all_names text[]) RETURNS record
 LANGUAGE plpgsql
 AS $venturi_strictest_limits$
 DECLARE
   rule record;
 BEGIN
-  SELECT d.per_lane, d.in_all, l.starts AS lane_starts, l.period AS lane_period, l.burst AS lane_burst,
-         k.starts AS kind_starts, k.period AS kind_period, k.burst AS kind_burst, d.ordered, d.stops,
-         l.windows AS lane_windows, k.windows AS kind_windows
-    INTO rule
-    FROM (
-      SELECT min(d.per_lane) AS per_lane, min(d.in_all) AS in_all, bool_or(d.ordered) AS ordered, bool_or(d.stops) AS stops,
-             array_agg((d.lane_starts, d.lane_period, d.lane_burst, NULL)::rate) AS lane_rates,
-             array_agg((d.kind_starts, d.kind_period, d.kind_burst, NULL)::rate) AS kind_rates
-      FROM declaration d
-      WHERE d.kind = ANY (all_names) AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker OFFSET 0)) d,
-      strictest_rate(d.lane_rates) l, strictest_rate(d.kind_rates) k;
+  SELECT fleet.per_lane, fleet.in_all, fleet.ordered, fleet.stops,
+    of_lane.starts AS lane_starts, of_lane.period AS lane_period,
+    of_lane.burst AS lane_burst, of_lane.windows AS lane_windows,
+    of_kind.starts AS kind_starts, of_kind.period AS kind_period,
+    of_kind.burst AS kind_burst, of_kind.windows AS kind_windows
+  INTO rule
+  FROM (
+    SELECT min(said.per_lane) AS per_lane, min(said.in_all) AS in_all,
+      bool_or(said.ordered) AS ordered, bool_or(said.stops) AS stops,
+      array_agg((said.lane_starts, said.lane_period, said.lane_burst, NULL)::rate) AS lane_rates,
+      array_agg((said.kind_starts, said.kind_period, said.kind_burst, NULL)::rate) AS kind_rates
+    FROM declaration said
+    WHERE said.kind = ANY (all_names)
+      AND EXISTS (SELECT FROM worker member WHERE member.name = said.worker {hint.keep_subquery})
+    ) fleet,
+    strictest_rate(fleet.lane_rates) of_lane,
+    strictest_rate(fleet.kind_rates) of_kind;
   RETURN rule;
 END
 $venturi_strictest_limits$;
 
--- Stores the strictest limits for each name. It neither writes nor locks a row that is right, because each write wakes the workers.
+-- Stores the strictest limits under each name of a kind, or deletes them if there are none.
 CREATE OR REPLACE FUNCTION {schema}.store_strictest_limits(all_names text[]) RETURNS void
 LANGUAGE plpgsql
 AS $venturi_store_strictest_limits$
 DECLARE
-  r     CONSTANT record := strictest_limits(all_names);
+  rule  CONSTANT record := strictest_limits(all_names);
+  -- Only jobs that die from then on stop their lanes. A kind that stops already keeps its time.
   since CONSTANT timestamptz :=
-    coalesce(CASE WHEN r.stops THEN stopping_since(all_names) END, now());
+    coalesce(CASE WHEN rule.stops THEN stopping_since(all_names) END, now());
 BEGIN
-  PERFORM set_config('venturi.declaring', 'derived', true);
-  IF coalesce(r.per_lane, r.in_all, r.lane_starts, r.kind_starts) IS NULL AND NOT r.ordered THEN
-    DELETE FROM limits l WHERE l.kind = ANY (all_names) AND l.lane = '' AND l.declared;
+  IF coalesce(rule.per_lane, rule.in_all, rule.lane_starts, rule.kind_starts) IS NULL
+    AND NOT rule.ordered
+  THEN
+    DELETE FROM limits stored
+    WHERE stored.kind = ANY (all_names) AND stored.lane = '' AND stored.declared;
   ELSE
-    INSERT INTO limits (kind, declared, per_lane, in_all, lane_starts, lane_period, lane_burst,
-                        kind_starts, kind_period, kind_burst, ordered, stops,
-                        lane_windows, kind_windows, stops_since)
-    SELECT n.name, true, r.per_lane, r.in_all, r.lane_starts, r.lane_period, r.lane_burst,
-           r.kind_starts, r.kind_period, r.kind_burst, r.ordered, r.stops,
-           r.lane_windows, r.kind_windows, since
-    FROM unnest(all_names) n (name)
+    INSERT INTO limits (
+      kind, declared, per_lane, in_all, ordered, stops, stops_since,
+      lane_starts, lane_period, lane_burst, lane_windows,
+      kind_starts, kind_period, kind_burst, kind_windows)
+    SELECT known.name, true, rule.per_lane, rule.in_all, rule.ordered, rule.stops, since,
+      rule.lane_starts, rule.lane_period, rule.lane_burst, rule.lane_windows,
+      rule.kind_starts, rule.kind_period, rule.kind_burst, rule.kind_windows
+    FROM unnest(all_names) known (name)
+    -- Each write wakes the workers, so a row that is right is left alone. A condition in ON
+    -- CONFLICT would still lock it.
     WHERE NOT EXISTS (
-      SELECT FROM limits l WHERE l.kind = n.name AND l.lane = '' AND l.declared
-        AND (l.per_lane, l.in_all, l.lane_starts, l.lane_period, l.lane_burst, l.kind_starts, l.kind_period, l.kind_burst, l.ordered, l.stops)
-          IS NOT DISTINCT FROM
-            (r.per_lane, r.in_all, r.lane_starts, r.lane_period, r.lane_burst, r.kind_starts, r.kind_period, r.kind_burst, r.ordered, r.stops)
-        AND (l.lane_windows, l.kind_windows) IS NOT DISTINCT FROM (r.lane_windows, r.kind_windows)
-      OFFSET 0)
+      SELECT FROM limits stored
+      WHERE stored.kind = known.name AND stored.lane = '' AND stored.declared
+        AND (stored.per_lane, stored.in_all, stored.ordered, stored.stops,
+            stored.lane_starts, stored.lane_period, stored.lane_burst, stored.lane_windows,
+            stored.kind_starts, stored.kind_period, stored.kind_burst, stored.kind_windows)
+          IS NOT DISTINCT FROM (rule.per_lane, rule.in_all, rule.ordered, rule.stops,
+            rule.lane_starts, rule.lane_period, rule.lane_burst, rule.lane_windows,
+            rule.kind_starts, rule.kind_period, rule.kind_burst, rule.kind_windows)
+      {hint.keep_subquery})
     ON CONFLICT (kind, lane, declared) DO UPDATE
-    SET per_lane = r.per_lane, in_all = r.in_all, lane_starts = r.lane_starts, lane_period = r.lane_period, lane_burst = r.lane_burst,
-        kind_starts = r.kind_starts, kind_period = r.kind_period, kind_burst = r.kind_burst, ordered = r.ordered, stops = r.stops,
-        lane_windows = r.lane_windows, kind_windows = r.kind_windows, changed_at = now(),
-        stops_since = since;
+    SET per_lane = rule.per_lane, in_all = rule.in_all,
+      ordered = rule.ordered, stops = rule.stops, stops_since = since,
+      lane_starts = rule.lane_starts, lane_period = rule.lane_period,
+      lane_burst = rule.lane_burst, lane_windows = rule.lane_windows,
+      kind_starts = rule.kind_starts, kind_period = rule.kind_period,
+      kind_burst = rule.kind_burst, kind_windows = rule.kind_windows,
+      changed_at = now();
   END IF;
-  PERFORM set_config('venturi.declaring', '', true);
 END
 $venturi_store_strictest_limits$;
 
--- Derives the limits, policies and names of kinds from their declarations. A kind without any declaration keeps what it has.
--- Locks: advisory, to the end of the transaction. All kinds share it, because a declaration may join any two of them. Kinds without
--- limits, former names and a policy of their own don't need it.
+-- Derives the limits, policies and names of kinds from their declarations. A kind without any
+-- declaration keeps what it has, so that its limits still apply between two deployments.
+-- Locks: advisory, to the end of the transaction. All kinds share it, because a declaration may
+--   join any two of them as the old and the new name of one kind.
 CREATE OR REPLACE FUNCTION {schema}.apply_declarations(kinds text[]) RETURNS void
 LANGUAGE plpgsql
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -75,36 +100,55 @@ AS $venturi_apply_declarations$
 DECLARE
   single record;
 BEGIN
+  -- A kind without limits, former names and a policy of its own has nothing to derive, so its
+  -- workers start without the lock.
   kinds := ARRAY(
-    SELECT k.kind FROM (SELECT DISTINCT unnest(kinds)) k (kind)
-    WHERE EXISTS (SELECT FROM limits l WHERE l.kind = k.kind AND l.lane = '' AND l.declared OFFSET 0)
-       OR EXISTS (SELECT FROM kind_state s WHERE s.kind = k.kind AND s.names IS NOT NULL OFFSET 0)
-       OR EXISTS (SELECT FROM policy p WHERE p.kind = k.kind OFFSET 0)
-       OR EXISTS (SELECT FROM declaration d WHERE d.kind = k.kind AND (
-            d.delays IS NOT NULL OR coalesce(d.per_lane, d.in_all, d.lane_starts, d.kind_starts) IS NOT NULL OR d.ordered OR cardinality(d.names) > 1) OFFSET 0));
+    SELECT asked.kind
+    FROM (SELECT DISTINCT unnest(kinds)) asked (kind)
+    WHERE EXISTS (
+        SELECT FROM limits stored
+        WHERE stored.kind = asked.kind AND stored.lane = '' AND stored.declared
+        {hint.keep_subquery})
+      OR EXISTS (
+        SELECT FROM kind_state own
+        WHERE own.kind = asked.kind AND own.names IS NOT NULL {hint.keep_subquery})
+      OR EXISTS (SELECT FROM policy stored WHERE stored.kind = asked.kind {hint.keep_subquery})
+      OR EXISTS (
+        SELECT FROM declaration said
+        WHERE said.kind = asked.kind
+          AND (said.delays IS NOT NULL
+            OR coalesce(said.per_lane, said.in_all, said.lane_starts, said.kind_starts) IS NOT NULL
+            OR said.ordered
+            OR cardinality(said.names) > 1)
+        {hint.keep_subquery}));
   IF kinds = '{}' THEN
     RETURN;
   END IF;
-  PERFORM pg_advisory_xact_lock(hashtextextended('venturi declarations ' || (current_schemas(false))[2], 0));
+  PERFORM pg_advisory_xact_lock(
+    hashtextextended('venturi declarations ' || (current_schemas(false))[2], 0));
 
   -- Most kinds have never had another name. To compile and plan the functions that find the names
   -- of a kind would be most of what it costs to start their worker.
-  IF NOT EXISTS (SELECT FROM kind_state s WHERE s.kind = ANY (kinds) AND s.names IS NOT NULL)
+  IF NOT EXISTS (SELECT FROM kind_state own WHERE own.kind = ANY (kinds) AND own.names IS NOT NULL)
     AND NOT EXISTS (
-      SELECT FROM declaration d WHERE d.kind = ANY (kinds) AND cardinality(d.names) > 1)
+      SELECT FROM declaration said WHERE said.kind = ANY (kinds) AND cardinality(said.names) > 1)
   THEN
     FOR single IN
-      SELECT ARRAY[d.kind] AS names,
-        bool_or(coalesce(d.per_lane, d.in_all, d.lane_starts, d.kind_starts) IS NOT NULL)
-          OR bool_or(d.ordered)
+      SELECT ARRAY[said.kind] AS names,
+        bool_or(
+          coalesce(said.per_lane, said.in_all, said.lane_starts, said.kind_starts) IS NOT NULL)
+          OR bool_or(said.ordered)
           -- Limits that the code no longer has must be deleted.
           OR EXISTS (
-            SELECT FROM limits l WHERE l.kind = d.kind AND l.lane = '' AND l.declared OFFSET 0)
+            SELECT FROM limits stored
+            WHERE stored.kind = said.kind AND stored.lane = '' AND stored.declared
+            {hint.keep_subquery})
           AS has_limits
-      FROM declaration d
-      WHERE d.kind = ANY (kinds) AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker OFFSET 0)
-      GROUP BY d.kind
-      ORDER BY d.kind
+      FROM declaration said
+      WHERE said.kind = ANY (kinds)
+        AND EXISTS (SELECT FROM worker member WHERE member.name = said.worker {hint.keep_subquery})
+      GROUP BY said.kind
+      ORDER BY said.kind
     LOOP
       IF single.has_limits THEN
         PERFORM store_strictest_limits(single.names);
@@ -114,18 +158,24 @@ BEGIN
     RETURN;
   END IF;
 
+  -- The names come first, because the limits of a renamed kind are the strictest of all its names.
   kinds := current_names_of(ARRAY(
     SELECT unnest(kinds)
     UNION
-    SELECT unnest(s.names) FROM kind_state s WHERE s.kind = ANY (kinds)));
+    SELECT unnest(own.names) FROM kind_state own WHERE own.kind = ANY (kinds)));
   PERFORM derive_names(kinds);
-  PERFORM store_strictest_limits(g.names)
-  FROM (SELECT DISTINCT names_of(n.kind) FROM unnest(kinds) k (kind), unnest(declared_names(k.kind)) n (kind) ORDER BY 1) g (names);
-  PERFORM store_policy(wanted_names(k.kind)) FROM unnest(kinds) k (kind);
+  PERFORM store_strictest_limits(joined.names)
+  FROM (
+    SELECT DISTINCT names_of(known.name)
+    FROM unnest(kinds) asked (kind), unnest(declared_names(asked.kind)) known (name)
+    ORDER BY 1) joined (names);
+  PERFORM store_policy(wanted_names(asked.kind)) FROM unnest(kinds) asked (kind);
 END
 $venturi_apply_declarations$;
 
--- Removes the workers whose grace period is over. If it meets a lock, it leaves them to a later call.
+-- Removes the workers that have stopped or whose grace period is over, with their declarations.
+-- If it meets a lock, it undoes that and leaves them to a later call, so that the caller's
+-- heartbeat is still stored.
 CREATE OR REPLACE FUNCTION {schema}.remove_workers() RETURNS void
 LANGUAGE plpgsql
 AS $venturi_remove_workers$
@@ -134,25 +184,18 @@ DECLARE
   changed text[];
 BEGIN
   FOR gone IN
-    SELECT w.name, w.version, w.kinds, w.schedules <> '{}' AS has_schedules
-    FROM worker w
-    WHERE w.remove_at <= now()
-    ORDER BY w.name
+    SELECT member.name, member.kinds, member.schedules <> '{}' AS has_schedules
+    FROM worker member
+    WHERE member.remove_at <= now()
+    ORDER BY member.name
     FOR UPDATE SKIP LOCKED
   LOOP
-    IF gone.version <> 'schema 10' THEN
-      DELETE FROM declaration d WHERE d.kind = ANY (gone.kinds) AND d.worker = gone.name;
-    -- A worker of version 10 makes no claims while its slots are taken.
-    ELSIF EXISTS (SELECT FROM live j WHERE j.state = {state.claimed} AND j.claim_expires_at > now() AND j.kind = ANY (gone.kinds)
-                    AND NOT EXISTS (SELECT FROM worker w WHERE w.name = j.claimed_by COLLATE "C" OFFSET 0)) THEN
-      PERFORM renew_older_worker(gone.name, gone.kinds[1], NULL);
-      CONTINUE;
-    END IF;
-    DELETE FROM worker w WHERE w.name = gone.name;
+    DELETE FROM declaration said WHERE said.kind = ANY (gone.kinds) AND said.worker = gone.name;
+    DELETE FROM worker member WHERE member.name = gone.name;
     changed := changed || gone.kinds;
     -- Other workers may have waited for this one to replace or retire its schedules.
     IF gone.has_schedules THEN
-      PERFORM pg_notify((current_schemas(false))[2], 'v1;*;3153600000000;schedules');
+      PERFORM pg_notify((current_schemas(false))[2], 'v1;*;{notification.never};schedules');
     END IF;
   END LOOP;
   PERFORM apply_declarations(changed);
@@ -161,10 +204,15 @@ EXCEPTION WHEN lock_not_available THEN
 END
 $venturi_remove_workers$;
 
--- The work of each heartbeat: removes workers that have stopped or stay silent, confirms policies and continues renames.
--- After an outage or a jump of the clock, the rows of live workers have expired, too. So an expired row first gets a grace period.
--- It is long enough to connect again, or to hear of the jump. A caller that comes `after_outage` starts all of them again.
--- Returns the seconds until the next grace period ends, or 0 while names part. NULL: there is neither.
+-- The work of each heartbeat: removes workers that have stopped or stay silent, confirms policies
+-- and continues renames.
+--
+-- After an outage or a jump of the clock, the rows of live workers have expired, too. If the first
+-- worker that is back removed them, their limits would be lifted while they run. So an expired row
+-- first gets a grace period, which is long enough to connect again, or to hear of the jump.
+--   after_outage  the caller was cut off itself, so all grace periods begin again
+-- Returns the seconds until the next grace period ends, or 0 while a rename has rules left to move.
+-- NULL: there is neither.
 CREATE OR REPLACE FUNCTION {schema}.expire_workers(after_outage boolean) RETURNS double precision
 LANGUAGE plpgsql
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -173,34 +221,50 @@ SET jit = off
 AS $venturi_expire_workers$
 DECLARE
   grace   CONSTANT interval := '45 seconds';
-  expired CONSTANT text[] := ARRAY(SELECT w.name FROM worker w WHERE w.expires_at <= now() ORDER BY w.name);
+  expired CONSTANT text[] := ARRAY(
+    SELECT member.name FROM worker member WHERE member.expires_at <= now() ORDER BY member.name);
   -- This is seldom true, so most workers start and stop without compiling the functions for it.
   has_doubts_or_names CONSTANT boolean := EXISTS (
     SELECT
-    FROM worker w, unnest(w.kinds) own (kind)
-    WHERE w.seen_at = now()
-      AND (EXISTS (SELECT FROM policy p WHERE p.kind = own.kind AND p.is_in_doubt OFFSET 0)
+    FROM worker caller, unnest(caller.kinds) served (kind)
+    -- The caller's statement has just written its row, and now() is the same in a transaction.
+    WHERE caller.seen_at = now()
+      AND (EXISTS (
+          SELECT FROM policy stored
+          WHERE stored.kind = served.kind AND stored.is_in_doubt {hint.keep_subquery})
         OR EXISTS (
-          SELECT FROM kind_state s WHERE s.kind = own.kind AND s.names IS NOT NULL OFFSET 0)));
+          SELECT FROM kind_state own
+          WHERE own.kind = served.kind AND own.names IS NOT NULL {hint.keep_subquery})));
 BEGIN
   IF has_doubts_or_names THEN
     PERFORM confirm_policies();
   END IF;
+
   IF expired <> '{}' THEN
-    UPDATE worker u SET remove_at = now() + grace WHERE u.name = ANY (ARRAY(
-      SELECT w.name FROM worker w
-      WHERE w.name = ANY (expired) AND w.expires_at <= now() AND (w.remove_at IS NULL OR after_outage AND isfinite(w.remove_at))
+    UPDATE worker silent
+    SET remove_at = now() + grace
+    WHERE silent.name = ANY (ARRAY(
+      SELECT member.name
+      FROM worker member
+      WHERE member.name = ANY (expired) AND member.expires_at <= now()
+        -- A worker that has stopped has -infinity there, and needs no grace.
+        AND (member.remove_at IS NULL OR after_outage AND isfinite(member.remove_at))
       FOR UPDATE SKIP LOCKED));
     PERFORM remove_workers();
   END IF;
+
   IF has_doubts_or_names THEN
     IF continue_moves(kinds_of_caller()) THEN
       RETURN 0;
     END IF;
   END IF;
+
   IF expired = '{}' THEN
     RETURN NULL;
   END IF;
-  RETURN (SELECT min(extract(epoch FROM greatest(w.remove_at, now()) - now())) FROM worker w WHERE w.name = ANY (expired));
+  RETURN (
+    SELECT min(extract(epoch FROM greatest(member.remove_at, now()) - now()))
+    FROM worker member
+    WHERE member.name = ANY (expired));
 END
 $venturi_expire_workers$;

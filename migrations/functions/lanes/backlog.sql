@@ -11,8 +11,8 @@
 -- and serve_laneless for jobs without lanes.
 --
 -- After serve_round, the worker passes a `lane_backlog` to its next claim, which may then skip the
--- read of all queues, too. Its `place` is the index of the queue: `(place + 2) / 3` is the index of
--- the kind in the claim, and `(place - 1) % 3` is the priority.
+-- read of all queues, too. In it, `(queue_index + 2) / 3` is the index of the kind in the claim,
+-- and `(queue_index - 1) % 3` is the priority.
 --
 -- README.md explains the terms and the names that all files of this folder use.
 
@@ -32,7 +32,7 @@ BEGIN
       -- None of its jobs may start now.
       with_turns := array_append(
         with_turns, CASE WHEN queue.first_turn IS NOT NULL THEN queue.kind END);
-    ELSIF sole.place IS NULL
+    ELSIF sole.queue_index IS NULL
       -- It has either a first job without a lane or a first turn, but not both.
       AND num_nulls(queue.first_job, queue.first_turn) = 1
       AND queue.names IS NULL
@@ -63,9 +63,9 @@ AS $venturi_may_go_on$
     -- reach the turns that were moved since, and an attempt is not worth its cost.
     AND backlog.first_turn < backlog.surveyed_at - 0.003
     -- The claim may take this priority,
-    AND claim.floor <= (backlog.place - 1) % 3
+    AND claim.floor <= (backlog.queue_index - 1) % 3
     -- and may fill all its slots with this kind. Each job needs the lock of a lane, so 100 at most.
-    AND claim.want <= least(claim.room[(backlog.place + 2) / 3], 100)
+    AND claim.want <= least(claim.room[(backlog.queue_index + 2) / 3], 100)
 $venturi_may_go_on$;
 
 -- Like take_vacated, it locks the lanes of the jobs that this transaction has ended. But it leaves
@@ -103,7 +103,7 @@ BEGIN
       SELECT own.lane
       FROM turn own
       WHERE own.kind = of_kind
-        AND own.priority = (backlog.place - 1) % 3
+        AND own.priority = (backlog.queue_index - 1) % 3
         AND NOT own.lane ^@ '/'
         AND own.due BETWEEN to_timestamp(backlog.served_at - 0.0001)
           AND to_timestamp(backlog.served_at)
@@ -168,8 +168,8 @@ CREATE OR REPLACE FUNCTION {schema}.serve_round(
 LANGUAGE plpgsql VOLATILE
 AS $venturi_serve_round$
 DECLARE
-  of_kind        CONSTANT text COLLATE "C" := claim.kinds[(backlog.place + 2) / 3];
-  of_priority    CONSTANT smallint := (backlog.place - 1) % 3;
+  of_kind        CONSTANT text COLLATE "C" := claim.kinds[(backlog.queue_index + 2) / 3];
+  of_priority    CONSTANT smallint := (backlog.queue_index - 1) % 3;
   queues_read_at CONSTANT timestamptz := to_timestamp(backlog.surveyed_at);
   -- The kind's `per_lane`. NULL: it has none.
   most           int;
@@ -295,7 +295,7 @@ BEGIN
   PERFORM drop_run_list(of_kind);
   tids    := locked;
   backlog := (
-    backlog.place, backlog.limited, backlog.surveyed_at,
+    backlog.queue_index, backlog.limited, backlog.surveyed_at,
     date_part('epoch', last_turn),  -- first_turn
     date_part('epoch', at));        -- served_at
 END
@@ -313,7 +313,7 @@ DECLARE
   ids  bigint[];
   tids tid[];
 BEGIN
-  IF held.places < claim.want OR held.starts IS NOT NULL THEN
+  IF held.permits < claim.want OR held.starts IS NOT NULL THEN
     RETURN NULL;
   END IF;
 

@@ -11,9 +11,9 @@
 -- (take_changes.sql). New limits for a kind with a million lanes store only one change for each
 -- priority, a sweep, which claims expand into changes for a few lanes at a time.
 --
--- Triggers store the changes, so that this also holds for older code and for rows that are written
--- by hand. They run with the rights of their owner, so writers need none on `lane_change`. For that
--- reason each of them first checks that its table is in venturi's schema, the second in its path.
+-- Triggers store the changes, so that this also holds for rows that are written by hand. They run
+-- with the rights of their owner, so writers need none on `lane_change`. For that reason each of
+-- them first checks that its table is in venturi's schema, the second in its path.
 --
 -- README.md explains the terms and the names that all files of this folder use.
 

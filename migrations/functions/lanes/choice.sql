@@ -59,7 +59,7 @@ BEGIN
       min(least(job.created_at, source.unvisited_age)) OVER rest AS age,
       count(job.id) OVER rest AS behind,
       (
-        job.id, job.created_at, source.scope, source.visit, source.place, source.places,
+        job.id, job.created_at, source.scope, source.visit, source.queue_index, source.permits,
         source.starts, job.ctid,
         job.losses >= {losses.of_suspect},  -- is_suspect
         (job.start_by < at) IS TRUE,        -- is_late
@@ -67,7 +67,7 @@ BEGIN
         -- is_last: the last offer of its queue, or the last one before the unvisited lanes
         1 IN (
           count(job.id) OVER rest,
-          count(job.id) FILTER (WHERE source.due <= crowded[-source.place]) OVER rest)
+          count(job.id) FILTER (WHERE source.due <= crowded[-source.queue_index]) OVER rest)
       )::claim_offer AS offer
     FROM (
       -- The visits that have jobs and capacity.
@@ -76,17 +76,18 @@ BEGIN
         coalesce(visited.names[1], visited.kind) AS name,
         -- If no visited lane is as old as its queue, the oldest job is in an unvisited lane.
         CASE
-          WHEN crowded[visited.place] < min(visited.since) OVER queue THEN crowded[visited.place]
+          WHEN crowded[visited.queue_index] < min(visited.since) OVER queue
+          THEN crowded[visited.queue_index]
         END AS unvisited_age,
         -- How many jobs to ask of the lane. Other lanes may have few, so it is asked for twice its
         -- even share, but not for more than is left if each other lane gives one. With a quota of
         -- 12, that is 8 jobs from each of 3 lanes, and 1 from each of 12 lanes.
         CASE
-          WHEN crowded[visited.place] IS NOT NULL THEN 1
+          WHEN crowded[visited.queue_index] IS NOT NULL THEN 1
           ELSE greatest(
             least(
-              quotas[visited.place] - count(*) OVER queue + 1,
-              2 * quotas[visited.place] / count(*) OVER queue),
+              quotas[visited.queue_index] - count(*) OVER queue + 1,
+              2 * quotas[visited.queue_index] / count(*) OVER queue),
             1)
         END AS depth,
         -- The lane stops at a job that this worker could not read (unreadable.sql).
@@ -95,10 +96,10 @@ BEGIN
           THEN current_setting('venturi.reader', true)
         END AS reader
       FROM unnest(visits) WITH ORDINALITY visited
-      WHERE least(visited.places, visited.starts) > 0
-        AND quotas[visited.place] > 0
+      WHERE least(visited.permits, visited.starts) > 0
+        AND quotas[visited.queue_index] > 0
         AND visited.since IS NOT NULL
-      WINDOW queue AS (PARTITION BY visited.place)) source
+      WINDOW queue AS (PARTITION BY visited.queue_index)) source
     LEFT JOIN LATERAL (
       -- The nth job of a lane belongs to the nth round.
       SELECT locked.*, row_number() OVER so_far AS round,
@@ -158,7 +159,7 @@ BEGIN
           LIMIT source.depth
           FOR NO KEY UPDATE SKIP LOCKED) in_none
         -- A job past its `start_by` uses no start of a rate, so `spare` lets a claim lock more.
-        LIMIT least(source.depth, source.places, source.starts::bigint + claim.spare)) locked
+        LIMIT least(source.depth, source.permits, source.starts::bigint + claim.spare)) locked
       WINDOW so_far AS (ROWS UNBOUNDED PRECEDING)
     ) job ON true
     -- A lane that stops at its first job has no row. So it has no miss, and keeps its turn.
@@ -198,9 +199,9 @@ DECLARE
   starts     bigint[] := '{}';
 BEGIN
   FOREACH offer IN ARRAY offers LOOP
-    -- Each kind has three queues, so `(place + 2) / 3` is the index of the kind.
-    IF nth IS DISTINCT FROM (offer.place + 2) / 3 THEN
-      nth  := (offer.place + 2) / 3;
+    -- Each kind has three queues, so `(queue_index + 2) / 3` is the index of the kind.
+    IF nth IS DISTINCT FROM (offer.queue_index + 2) / 3 THEN
+      nth  := (offer.queue_index + 2) / 3;
       own  := place_of_room(claim.room, nth);
       kind := kinds[nth];
       -- open_queues has not counted this kind, as when the lane was locked only for a change.
@@ -215,8 +216,8 @@ BEGIN
 
     IF capacities[own] > 0
       AND (suspect OR NOT offer.is_suspect)
-      AND fits(offer.places, runs, offer.scope)
-      AND fits(kind.places, runs, kind.key)
+      AND fits(offer.permits, runs, offer.scope)
+      AND fits(kind.permits, runs, kind.key)
       -- A late job is only claimed to be cancelled, so no rate applies to it.
       AND (offer.is_late
         OR fits(offer.starts, starts, offer.scope) AND fits(kind.starts, starts, kind.key))
@@ -230,14 +231,14 @@ BEGIN
       IF NOT offer.is_late AND coalesce(offer.starts, kind.starts) IS NOT NULL THEN
         starts := starts || ARRAY[offer.scope, kind.key];
       END IF;
-      cut[offer.place] := cut[offer.place] OR offer.is_cut;
+      cut[offer.queue_index] := cut[offer.queue_index] OR offer.is_cut;
     END IF;
 
     -- The queue has run out of offers, but perhaps not of jobs. If its kind could start more, stop
     -- here and leave the slots to the next claim, because later offers would overtake those jobs.
-    IF offer.is_last AND cut[offer.place] THEN
+    IF offer.is_last AND cut[offer.queue_index] THEN
       EXIT WHEN capacities[own] > 0
-        AND fits(kind.places, runs, kind.key)
+        AND fits(kind.permits, runs, kind.key)
         AND fits(kind.starts, starts, kind.key);
     END IF;
   END LOOP;
@@ -268,8 +269,9 @@ BEGIN
       -- The rate of the job's lane,
       SELECT (visits[offer.visit]).names, (visits[offer.visit]).lane, (visits[offer.visit]).rate
       UNION ALL
-      -- and that of its whole kind, which has the empty lane. `(place + 2) / 3` is its index.
-      SELECT (kinds[(offer.place + 2) / 3]).names, '', (kinds[(offer.place + 2) / 3]).rate) rule
+      -- and that of its whole kind, which has the empty lane. `(queue_index + 2) / 3` is its index.
+      SELECT (kinds[(offer.queue_index + 2) / 3]).names, '',
+        (kinds[(offer.queue_index + 2) / 3]).rate) rule
   WHERE NOT offer.is_late AND (rule.rate).starts IS NOT NULL
   GROUP BY (visits[offer.visit]).kind, rule.names, rule.lane, rule.rate;
 END

@@ -25,10 +25,10 @@
 --   7. Move the served lanes to the end of the round.       turns.sql
 --   8. If slots stay free, say when to claim again.         look_ahead.sql
 --
--- Arrays with an element for each queue are indexed by the queue's `place`. The nth kind of the
--- claim has the indexes 3n - 2, 3n - 1 and 3n, for the priorities 0 (high), 1 and 2 (low). So
--- `(place + 2) / 3` is n, and `(place - 1) % 3` is the priority: 5 is the second kind, priority 1.
--- migrations/schema/types.sql describes the fields of all composite values.
+-- Arrays with an element for each queue are indexed by `queue_index`. The nth kind of the claim has
+-- the indexes 3n - 2, 3n - 1 and 3n, for the priorities 0 (high), 1 and 2 (low). So
+-- `(queue_index + 2) / 3` is n, and `(queue_index - 1) % 3` is the priority: 5 is the second kind,
+-- priority 1. migrations/schema/types.sql describes the fields of all composite values.
 --
 -- README.md explains the terms and the names that all files of this folder use.
 
@@ -199,7 +199,7 @@ BEGIN
   END IF;
 
   -- Step 2: lock the lanes that have changes.
-  changed := take_all_changes(heads.queues, quotas => heads.room, lanes => vacated);
+  changed := take_all_changes(heads.queues, lanes => vacated);
   limited := heads.limited;
   -- `has_kin`: a renamed kind shares its limits with a name that only other workers have. The jobs
   -- that have just ended may have freed capacity for that name.
@@ -221,15 +221,15 @@ BEGIN
   -- Step 3: the fast paths. They need a single queue with work, and no changed lane to check.
   -- Otherwise `queue` is NULL, and neither branch is taken.
   queue := CASE WHEN changed.lanes = '{}' THEN only_queue(heads.queues) END;
-  IF queue.first_job IS NULL AND heads.room[queue.place] > 0 THEN
+  IF queue.first_job IS NULL AND heads.room[queue.queue_index] > 0 THEN
     -- It has no first job without a lane, so all are in lanes.
     -- Each job may need the lock of a lane, hence the maximum.
     at   := clock_timestamp();
-    jobs := least(heads.room[queue.place], 100);
+    jobs := least(heads.room[queue.queue_index], 100);
     tids := serve_short_round(claim, queue, jobs, surveyed_at => began, at => at);
     IF tids IS NULL THEN
       backlog := (
-        queue.place,
+        queue.queue_index,
         limited,
         date_part('epoch', began),             -- surveyed_at
         date_part('epoch', queue.first_turn),
@@ -247,8 +247,8 @@ BEGIN
     END IF;
     -- A reply with a backlog and without a time means that the read of all queues was skipped. This
     -- claim has made that read, so it reports a time in any case.
-    took := coalesce(took, CASE WHEN backlog.place > 0 THEN 0 END);
-  ELSIF heads.room[queue.place] = claim.want THEN
+    took := coalesce(took, CASE WHEN backlog.queue_index > 0 THEN 0 END);
+  ELSIF heads.room[queue.queue_index] = claim.want THEN
     -- None of its jobs is in a lane, and the queue may fill all slots.
     tids := serve_laneless(claim, queue);
     at   := clock_timestamp();
@@ -359,11 +359,12 @@ BEGIN
   taken    := coalesce(accepted.taken, '{}');
 
   -- A run list has to have each running job of its kind. list_runs may wait for a lock, so all
-  -- claims call it in the same order of kinds. `(place + 2) / 3` is the index of a queue's kind.
+  -- claims call it in the same order of kinds. `(queue_index + 2) / 3` is the index of a queue's
+  -- kind.
   IF taken <> '{}' THEN
     PERFORM list_runs(starting.kind, array_agg(starting.id))
     FROM (
-      SELECT claim.kinds[(offer.place + 2) / 3] COLLATE "C", offer.id
+      SELECT claim.kinds[(offer.queue_index + 2) / 3] COLLATE "C", offer.id
       FROM unnest(taken) offer) starting (kind, id)
     GROUP BY starting.kind
     ORDER BY starting.kind;
@@ -376,10 +377,11 @@ BEGIN
     tids      := array_append(tids, job.tid);
     scopes    := array_append(scopes, job.scope);
     served    := array_append(served, job.visit);
-    has_rates := has_rates OR coalesce(job.starts, (kinds[(job.place + 2) / 3]).starts) IS NOT NULL;
+    has_rates := has_rates
+      OR coalesce(job.starts, (kinds[(job.queue_index + 2) / 3]).starts) IS NOT NULL;
     -- The jobs without a lane have no row in `turn`. The cursor has their position in the round.
     IF job.scope IS NULL AND (visits[job.visit]).lane = '' THEN
-      reached.laneless[job.place] := date_part('epoch', at);
+      reached.laneless[job.queue_index] := date_part('epoch', at);
     END IF;
   END LOOP;
   IF has_rates THEN

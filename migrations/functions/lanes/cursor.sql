@@ -14,11 +14,12 @@
 -- README.md explains the terms and the names that all files of this folder use.
 
 -- Moves the cursor up to the heads of the queues that survey_queues has found.
---   places  how many queues the claim has, with the empty ones
---   before  a snapshot from before that read. It has the transactions that the read may have missed
---   at      when that read began
+--   queue_count  how many queues the claim has, with the empty ones
+--   before       a snapshot from before that read. It has the transactions that the read may have
+--                missed
+--   at           when that read began
 CREATE OR REPLACE FUNCTION {schema}.advance_cursor(
-  INOUT reached {schema}.claim_cursor, places int, queues {schema}.claim_queue[],
+  INOUT reached {schema}.claim_cursor, queue_count int, queues {schema}.claim_queue[],
   before txid_snapshot, at timestamptz)
 LANGUAGE plpgsql VOLATILE
 AS $venturi_advance_cursor$
@@ -31,15 +32,15 @@ DECLARE
   -- Most transactions commit within 50 ms.
   recent  CONSTANT double precision := date_part('epoch', at) - 0.05;
   -- The bounds of an empty queue.
-  changes bigint[]           := array_fill(horizon, ARRAY[places]);
-  turns   double precision[] := array_fill(recent, ARRAY[places]);
+  changes bigint[]           := array_fill(horizon, ARRAY[queue_count]);
+  turns   double precision[] := array_fill(recent, ARRAY[queue_count]);
   jobs    double precision[] := turns;
   queue   claim_queue;
 BEGIN
   FOREACH queue IN ARRAY queues LOOP
-    changes[queue.place] := least(horizon, queue.first_change);
-    turns[queue.place]   := least(recent, date_part('epoch', queue.first_turn));
-    jobs[queue.place]    := least(recent, date_part('epoch', queue.first_job));
+    changes[queue.queue_index] := least(horizon, queue.first_change);
+    turns[queue.queue_index]   := least(recent, date_part('epoch', queue.first_turn));
+    jobs[queue.queue_index]    := least(recent, date_part('epoch', queue.first_job));
   END LOOP;
 
   reached := (

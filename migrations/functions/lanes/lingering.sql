@@ -213,21 +213,23 @@ BEGIN
     LIMIT 1) future;
 
   -- Step 3: add up the lanes with a due turn or a change. The empty lane stands for the jobs
-  -- without a lane.
-  jobs := 0;
+  -- without a lane. A UNION would read all these turns before the loop can stop at a full batch.
+  jobs    := 0;
+  changed := ''::text || array_remove(changed, '');
   FOR unchecked IN
     SELECT own.kind, level.priority, candidate.lane, summary.*
     FROM unnest(kinds) own (kind),
       generate_series(0, 2) level (priority),
       LATERAL (
+        SELECT unnest(changed) AS lane
+        UNION ALL
         (SELECT due_turn.lane
          FROM turn due_turn
          WHERE due_turn.kind = own.kind AND due_turn.priority = level.priority
            AND due_turn.due <= at
+           AND due_turn.lane <> ALL (changed)
          ORDER BY due_turn.due
-         LIMIT size + most_changes)
-        UNION
-        SELECT unnest(changed || ''::text)) candidate,
+         LIMIT size + most_changes)) candidate,
       lingering_jobs(own.kind, level.priority, candidate.lane, size, linger) summary
     WHERE summary.jobs > 0
   LOOP

@@ -35,16 +35,16 @@ BEGIN
     CONTINUE WHEN queue.first_turn IS NULL
       AND (queue.first_job NOT BETWEEN statement_timestamp() AND clock_timestamp()) IS NOT TRUE;
 
-    -- `(place + 2) / 3` is the index of a queue's kind. Count the jobs that use the same capacity
-    -- of the worker: those of all priorities, and of all names that share a cap.
-    kind := kinds[(queue.place + 2) / 3];
+    -- `(queue_index + 2) / 3` is the index of a queue's kind. Count the jobs that use the same
+    -- capacity of the worker: those of all priorities, and of all names that share a cap.
+    kind := kinds[(queue.queue_index + 2) / 3];
     jobs := (
       SELECT count(*)
       FROM unnest(taken) offer
-      WHERE place_of_room(claim.room, (offer.place + 2) / 3)
-        = place_of_room(claim.room, (queue.place + 2) / 3));
+      WHERE place_of_room(claim.room, (offer.queue_index + 2) / 3)
+        = place_of_room(claim.room, (queue.queue_index + 2) / 3));
 
-    IF least(room[queue.place], kind.places) <= jobs THEN
+    IF least(room[queue.queue_index], kind.permits) <= jobs THEN
       -- The worker or the kind is full, so another claim would get nothing of this queue now.
       free_at := least(free_at, kind.free_at);
     ELSE

@@ -35,68 +35,72 @@ BEGIN
 END
 $venturi_give_keys_lane$;
 
--- True if a job in an ordered lane has to wait, because an older job of its kind may turn out to
--- have the same lane. It is STRICT, so a caller can skip it by passing a NULL.
---   due_since  it overlooks delayed jobs that became due before this time, and are not ready yet
-CREATE OR REPLACE FUNCTION {schema}.is_behind_missing_lane(
-  names text[], job bigint, due_since timestamptz) RETURNS boolean
-LANGUAGE plpgsql STABLE STRICT
-AS $venturi_is_behind_missing_lane$
+-- The first jobs of a kind that may turn out to belong to an ordered lane. A job in such a lane has
+-- to wait unless it was created before `created_at`, and became due before `due_at`.
+--   due_since   it overlooks delayed jobs that became due before this time, and are not ready yet
+--   created_at  of the oldest job that is ready or has been claimed. 'infinity': there is none
+--   due_at      of the first delayed job that is due, although no worker has made it ready yet
+-- It steps over all the rows that an old snapshot keeps of such jobs. So a claim calls it once for
+-- each kind, and not for each lane.
+CREATE OR REPLACE FUNCTION {schema}.first_missing_lanes(
+  names text[], due_since timestamptz, OUT created_at timestamptz, OUT due_at timestamptz)
+LANGUAGE plpgsql STABLE
+AS $venturi_first_missing_lanes$
 DECLARE
   -- The index has the delayed jobs in lanes, too, and very many may be due at once.
   most_due    CONSTANT int := 100;
   reader_wait CONSTANT interval := '1 min';
 BEGIN
-  RETURN EXISTS (
-    SELECT
-    FROM live own, unnest(names) name (kind)
+  SELECT coalesce(min(unread.created_at), 'infinity'), coalesce(min(unread.due_at), 'infinity')
+  INTO created_at, due_at
+  FROM unnest(names) name (kind)
+  CROSS JOIN LATERAL (
+    -- The ready jobs,
+    SELECT ready.created_at, NULL::timestamptz AS due_at
+    FROM (VALUES (0::smallint), (1::smallint), (2::smallint)) level (priority)
     CROSS JOIN LATERAL (
-      -- The ready jobs,
-      SELECT ready.*
-      FROM (VALUES (0::smallint), (1::smallint), (2::smallint)) level (priority)
-      CROSS JOIN LATERAL (
-        SELECT other.created_at, other.id
-        FROM live other
-        WHERE other.state = {state.ready}
-          AND other.kind = name.kind AND other.priority = level.priority
-          AND other.created_at <= own.created_at
-          AND other.has_no_lane IS NULL
-        ORDER BY other.created_at, other.id
-        LIMIT 1) ready
-      UNION ALL
-      -- the claimed ones, those whose worker was lost meanwhile, and those that wait for a reader.
-      -- Any other failed job was read. A suspect may end its worker before it is marked.
-      (SELECT other.created_at, other.id
-       FROM live other
-       WHERE other.kind = name.kind
-         -- This selects the index `live_begun`. The subquery hides the states from other indexes.
-         AND other.state > {state.ready} AND other.run_count > 0
-         AND other.state = ANY ((SELECT '{{state.scheduled},{state.claimed}}')::smallint[])
-         AND other.lane = ''
-         AND other.has_no_lane IS NULL
-         AND (other.state {hint.no_index} = {state.claimed}
-           OR other.losses BETWEEN 1 AND {losses.of_suspect} - 1
-           OR other.unreadable_since > now() - reader_wait)
-       {hint.keep_subquery})
-      UNION ALL
-      -- and the delayed ones that were due first, although no worker has made them ready yet.
-      SELECT due.created_at, due.id
-      FROM (
-        SELECT other.created_at, other.id, other.lane, other.run_count
-        FROM live other
-        WHERE other.state = {state.scheduled}
-          AND other.kind = name.kind
-          AND other.visible_at BETWEEN due_since AND least(own.visible_at, now())
-        ORDER BY other.visible_at
-        LIMIT most_due) due
-      WHERE due.lane IS NULL AND due.run_count = 0
-      {hint.keep_subquery}) unread
-    WHERE own.id = job
-      AND (unread.created_at, unread.id) < (own.created_at, own.id)
-      -- Only a worker whose code has the order sets `has_no_lane`.
-      AND EXISTS (
-        SELECT FROM limits rule
-        WHERE rule.kind = own.kind AND rule.lane = '' AND rule.declared AND rule.ordered
-        {hint.keep_subquery}));
+      SELECT other.created_at
+      FROM live other
+      WHERE other.state = {state.ready}
+        AND other.kind = name.kind AND other.priority = level.priority
+        AND other.has_no_lane IS NULL
+      ORDER BY other.created_at, other.id
+      LIMIT 1) ready
+    UNION ALL
+    -- the claimed ones, those whose worker was lost meanwhile, and those that wait for a reader.
+    -- Any other failed job was read. A suspect may end its worker before it is marked.
+    (SELECT other.created_at, NULL
+     FROM live other
+     WHERE other.kind = name.kind
+       -- This selects the index `live_begun`. The subquery hides the states from other indexes.
+       AND other.state > {state.ready} AND other.run_count > 0
+       AND other.state = ANY ((SELECT '{{state.scheduled},{state.claimed}}')::smallint[])
+       AND other.lane = ''
+       AND other.has_no_lane IS NULL
+       AND (other.state {hint.no_index} = {state.claimed}
+         OR other.losses BETWEEN 1 AND {losses.of_suspect} - 1
+         OR other.unreadable_since > now() - reader_wait)
+     {hint.keep_subquery})
+    UNION ALL
+    -- and the delayed ones that are due.
+    SELECT NULL, due.visible_at
+    FROM (
+      SELECT other.visible_at, other.lane, other.run_count
+      FROM live other
+      WHERE other.state = {state.scheduled}
+        AND other.kind = name.kind
+        AND other.visible_at BETWEEN due_since AND now()
+      ORDER BY other.visible_at
+      LIMIT most_due) due
+    WHERE due.lane IS NULL AND due.run_count = 0
+    {hint.keep_subquery}) unread
+  -- Only a worker whose code has the order sets `has_no_lane`.
+  WHERE EXISTS (
+    SELECT
+    FROM unnest(names) own (kind)
+    CROSS JOIN LATERAL (
+      SELECT FROM limits rule
+      WHERE rule.kind = own.kind AND rule.lane = '' AND rule.declared AND rule.ordered
+      {hint.keep_subquery}) rule);
 END
-$venturi_is_behind_missing_lane$;
+$venturi_first_missing_lanes$;

@@ -60,11 +60,8 @@ BEGIN
     ON CONFLICT (kind, lane) DO UPDATE
     SET cools_until = greatest(cooldown.cools_until, rule.cools_until),
       next_start = greatest(cooldown.next_start, rule.cools_until);
-    -- Retention may delete the old row at `next_start`. Only a rate may still need it, for the
-    -- starts that an older release has stored there.
     UPDATE lane cooldown
-    SET cools_until = NULL,
-      next_start = cooldown.times[1] + make_interval(secs => cooldown.memory)
+    SET cools_until = NULL, next_start = NULL
     WHERE cooldown.kind = former AND cooldown.lane = rule.lane;
     moved := moved + 1;
   END LOOP;

@@ -33,7 +33,7 @@ BEGIN
     reached.old_turns := NULL;
 
     FOR oldest IN
-      SELECT queue.place, queue.age, best.*
+      SELECT queue.queue_index, queue.age, best.*
       FROM unnest(queues) queue,
         LATERAL (
           SELECT ahead.since, ahead.due, count(*) OVER () AS turns
@@ -52,8 +52,8 @@ BEGIN
     LOOP
       reached.unpaid := reached.unpaid + oldest.turns;
       IF oldest.since < oldest.age THEN
-        reached.old_ages[oldest.place]  := date_part('epoch', oldest.since);
-        reached.old_turns[oldest.place] := date_part('epoch', oldest.due);
+        reached.old_ages[oldest.queue_index]  := date_part('epoch', oldest.since);
+        reached.old_turns[oldest.queue_index] := date_part('epoch', oldest.due);
       END IF;
     END LOOP;
   END IF;
@@ -75,7 +75,7 @@ AS $venturi_rank_queues$
 BEGIN
   RETURN ARRAY(
     SELECT (
-      aged.place, aged.kind, aged.priority, aged.names, aged.limited,
+      aged.queue_index, aged.kind, aged.priority, aged.names, aged.limited,
       aged.first_change, aged.first_turn, aged.first_job,
       aged.oldest  -- age
     )::claim_queue
@@ -91,8 +91,8 @@ BEGIN
         LATERAL (
           -- The lane that find_old_lanes has found counts until the round has passed its turn.
           SELECT CASE
-            WHEN queue.first_turn <= to_timestamp(reached.old_turns[queue.place])
-            THEN to_timestamp(reached.old_ages[queue.place])
+            WHEN queue.first_turn <= to_timestamp(reached.old_turns[queue.queue_index])
+            THEN to_timestamp(reached.old_ages[queue.queue_index])
           END) old_lane (since)
       WHERE queue.age IS NOT NULL
       WINDOW kind AS (PARTITION BY queue.priority, coalesce(queue.names[1], queue.kind))) aged

@@ -293,7 +293,7 @@ BEGIN
          SELECT own.id, own.kind, own.lane
          FROM live own
          WHERE own.kind = known.name COLLATE "C"
-           -- This selects the index `live_begun`, as in is_behind_missing_lane.
+           -- This selects the index `live_begun`, as in first_missing_lanes.
            AND own.state > {state.ready} AND own.run_count > 0
            AND own.state = ANY ((SELECT '{{state.scheduled},{state.claimed}}')::smallint[])
            AND own.lane = needed.lane

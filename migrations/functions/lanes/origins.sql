@@ -6,8 +6,8 @@
 --
 -- Retention may delete job 1 first. So job 2 stores its origins: the kinds and lanes of the jobs
 -- that have caused it, as pairs such as {{"sync", "42"}}. An erasure still asks those jobs, too,
--- because a chain may get its lane only with a successor, and because workers of schema 37 neither
--- write nor keep the column `origins`.
+-- because a chain may get its lane only with a successor, and because the jobs that schema 37 has
+-- stored have no `origins`.
 --
 -- In these functions, `kinds` says whose lanes count. NULL means all kinds.
 --

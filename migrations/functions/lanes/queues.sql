@@ -9,8 +9,8 @@
 -- A queue has up to three heads: its first change (a note that a lane needs a check), its first
 -- turn (an entry in the round-robin of its lanes), and its first job without a lane.
 --
--- Arrays with an element for each queue are indexed by the queue's `place`. The nth kind has the
--- indexes 3n - 2 to 3n, by priority. So `(place + 2) / 3` is n.
+-- Arrays with an element for each queue are indexed by `queue_index`. The nth kind has the
+-- indexes 3n - 2 to 3n, by priority. So `(queue_index + 2) / 3` is n.
 --
 -- README.md explains the terms and the names that all files of this folder use.
 
@@ -159,7 +159,7 @@ BEGIN
   IF waits THEN
     PERFORM pg_advisory_xact_lock(held.key);
   ELSIF NOT pg_try_advisory_xact_lock(held.key) THEN
-    held.places  := 0;
+    held.permits := 0;
     held.free_at := clock_timestamp() + interval '5 ms';
     RETURN;
   END IF;
@@ -192,7 +192,7 @@ BEGIN
   -- An assignment costs much less than SELECT INTO.
   capacity := room_under_names(names, rule, since, clock_timestamp());
   held := (
-    names, held.key, capacity.places, capacity.starts, capacity.free_at,
+    names, held.key, capacity.permits, capacity.starts, capacity.free_at,
     rate_of(rule.kind_starts, rule.kind_period, rule.kind_burst, rule.kind_windows));
 END
 $venturi_hold_kind$;
@@ -237,29 +237,29 @@ BEGIN
     -- One job from each of the opened queues would fill all slots. The worker raises `spare` after
     -- claims that have met only blocked lanes or late jobs.
     IF opened >= claim.want + claim.spare THEN
-      quotas[queue.place] := 0;
+      quotas[queue.queue_index] := 0;
       CONTINUE;
     END IF;
 
     -- The three queues of a kind share its lock and its count.
-    kind := kinds[(queue.place + 2) / 3];
+    kind := kinds[(queue.queue_index + 2) / 3];
     IF kind.names IS NULL THEN
       kind := hold_kind(
         coalesce(queue.names, ARRAY[queue.kind]), queue.limited,
         since => queue.age, waits => NOT holds_kind);
-      kinds[(queue.place + 2) / 3] := kind;
+      kinds[(queue.queue_index + 2) / 3] := kind;
       holds_kind := holds_kind OR kind.key IS NOT NULL;
     END IF;
 
     quota := least(
-      quotas[queue.place],
+      quotas[queue.queue_index],
       -- The nth queue is asked for the nth part, so that many queues cost little more than one.
       claim.want / (opened + 1) + 1,
-      kind.places,
+      kind.permits,
       -- Jobs past their `start_by` use no start of the rate, so the claim may take `spare` more.
       -- Through sign(), a rate that is used up still gives 0.
       kind.starts + sign(kind.starts) * claim.spare);
-    quotas[queue.place] := quota;
+    quotas[queue.queue_index] := quota;
     CONTINUE WHEN quota <= 0;
     opened := opened + 1;
 
@@ -271,8 +271,8 @@ BEGIN
       lanes := lanes || front;
       IF cardinality(front) = most THEN
         -- More lanes may be due behind these.
-        crowded[queue.place]  := queue.age;
-        crowded[-queue.place] := (
+        crowded[queue.queue_index]  := queue.age;
+        crowded[-queue.queue_index] := (
           SELECT last.due FROM turn_of(queue.kind, (front[most]).lane, queue.priority) last);
       ELSIF NOT queue.limited THEN
         -- Any other due lanes are held by other claims. Without limits, they need no lock.
@@ -286,7 +286,7 @@ BEGIN
       visits := visits || unlocked_visit(
         queue,
         lane => '',
-        due => coalesce(to_timestamp(reached.laneless[queue.place]), '-infinity'),
+        due => coalesce(to_timestamp(reached.laneless[queue.queue_index]), '-infinity'),
         since => queue.first_job);
     END IF;
   END LOOP;

@@ -101,29 +101,24 @@ END
 $venturi_gaps_between_starts$;
 
 -- The starts that one name has stored for a lane, if any. The table `rate_state` describes the
--- columns. Releases before schema 36 store theirs in the table `lane`. For those, `tid` is NULL.
+-- columns.
 CREATE OR REPLACE FUNCTION {schema}.stored_starts(of_kind text, of_lane text)
 RETURNS TABLE (
   tid tid, debt double precision, memory double precision, times timestamptz[], starts int[])
 LANGUAGE sql STABLE
 AS $venturi_stored_starts$
-  (SELECT latest.ctid, latest.debt, latest.memory, latest.times, latest.starts
-   FROM rate_state latest
-   WHERE latest.kind = of_kind AND latest.lane = of_lane
-   ORDER BY latest.version DESC
-   LIMIT 1)
-  UNION ALL
-  SELECT NULL, older.debt, older.memory, older.times, older.starts
-  FROM lane older
-  WHERE older.kind = of_kind AND older.lane = of_lane
+  SELECT latest.ctid, latest.debt, latest.memory, latest.times, latest.starts
+  FROM rate_state latest
+  WHERE latest.kind = of_kind AND latest.lane = of_lane
+  ORDER BY latest.version DESC
   LIMIT 1
 $venturi_stored_starts$;
 
 -- The recent starts of a lane or a kind, under all its names. Each name stores its own starts,
 -- because names come and go.
---   state  no stored row. The row type of `lane` only carries `times`, `starts` and `debt`, and for
---          a single name or a shared lane also `memory` and `cools_until`
-CREATE OR REPLACE FUNCTION {schema}.starts_of(names text[], lane text, OUT state {schema}.lane)
+--   state  it has `memory` and `cools_until` only for a single name or a shared lane
+CREATE OR REPLACE FUNCTION {schema}.starts_of(
+  names text[], lane text, OUT state {schema}.recent_starts)
 LANGUAGE plpgsql STABLE
 AS $venturi_starts_of$
 #variable_conflict use_variable
@@ -137,7 +132,9 @@ BEGIN
        FROM lane cooldown
        WHERE cooldown.kind = name AND cooldown.lane = lane)
     INTO state.times, state.starts, state.debt, state.memory, state.cools_until
-    FROM stored_starts(name, lane) stored;
+    -- A lane may cool down before it has stored any start.
+    FROM (SELECT) one
+    LEFT JOIN stored_starts(name, lane) stored ON true;
     WHILE state.times[1] > future LOOP
       state.times  := state.times[2:];
       state.starts := state.starts[2:];
@@ -164,7 +161,7 @@ $venturi_starts_of$;
 -- burst of 1, a claim every 5 ms would otherwise start only 200 jobs a second. So while a job has
 -- waited, the missed starts of the last 0.1 s at most are made up for.
 CREATE OR REPLACE FUNCTION {schema}.debt_of(
-  state {schema}.lane, rate {schema}.rate, since timestamptz, at timestamptz)
+  state {schema}.recent_starts, rate {schema}.rate, since timestamptz, at timestamptz)
 RETURNS double precision
 LANGUAGE sql STABLE
 AS $venturi_debt_of$
@@ -286,7 +283,7 @@ DECLARE
   name    CONSTANT text := CASE WHEN lane ^@ '/' THEN '' ELSE names[1] END;
   pace    CONSTANT rate := rate_in_claim(names[1], rate);
   period  CONSTANT interval := make_interval(secs => rate.period);
-  state   lane;
+  state   recent_starts;
   stored  tid;
   expires timestamptz;
 BEGIN

@@ -38,11 +38,8 @@ BEGIN
     SET cools_until = NULL
     WHERE state.kind = ANY (own) AND state.cools_until > now();
   ELSE
-    -- Retention may delete the row at `next_start`. Only a rate may still need it, for the starts
-    -- that an older release has stored there.
     UPDATE lane cooldown
-    SET cools_until = NULL,
-      next_start = cooldown.times[1] + make_interval(secs => cooldown.memory)
+    SET cools_until = NULL, next_start = NULL
     WHERE cooldown.kind = ANY (own) AND cooldown.lane = of_lane
       -- coalesce hides the condition from `lane_cooling`, so that the primary key finds the row.
       AND coalesce(cooldown.cools_until, '-infinity') > now();

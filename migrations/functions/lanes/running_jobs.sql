@@ -81,17 +81,17 @@ AS $venturi_runs_in_lane$
   FROM runs_in_own_lane(names[1], of_lane, since) usual
 $venturi_runs_in_lane$;
 
--- The free capacity of a whole kind. In `places` and `starts`, NULL means any number.
+-- The free capacity of a whole kind. In `permits` and `starts`, NULL means any number.
 --   rule     the limits of the kind
 --   since    since when the first of its jobs has waited, as in room_in_rate
---   places   the free permits of `in_all`. Negative if more jobs run than it allows
+--   permits  the free permits of `in_all`. Negative if more jobs run than it allows
 --   starts   how many jobs its rate lets start now. Not computed if there is no free permit
 --   free_at  if the rate allows no start now, when it allows the next one
 -- If its count has had to step over many ended jobs, the kind should get a run list: the IDs of its
 -- running jobs, for cheaper counts (run_lists.sql). It notes that in the setting `venturi.listed`.
 CREATE OR REPLACE FUNCTION {schema}.room_under_names(
   names text[], rule {schema}.limits, since timestamptz, at timestamptz,
-  OUT places int, OUT starts int, OUT free_at timestamptz)
+  OUT permits int, OUT starts int, OUT free_at timestamptz)
 LANGUAGE plpgsql STABLE
 AS $venturi_room_under_names$
 DECLARE
@@ -99,12 +99,12 @@ DECLARE
   runs record;
 BEGIN
   IF rule.in_all IS NOT NULL THEN
-    places := rule.in_all;
+    permits := rule.in_all;
     FOREACH name IN ARRAY names LOOP
       -- Even without an old snapshot, the index returns the ended jobs of the last few claims. So
       -- the threshold for a run list grows with the limit: it is 220 for an `in_all` of 40.
-      runs   := runs_of_kind(name, most_ended => 100 + 3 * least(rule.in_all, 1000));
-      places := places - cardinality(runs.ids);
+      runs    := runs_of_kind(name, most_ended => 100 + 3 * least(rule.in_all, 1000));
+      permits := permits - cardinality(runs.ids);
       IF runs.wants_list THEN
         PERFORM set_config(
           'venturi.listed', array_append(array_remove(listed.names, name), name)::text, true)
@@ -113,7 +113,7 @@ BEGIN
     END LOOP;
   END IF;
 
-  IF rule.kind_starts IS NOT NULL AND coalesce(places > 0, true) THEN
+  IF rule.kind_starts IS NOT NULL AND coalesce(permits > 0, true) THEN
     SELECT * INTO starts, free_at
     FROM room_in_rate(
       names,

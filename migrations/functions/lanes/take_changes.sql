@@ -13,14 +13,12 @@
 -- README.md explains the terms and the names that all files of this folder use.
 
 -- Takes changes in all queues. Each queue gets a share, so the locks and the time stay limited.
---   quotas     returned as given. A claim that waits for the upgrade from version 31 goes on with
---              its old body, which reads them
 --   lanes      given: the lanes that the claim has locked. Returned: those of them, and of the
 --              newly locked ones, that need a check
 --   has_taken  it has deleted a change
 --   wakes      '{*}' if the workers of all kinds should search
 CREATE OR REPLACE FUNCTION {schema}.take_all_changes(
-  queues {schema}.claim_queue[], INOUT quotas int[], INOUT lanes {schema}.held_lane[],
+  queues {schema}.claim_queue[], INOUT lanes {schema}.held_lane[],
   OUT has_taken boolean, OUT wakes text[])
 LANGUAGE plpgsql VOLATILE
 AS $venturi_take_all_changes$

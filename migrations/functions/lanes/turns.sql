@@ -241,14 +241,14 @@ BEGIN
       -- lane is full, and never reach the front. It keeps the position until it is served or empty.
       CASE
         WHEN visit.ordinality = ANY (served) OR oldest.id IS NULL THEN NULL
-        WHEN visit.scope = ANY (scopes) AND least(visit.places, visit.starts) > 0 THEN visit.due
+        WHEN visit.scope = ANY (scopes) AND least(visit.permits, visit.starts) > 0 THEN visit.due
         ELSE (SELECT own.kept_at FROM turn own WHERE own.ctid = visit.tid)
       END AS kept_at,
       -- Only a lane that still has a job and a permit is in the round. Its due time comes from
       -- the first of the three cases that applies.
       CASE
         WHEN oldest.created_at IS NOT NULL
-          AND visit.places > cardinality(array_positions(scopes, visit.scope))
+          AND visit.permits > cardinality(array_positions(scopes, visit.scope))
         THEN coalesce(
           -- It waits for its rate, or for the end of its cooldown.
           CASE

@@ -111,7 +111,7 @@ BEGIN
 
   -- Leave out the changes of shared lanes, which have the empty kind. Each worker takes those.
   queues  := ARRAY(SELECT queue FROM unnest(all_queues.queues) queue WHERE queue.kind > '');
-  changed := take_all_changes(queues, quotas => all_queues.room, lanes => '{}');
+  changed := take_all_changes(queues, lanes => '{}');
 
   -- Store the turns. Through a shared lane or another name, a kind that has workers may get a
   -- turn, too. Those workers have to hear of it.

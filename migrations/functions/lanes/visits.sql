@@ -2,7 +2,7 @@
 --
 -- A turn is the entry of a lane in the round-robin of one kind and priority (turns.sql). A visit is
 -- a turn that a claim checks, together with the capacity of its lane: the free permits under its
--- concurrency limit (`places`), and the starts that its rate allows (`starts`).
+-- concurrency limit, and the starts that its rate allows.
 --
 -- A lane with `per_lane(3)` has one running job, and ready jobs of high and of low priority. The
 -- claim gets two visits, each with 2 permits. Both have the same `scope`, the key of the lane's
@@ -83,6 +83,22 @@ LANGUAGE plpgsql VOLATILE
 AS $venturi_visit_lanes$
 BEGIN
   RETURN ARRAY(
+    WITH own AS MATERIALIZED (
+      SELECT merged.*, min(merged.since) OVER (PARTITION BY merged.lane) AS oldest
+      FROM turns_of_lanes(held) merged
+    ),
+    -- This is only read if an ordered lane has a next job. A cursor means that deleted rows are in
+    -- the way, and that this worker has been making due jobs ready for a while.
+    missing AS MATERIALIZED (
+      SELECT name.kind, first.*
+      FROM (SELECT DISTINCT own.kind, own.names FROM own) name
+      CROSS JOIN LATERAL first_missing_lanes(
+        name.names,
+        due_since => CASE
+          WHEN reached.changes IS NULL THEN '-infinity'
+          ELSE at - interval '1 s'
+        END) first
+    )
     SELECT (
       -- scope
       lane_key(own.names[1], own.lane),
@@ -104,22 +120,20 @@ BEGIN
         WHEN (overdue.is_cut OR (overdue.created_at, overdue.id) < (next.created_at, next.id))
           AND overdue.first_due <= (SELECT job.visible_at FROM live job WHERE job.id = next.id)
         THEN '-infinity'
-        -- The same for a job whose lane is not known yet. A cursor means that deleted rows are in
-        -- the way, and that this worker has been making due jobs ready for a while.
-        WHEN is_behind_missing_lane(
-          own.names, next.id,
-          due_since => CASE
-            WHEN reached.changes IS NULL THEN '-infinity'
-            ELSE at - interval '1 s'
-          END)
+        -- The same for a job whose lane is not known yet.
+        WHEN next.id IS NOT NULL AND (
+          SELECT missing.created_at <= next.created_at
+            OR missing.due_at <= (SELECT job.visible_at FROM live job WHERE job.id = next.id)
+          FROM missing
+          WHERE missing.kind = own.kind)
         THEN '-infinity'
         ELSE next.created_at
       END,
       -- first_id
       next.id,
-      -- place: the queues of the nth kind have the indexes 3n - 2 to 3n, by priority
+      -- queue_index: the queues of the nth kind have the indexes 3n - 2 to 3n, by priority
       3 * array_position(kinds, own.kind) - 2 + own.priority,
-      -- places: in an ordered lane, only the turn with the next job has a permit. The largest
+      -- permits: in an ordered lane, only the turn with the next job has a permit. The largest
       -- integer stands for no limit.
       CASE
         WHEN rule.ordered AND (next.kind = own.kind AND next.priority = own.priority) IS NOT TRUE
@@ -137,9 +151,7 @@ BEGIN
       END,
       own.tid, own.priority, own.misses, own.kind, own.lane, own.names, rule.rate, hashed.rules_hash
     )::lane_visit
-    FROM (
-      SELECT merged.*, min(merged.since) OVER (PARTITION BY merged.lane) AS oldest
-      FROM turns_of_lanes(held) merged) own
+    FROM own
     CROSS JOIN LATERAL rules_of_lane(own.names, own.lane) rule
     CROSS JOIN LATERAL (SELECT hash_of_rules(own.names, rule.ordered)) hashed (rules_hash)
     -- The stored bound is void if the names or the order of the kind have changed.
@@ -195,8 +207,8 @@ AS $venturi_unlocked_visit$
     due,
     since,
     NULL, NULL, NULL,  -- running_since, first_at, first_id
-    queue.place,
-    2147483647,        -- places: no limit
+    queue.queue_index,
+    2147483647,        -- permits: no limit
     NULL,              -- starts: no rate
     NULL,              -- tid
     queue.priority,

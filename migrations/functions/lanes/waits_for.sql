@@ -166,7 +166,7 @@ BEGIN
   ELSIF state.cools_until > at THEN
     reason := 'cooldown of kind';
     until  := state.cools_until;
-  ELSIF least(in_kind.places, in_kind.starts) <= 0 THEN
+  ELSIF least(in_kind.permits, in_kind.starts) <= 0 THEN
     -- It has no free permit, or its rate allows no start. Only a rate knows when that ends.
     reason := CASE WHEN in_kind.free_at IS NULL THEN 'full kind' ELSE 'rate of kind' END;
     until  := in_kind.free_at;
@@ -177,8 +177,10 @@ BEGIN
       -- An ordered lane may be open, but for another job.
       CASE
         WHEN (in_lane.next_at, in_lane.next_id) < (job.created_at, job.id) THEN 'earlier job'
-        WHEN is_behind_missing_lane(names, in_lane.next_id, due_since => '-infinity')
-          THEN 'earlier job'
+        WHEN in_lane.next_id IS NOT NULL AND (
+          SELECT missing.created_at <= job.created_at OR missing.due_at <= job.visible_at
+          FROM first_missing_lanes(names, due_since => '-infinity') missing)
+        THEN 'earlier job'
       END);
     until := in_lane.free_at;
   END IF;

@@ -118,7 +118,7 @@ BEGIN
   IF coalesce(rule.in_all, rule.kind_starts) IS NOT NULL
     AND (
       has_slots
-      OR (SELECT least(capacity.places, capacity.starts) <= 0
+      OR (SELECT least(capacity.permits, capacity.starts) <= 0
           FROM room_under_names(names, rule, since => at, at => at) capacity))
   THEN
     RETURN NULL;

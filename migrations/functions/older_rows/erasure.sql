@@ -1,11 +1,11 @@
--- An erasure finds data by the columns `follows` and `copies_children`. Programs of schema 42 and
--- older neither write nor keep them. So in their rows it has to read the text.
+-- An erasure finds data by the columns `follows` and `copies_children`. The rows that schema 42
+-- and older have stored lack them. So there it has to read the text.
 --
 -- Trap: the operators of json fail on a NUL anywhere in a value. So both functions read it as text.
 
 -- The job that this one follows, by its payload. NULL means that it is no follow-up.
--- It reads the payload only if the job is older than the column, or if its kind has follow-ups. An
--- older worker that ends such a job leaves the column behind.
+-- It reads the payload only if the job is older than the column, or if its kind has follow-ups.
+-- Workers of schema 42 have run on later schemas, and have lost the column when they ended a job.
 CREATE OR REPLACE FUNCTION {schema}.followed_job(job bigint) RETURNS bigint
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp

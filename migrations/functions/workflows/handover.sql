@@ -64,7 +64,6 @@ BEGIN
   SELECT DISTINCT ON (own.key) next_kind, own.key, job, own.lane, own.expires_at, own.is_over
   FROM once own
   WHERE own.job_id = job
-    AND is_once_key(own.key)
     AND own.kind <> next_kind COLLATE "C"
     AND NOT EXISTS (
       SELECT FROM once taken
@@ -79,7 +78,7 @@ BEGIN
   UPDATE once own
   SET job_id = successor,
       lane = (SELECT new_job.lane FROM live new_job WHERE new_job.id = successor)
-  WHERE own.job_id = job AND is_once_key(own.key);
+  WHERE own.job_id = job;
 END
 $venturi_pass_on_keys$;
 
@@ -113,7 +112,7 @@ CREATE OR REPLACE FUNCTION {schema}.refuse_if_replaced(job bigint) RETURNS void
 LANGUAGE plpgsql STABLE
 AS $venturi_refuse_if_replaced$
 BEGIN
-  IF NOT EXISTS (SELECT FROM once own WHERE own.job_id = job AND is_once_key(own.key))
+  IF NOT EXISTS (SELECT FROM once own WHERE own.job_id = job)
     AND EXISTS (
       SELECT FROM journal closing
       WHERE closing.job_id = job

@@ -32,7 +32,7 @@ BEGIN
   RETURN QUERY
   SELECT own.kind COLLATE "default", own.key COLLATE "default"
   FROM once own
-  WHERE own.job_id = job AND is_once_key(own.key);
+  WHERE own.job_id = job;
 
   IF NOT FOUND THEN
     -- BETWEEN, unlike =, keeps `job_id` in the order, and so selects the primary key.
@@ -104,9 +104,6 @@ BEGIN
       SELECT kept.binds_next_job
       FROM kept_signal_id kept
       WHERE kept.kind = address.kind AND kept.digest = signal_id_digest(address.key, id_note)
-      UNION ALL
-      SELECT older.binds_next_job
-      FROM signal_id_in_once(address.kind, address.key, id_note) older
       {hint.keep_subquery}) earlier
     WHERE earlier.binds_next_job OR NOT takes_signals);
 END

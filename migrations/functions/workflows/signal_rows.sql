@@ -18,8 +18,7 @@
 --   NOTE (set aside)   an operator has made the waits pass over this value
 --   NAME (id "ID")     a sender has pushed a signal with this ID
 
--- The note of the nth signal of a name. The first signal has the plain name, where workers of
--- schema 31 look for it.
+-- The note of the nth signal of a name. The first signal has the plain name.
 CREATE OR REPLACE FUNCTION {schema}.signal_note(name text, nth int) RETURNS text
 LANGUAGE sql IMMUTABLE
 AS $venturi_signal_note$

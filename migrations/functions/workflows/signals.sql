@@ -213,16 +213,6 @@ BEGIN
 END
 $venturi_send_signal$;
 
--- Sends a signal that is not pushed. Queues of schema 31 call it, too.
-CREATE OR REPLACE FUNCTION {schema}.send_signal(
-  id bigint, kinds text[], key text, name text, value json, notify boolean) RETURNS text
-LANGUAGE sql VOLATILE
-SET search_path = pg_catalog, {schema}, pg_temp
-AS $venturi_send_first_signal$
-  SELECT send_signal(
-    id, kinds, key, name, value, is_pushed => false, signal_id => NULL, notify => notify)
-$venturi_send_first_signal$;
-
 -- Sends a signal to the job with this ID. Only the first signal of a name is delivered.
 CREATE OR REPLACE FUNCTION {schema}.signal(
   job bigint, name text, value json, notify boolean DEFAULT true) RETURNS text
@@ -230,7 +220,8 @@ LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_signal$
   SELECT send_signal(
-    id => job, kinds => NULL, key => NULL, name => name, value => value, notify => notify)
+    id => job, kinds => NULL, key => NULL, name => name, value => value,
+    is_pushed => false, signal_id => NULL, notify => notify)
 $venturi_signal$;
 
 COMMENT ON FUNCTION {schema}.signal(bigint, text, json, boolean) IS
@@ -245,7 +236,7 @@ SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_signal_key$
   SELECT send_signal(
     id => NULL, kinds => ARRAY[kind], key => once_key, name => name, value => value,
-    notify => notify)
+    is_pushed => false, signal_id => NULL, notify => notify)
 $venturi_signal_key$;
 
 COMMENT ON FUNCTION {schema}.signal_key(text, text, text, json, boolean) IS

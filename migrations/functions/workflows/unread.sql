@@ -167,10 +167,7 @@ BEGIN
       ORDER BY entry.note
       LIMIT 1)
   LOOP
-    -- A role that was made by the script for an older release must still complete its jobs.
-    IF has_table_privilege('kept_signal_id', 'INSERT') THEN
-      PERFORM remember_signal_ids(job, series => NULL, binds_next_job => false);
-    END IF;
+    PERFORM remember_signal_ids(job, series => NULL, binds_next_job => false);
 
     unread := (SELECT count(*) FROM unread_signals(job));
     IF unread > 0 THEN

@@ -18,15 +18,15 @@ END
 $venturi_note_wake$;
 
 -- Asks the workers of a kind to call `wake_jobs` after the commit. The channel is the name of the
--- schema, and src/sql/notification.rs describes the format. The number is a hundred years in
--- milliseconds, so that no worker takes the notification for a job that it could claim.
+-- schema, and src/sql/notification.rs describes the format. Its due time is never, so that no
+-- worker takes the notification for a job that it could claim.
 CREATE OR REPLACE FUNCTION {schema}.announce_wake(kind text, job bigint) RETURNS void
 LANGUAGE sql VOLATILE
 AS $venturi_announce_wake$
   SELECT pg_notify(
     (current_schemas(false))[2],
     format(
-      'v1;%s;3153600000000;wake=%s',
+      'v1;%s;{notification.never};wake=%s',
       CASE WHEN kind COLLATE "C" ~ '[,;]' THEN '*' ELSE kind END,
       job))
 $venturi_announce_wake$;
@@ -59,35 +59,16 @@ SET enable_seqscan = off
 SET enable_bitmapscan = off
 SET jit = off
 AS $venturi_entry_added$
-DECLARE
-  -- The name of a signal that a worker of schema 31 could not decode. See `replace_refused_signal`.
-  refused CONSTANT text := CASE
-    WHEN NEW.event = {event.signal}
-      THEN substring(NEW.note COLLATE "C" FROM '^(.*) [(]refused, entry [0-9]+[)]$')
-  END;
 BEGIN
   IF TG_TABLE_SCHEMA <> (current_schemas(false))[2] THEN
     PERFORM refuse_foreign_table();
   END IF;
 
   IF is_restored(NEW.at) THEN
-    -- A refused signal keeps its time, so it looks like a restored row, too.
-    IF refused IS NOT NULL AND NOT is_loading_dump() THEN
-      PERFORM replace_refused_signal(
-        NEW.job_id, NEW.run_no, name => refused COLLATE "default", refused => NEW.attachment);
-    END IF;
     RETURN NEW;
 
   ELSIF NEW.event = {event.paused} THEN
-    IF NEW.waits IS NULL THEN
-      -- An older worker describes its wait in the note.
-      NEW.waits := waits_in_note(
-        NEW.note,
-        seconds => (
-          SELECT extract(epoch FROM job.visible_at) - extract(epoch FROM NEW.at)
-          FROM live job
-          WHERE job.id = NEW.job_id));
-    ELSIF NEW.waits @? '$[*].until' THEN
+    IF NEW.waits @? '$[*].until' THEN
       -- The pause may have taken long to reach the server, and that must not move a known end of a
       -- wait. So `until` becomes the seconds from this entry, at most a hundred years.
       NEW.waits := (
@@ -259,8 +240,7 @@ $venturi_resume_jobs$;
 -- Does what the rows of `wake` ask for. It takes the rows of these jobs and, with `after`, those of
 -- the next page of jobs behind that ID. The rows of the result, by answer:
 --   may_start         the job may start. If `job` is NULL, any job of `kind` may
---   ask_again         ask for the job again. `kind` is empty if a child of the job was cancelled.
---                     That case has no answer of its own, because older workers would reject it
+--   ask_again         ask for the job again. `kind` is empty if a child of the job was cancelled
 --   cancel_requested  the job's run was asked to end
 --   next_page         `job` is the next `after`
 CREATE OR REPLACE FUNCTION {schema}.wake_jobs(ids bigint[], after bigint, is_patient boolean)

@@ -122,13 +122,6 @@ impl Database {
 }
 
 impl Database {
-    /// `true` when connections must be encrypted. This is so with `sslmode=require`, `verify-ca`, `verify-full` or
-    /// `no-verify`, unless all hosts are Unix sockets.
-    #[must_use]
-    pub fn requires_tls(&self) -> bool {
-        self.config().get_ssl_mode() == SslMode::Require && !all_local(self.config())
-    }
-
     /// Requires TLS and channel binding of the connection that listens, if they are required of the others.
     pub(super) fn pass_on_tls(&self, direct: &mut Server) {
         let (ours, theirs) = (self.config().get_ssl_mode(), direct.config.get_ssl_mode());

@@ -55,8 +55,14 @@ pub struct CancelledAll {
     pub cancelled: u64,
     /// Running jobs whose handlers are asked to end.
     pub requested: u64,
+    /// How many of [`cancelled`](Self::cancelled) did not match, but descend from a job that did.
+    pub cancelled_children: u64,
+    /// The same for [`requested`](Self::requested).
+    pub requested_children: u64,
     /// Dead jobs that matched. They stay dead, and no retry of many jobs brings them back any more.
     pub dead: u64,
+    /// The same for dead descendants, which did not match.
+    pub dead_children: u64,
     /// Jobs whose rows other sessions held. Call again for them.
     pub skipped: u64,
     /// Where to continue, if the filter's [`limit`](crate::JobFilter::limit) has ended the call. Give it to

@@ -28,13 +28,13 @@ pub(crate) async fn doctor(
     let mut known = Vec::new();
     if !may_read {
         // Functions that don't fit their shards make all other statements fail.
-        let problems = queue.run(CheckSetup::QUICK).await.unwrap_or_default();
+        let problems = queue.run(CheckSetup::QUICK).await.unwrap_or_default().problems;
         known.extend(problems.into_iter().filter(|it| it.cause == Cause::Misplaced).map(doctor::needs_repair));
     }
     let mut findings = doctor::findings(known, &pieces, facts, &listening, wall)?;
     if may_read {
         match queue.run(CheckSetup::DEEP).await {
-            Ok(problems) => findings.extend(problems.into_iter().map(doctor::needs_repair)),
+            Ok(setup) => findings.extend(setup.problems.into_iter().map(doctor::needs_repair)),
             // The findings about the schema explain it.
             Err(_) if findings.iter().any(|finding| finding.severity == Severity::Error) => {}
             Err(error) => return Err(error),

@@ -209,8 +209,7 @@ fn work(facts: &Facts) -> Vec<Finding> {
         let evidence = format!("{} running jobs have expired leases", facts.expired);
         let remedy = "A running worker puts them back at its next poll. After it has connected, it waits for a third \
                       of its lease first, at least 10 seconds. If no worker runs, start one, or run `venturi recover` \
-                      (`Queue::recover_stale`). Don't do that right after an outage, because live workers need time \
-                      to renew their leases. A job is listed, too, while a busy transaction locks it: \
+                      (`Queue::recover_stale`). A job is listed, too, while a busy transaction locks it: \
                       `old_transaction` names the oldest transaction.";
         found(Severity::Warning, "expired_leases", evidence, remedy)
     });

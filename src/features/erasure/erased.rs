@@ -70,6 +70,9 @@ pub enum Leftover {
     Rules,
     /// This shared lane ends in the name of the erased one, such as `/customer/42` for `42`, so it may be the same customer's.
     SharedLane(String),
+    /// The lease of this job has expired, but nobody has recovered it yet. Its worker is probably
+    /// gone.
+    LeaseExpired(JobId),
 }
 
 impl Erased {
@@ -98,6 +101,17 @@ impl Erased {
     pub fn found_nothing(&self) -> bool {
         let counts = [self.total(), self.cancelled, self.once_keys, self.schedules, self.limits, self.cooldowns];
         self.is_complete() && counts == [0; 6]
+    }
+
+    /// The jobs whose end it waits for.
+    pub(crate) fn awaited(&self) -> Vec<JobId> {
+        let is_waiting = self.position.stage == Stage::Wait;
+        self.position.running.iter().filter(|_| is_waiting).copied().map(JobId).collect()
+    }
+
+    /// The dashboard stores the progress, and must not keep the customer's name.
+    pub(crate) fn without_lane(self) -> Self {
+        Self { options: None, ..self }
     }
 
     /// Without a kind, the job itself was gone before.
@@ -153,9 +167,11 @@ impl Erased {
 impl Leftover {
     fn job(&self) -> Option<JobId> {
         match self {
-            Self::Running(job) | Self::Locked(job) | Self::NeededByParent { job, .. } | Self::ParentOfLeftover(job) => {
-                Some(*job)
-            }
+            Self::Running(job)
+            | Self::LeaseExpired(job)
+            | Self::Locked(job)
+            | Self::NeededByParent { job, .. }
+            | Self::ParentOfLeftover(job) => Some(*job),
             Self::DeclaredSchedule(_) | Self::NewJobs | Self::Rules | Self::SharedLane(_) => None,
         }
     }
@@ -179,6 +195,12 @@ impl fmt::Display for Leftover {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Running(job) => write!(f, "job {job} is still running; erase again when it has ended"),
+            Self::LeaseExpired(job) => {
+                write!(
+                    f,
+                    "the lease of job {job} has expired; start a worker or run `venturi recover`, and erase again"
+                )
+            }
             Self::Locked(job) => write!(f, "another transaction holds job {job}; erase again when that has ended"),
             Self::NeededByParent { job, parent } => {
                 write!(

@@ -26,7 +26,7 @@ impl crate::r#async::Queue {
 
     /// The kinds that have pending or claimed jobs, and that no [live worker](Self::live_workers) runs. They come by name.
     ///
-    /// A killed worker counts until that list shows it as expired. Workers of schema 12 and older don't report themselves.
+    /// A killed worker counts until that list shows it as expired.
     ///
     /// # Errors
     /// As [`job`](Self::job).
@@ -40,7 +40,7 @@ impl crate::r#async::Queue {
     /// If the worker has no claims, or there is none of this name, the result counts no job.
     ///
     /// Make sure that the process is gone. One that is only frozen or cut off can store no result any more, but its handlers may go on
-    /// beside the next runs. Workers of schema 12 and older don't report themselves, so they never count as live.
+    /// beside the next runs.
     ///
     /// # Errors
     /// [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) when the worker is live. Otherwise as [`cancel`](Self::cancel).
@@ -76,7 +76,7 @@ impl crate::blocking::Queue {
 
     /// The kinds that have pending or claimed jobs, and that no [live worker](Self::live_workers) runs. They come by name.
     ///
-    /// A killed worker counts until that list shows it as expired. Workers of schema 12 and older don't report themselves.
+    /// A killed worker counts until that list shows it as expired.
     ///
     /// # Errors
     /// As [`job`](Self::job).
@@ -90,7 +90,7 @@ impl crate::blocking::Queue {
     /// If the worker has no claims, or there is none of this name, the result counts no job.
     ///
     /// Make sure that the process is gone. One that is only frozen or cut off can store no result any more, but its handlers may go on
-    /// beside the next runs. Workers of schema 12 and older don't report themselves, so they never count as live.
+    /// beside the next runs.
     ///
     /// # Errors
     /// [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) when the worker is live. Otherwise as [`cancel`](Self::cancel).

@@ -6,8 +6,6 @@ use std::time::SystemTime;
 use crate::job::limits::Limits;
 
 /// A worker that has started, and was not found gone yet.
-///
-/// Workers of schema 10 and 11 don't report themselves. Their limits appear under placeholders, which have no `slots`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct LiveWorker {

@@ -8,7 +8,7 @@ use super::scheduled::ScheduledCounts;
 use super::search::{Search, SearchPage};
 use super::timeline::Timeline;
 use crate::error::Error;
-use crate::job::filter::Cursor;
+use crate::job::filter::{Cursor, JobPage};
 use crate::job::id::JobId;
 
 #[cfg(feature = "blocking")]
@@ -25,19 +25,13 @@ impl crate::r#async::Queue {
     /// [`filter`](crate::FailureGroup::filter) to [`run_now_all`](Self::run_now_all), or to [`requeue_all`](Self::requeue_all) if it is dead.
     ///
     /// It reads the 5,000 latest deaths, the 5,000 newest unfinished jobs with failures, and as many other ones that have run before.
+    /// Of each of these, it also reads as many older ones. If there are still more, these are an
+    /// even sample, so that an old group is not taken for a small one.
     ///
     /// # Errors
     /// As [`job`](Self::job).
     pub async fn failures(&self) -> Result<Failures, Error> {
-        self.failures_up_to(calls::FAILURES).await
-    }
-
-    /// As [`failures`](Self::failures), but each of its three limits is `most` instead of 5,000. 0 counts as 1.
-    ///
-    /// # Errors
-    /// As [`job`](Self::job).
-    pub async fn failures_up_to(&self, most: u32) -> Result<Failures, Error> {
-        calls::failures(&self.handle, most).await
+        calls::failures(&self.handle).await
     }
 
     /// Splits the [scheduled](crate::KindStats::scheduled) jobs of each kind into delayed, retrying, sleeping and waiting jobs.
@@ -49,6 +43,17 @@ impl crate::r#async::Queue {
     /// As [`job`](Self::job).
     pub async fn scheduled_up_to(&self, most: u32) -> Result<BTreeMap<String, ScheduledCounts>, Error> {
         calls::scheduled(&self.handle, most).await
+    }
+
+    /// The 50 pending jobs that have been due longest, of one kind or of all. The oldest comes
+    /// first, and each has a [`payload_preview`](crate::JobInfo::payload_preview) as its content.
+    ///
+    /// It searches the first 1,000 ready jobs of each kind, and the 10,000 oldest jobs of all.
+    ///
+    /// # Errors
+    /// As [`jobs`](Self::jobs).
+    pub async fn oldest_due(&self, kind: Option<&str>) -> Result<JobPage, Error> {
+        calls::oldest_due(&self.handle, kind).await
     }
 
     /// Finds jobs by an ID, a key, a lane, a trace ID or a value in the payload. [`Search`](crate::Search) says what fits.
@@ -86,19 +91,13 @@ impl crate::blocking::Queue {
     /// [`filter`](crate::FailureGroup::filter) to [`run_now_all`](Self::run_now_all), or to [`requeue_all`](Self::requeue_all) if it is dead.
     ///
     /// It reads the 5,000 latest deaths, the 5,000 newest unfinished jobs with failures, and as many other ones that have run before.
+    /// Of each of these, it also reads as many older ones. If there are still more, these are an
+    /// even sample, so that an old group is not taken for a small one.
     ///
     /// # Errors
     /// As [`job`](Self::job).
     pub fn failures(&self) -> Result<Failures, Error> {
-        self.failures_up_to(calls::FAILURES)
-    }
-
-    /// As [`failures`](Self::failures), but each of its three limits is `most` instead of 5,000. 0 counts as 1.
-    ///
-    /// # Errors
-    /// As [`job`](Self::job).
-    pub fn failures_up_to(&self, most: u32) -> Result<Failures, Error> {
-        block_on(calls::failures(&self.handle, most))
+        block_on(calls::failures(&self.handle))
     }
 
     /// Splits the [scheduled](crate::KindStats::scheduled) jobs of each kind into delayed, retrying, sleeping and waiting jobs.
@@ -110,6 +109,17 @@ impl crate::blocking::Queue {
     /// As [`job`](Self::job).
     pub fn scheduled_up_to(&self, most: u32) -> Result<BTreeMap<String, ScheduledCounts>, Error> {
         block_on(calls::scheduled(&self.handle, most))
+    }
+
+    /// The 50 pending jobs that have been due longest, of one kind or of all. The oldest comes
+    /// first, and each has a [`payload_preview`](crate::JobInfo::payload_preview) as its content.
+    ///
+    /// It searches the first 1,000 ready jobs of each kind, and the 10,000 oldest jobs of all.
+    ///
+    /// # Errors
+    /// As [`jobs`](Self::jobs).
+    pub fn oldest_due(&self, kind: Option<&str>) -> Result<JobPage, Error> {
+        block_on(calls::oldest_due(&self.handle, kind))
     }
 
     /// Finds jobs by an ID, a key, a lane, a trace ID or a value in the payload. [`Search`](crate::Search) says what fits.

@@ -3,28 +3,51 @@
 use std::collections::BTreeMap;
 
 use super::failures::Failures;
-use super::queries::{CountChildren, CountScheduled, ListFailures, LookUp, ReadTimeline, SearchJobs};
+use super::queries::{CountChildren, CountScheduled, FindOldestDue, ListFailures, LookUp, ReadTimeline, SearchJobs};
 use super::scheduled::ScheduledCounts;
 use super::search::{Search, SearchPage};
 use super::timeline::{Timeline, spans};
 use crate::error::Error;
-use crate::features::admin::queries::find::ReadJob;
-use crate::job::filter::Cursor;
+use crate::features::admin::calls::scan::Scan;
+use crate::features::admin::queries::find::{FoundJobs, ReadJob};
+use crate::job::filter::{Cursor, JobFilter, JobPage};
 use crate::job::id::JobId;
+use crate::job::info::JobStatus;
 use crate::queue::runner::Runner;
 
 /// Each of these takes the server about 50 ms at most, so that a page of the dashboard is quick.
-pub(super) const FAILURES: u32 = 5_000;
+const FAILURES: i32 = 5_000;
 const SEARCHED_JOBS: i32 = 10_000;
 const SEARCHED_BYTES: i64 = 2_000_000;
 const CHILDREN: i32 = 50_000;
 const ENTRIES: u16 = 200;
+const OLDEST_DUE: i32 = 50;
+
+/// The older failures among which a sample is taken. Each unfinished job costs a read of its row,
+/// but a dead one only an entry of an index.
+const OLDER_FAILURES: i32 = 45_000;
+const OLDER_DEATHS: i32 = 495_000;
 
 /// Extra entries: up to ten before a page, and the rest after it. They say how its first steps began and its last waits ended.
 const AROUND: i32 = 20;
 
-pub(super) async fn failures(queue: &impl Runner, most: u32) -> Result<Failures, Error> {
-    queue.run(ListFailures(i32::try_from(most.max(1)).unwrap_or(i32::MAX))).await
+pub(super) async fn failures(queue: &impl Runner) -> Result<Failures, Error> {
+    queue.run(ListFailures { most: FAILURES, older: OLDER_FAILURES, older_dead: OLDER_DEATHS }).await
+}
+
+#[cfg(feature = "async")]
+pub(crate) async fn newest_failures(queue: &impl Runner, most: u32) -> Result<Failures, Error> {
+    let most = i32::try_from(most.max(1)).unwrap_or(i32::MAX);
+    queue.run(ListFailures { most, older: 0, older_dead: 0 }).await
+}
+
+pub(super) async fn oldest_due(queue: &impl Runner, kind: Option<&str>) -> Result<JobPage, Error> {
+    let filter = kind.into_iter().fold(JobFilter::new().with_preview(), JobFilter::kind);
+    let scan = Scan::new(filter, &[JobStatus::Pending])?;
+    let ids = queue.run(FindOldestDue { kind: kind.map(str::to_owned), most: OLDEST_DUE }).await?;
+    let FoundJobs { mut jobs, unreadable, .. } = scan.among_chains(ids).all(queue).await?;
+    jobs.sort_by_key(|job| (job.due_at, job.id));
+    Ok(JobPage { jobs, unreadable: unreadable.into_iter().map(JobId).collect(), next: None })
 }
 
 pub(super) async fn scheduled(queue: &impl Runner, most: u32) -> Result<BTreeMap<String, ScheduledCounts>, Error> {

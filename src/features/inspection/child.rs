@@ -12,8 +12,7 @@ pub(super) const CHILDREN_OF_A_STEP: i32 = 8;
 /// Each of these steps costs two index scans, and a page may have 200.
 pub(super) const STEPS_WITH_CHILDREN: i32 = 4;
 
-/// Only for the dashboard. The life of one child.
-#[doc(hidden)]
+/// The life of one child, for the dashboard.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ChildSpan {

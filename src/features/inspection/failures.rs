@@ -15,7 +15,7 @@ use crate::job::pending_state::PendingState;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Failures {
-    /// The groups, the largest first.
+    /// The groups, the largest first. If not all jobs were read, a sample decides that.
     pub groups: Vec<FailureGroup>,
     /// `false` means that there were too many jobs to read. Older ones may belong to other groups.
     pub is_complete: bool,
@@ -35,7 +35,7 @@ pub struct FailureGroup {
     pub pattern: String,
     /// The number of jobs.
     pub jobs: u64,
-    /// `false` means that there may be more jobs than that.
+    /// `false` means that there may be more jobs than that, also in each of its lanes.
     pub is_exact: bool,
     /// The job with the highest ID.
     pub newest: JobId,
@@ -45,7 +45,14 @@ pub struct FailureGroup {
     pub lanes: Vec<(String, u64)>,
     /// The earliest next try of retrying jobs, or the latest death of dead ones.
     pub at: SystemTime,
+    /// The number of jobs, if each job of a sample counts for those that were passed over.
+    pub(super) weight: u64,
+    /// The sample was taken from all jobs.
+    pub(super) is_covered: bool,
 }
+
+/// A sample with fewer jobs of a group says too little about its size.
+const ENOUGH_FOR_ESTIMATE: u64 = 100;
 
 impl FailureGroup {
     /// Chooses the jobs that are in this group at the time of its use. Add a [`lane`](JobFilter::lane) for those of one customer.
@@ -54,8 +61,19 @@ impl FailureGroup {
         if self.is_dead { filter.status(JobStatus::Dead) } else { filter.state(PendingState::Retrying) }
     }
 
+    /// About how many jobs it has, judged by a sample and rounded to two digits. `None` means that
+    /// [`jobs`](Self::jobs) is all that is known.
+    #[must_use]
+    pub fn estimate(&self) -> Option<u64> {
+        let unit = 10_u64.pow(self.weight.checked_ilog10()?.saturating_sub(1));
+        let rounded = self.weight.saturating_add(unit / 2) / unit * unit;
+        let is_known = self.is_covered && self.weight > self.jobs && self.jobs >= ENOUGH_FOR_ESTIMATE;
+        is_known.then_some(rounded.max(self.jobs))
+    }
+
     fn add(&mut self, other: &Self) {
         self.jobs += other.jobs;
+        self.weight += other.weight;
         self.lanes.extend_from_slice(&other.lanes);
         self.at = if self.is_dead { self.at.max(other.at) } else { self.at.min(other.at) };
         if other.newest > self.newest {
@@ -64,13 +82,17 @@ impl FailureGroup {
         }
     }
 
+    /// Until then, `lanes` has an entry for each job, with its weight.
     fn join_lanes(&mut self) {
-        let mut jobs_of: BTreeMap<String, u64> = BTreeMap::new();
-        for (lane, jobs) in self.lanes.drain(..) {
-            *jobs_of.entry(lane).or_default() += jobs;
+        let mut sums: BTreeMap<String, (u64, u64)> = BTreeMap::new();
+        for (lane, weight_of_job) in self.lanes.drain(..) {
+            let (jobs, weight) = sums.entry(lane).or_default();
+            *jobs += 1;
+            *weight += weight_of_job;
         }
-        self.lanes = jobs_of.into_iter().collect();
-        self.lanes.sort_by_key(|(_, jobs)| Reverse(*jobs));
+        let mut sums = Vec::from_iter(sums);
+        sums.sort_by_key(|(_, (_, weight))| Reverse(*weight));
+        self.lanes = sums.into_iter().map(|(lane, (jobs, _))| (lane, jobs)).collect();
     }
 }
 
@@ -99,7 +121,7 @@ impl Failures {
         }
         let mut groups = Vec::from_iter(groups.into_values());
         groups.iter_mut().for_each(FailureGroup::join_lanes);
-        groups.sort_by_key(|group| Reverse(group.jobs));
+        groups.sort_by_key(|group| Reverse(group.weight));
         Self { groups, is_complete, has_all_retrying }
     }
 }

@@ -2,7 +2,7 @@
 
 #[cfg(any(feature = "async", feature = "blocking"))]
 mod api;
-mod calls;
+pub(crate) mod calls;
 pub(crate) mod child;
 pub(crate) mod failures;
 pub(crate) mod queries;

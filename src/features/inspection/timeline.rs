@@ -111,6 +111,9 @@ pub struct Span {
     pub result: Option<String>,
     /// The job on the other side of a handover. It may have been deleted.
     pub other_job: Option<JobId>,
+    /// `true` if a [repair](crate::RequeueOptions::from_step) has made the job forget it. Its
+    /// outcome is then `forgotten`, unless it is a failed attempt.
+    pub is_forgotten: bool,
     /// Only for the dashboard. The number of a failed attempt among those of its step.
     #[doc(hidden)]
     pub attempt: Option<u32>,
@@ -155,6 +158,7 @@ pub(crate) struct Entry {
     pub(super) error: Option<String>,
     pub(super) failed_step: Option<String>,
     pub(super) mark: Mark,
+    pub(super) is_forgotten: bool,
     /// Only the entry of a step has its own beginning here.
     pub(super) step_began: Option<SystemTime>,
     /// A signal has come after the timeout of its wait.
@@ -208,6 +212,7 @@ impl Entry {
             note: None,
             result: None,
             other_job: None,
+            is_forgotten: self.is_forgotten,
             attempt: None,
             failed_step: None,
             children: Vec::new(),
@@ -242,7 +247,7 @@ impl Entry {
     fn span(&self, step_began: Option<SystemTime>, event_before: Option<JournalEvent>) -> Option<Span> {
         let (note, result) = (self.note.clone(), self.result.clone());
         Some(match self.event {
-            // Pushed signals and forgotten entries have a result. The other parts only steer a replay.
+            // Pushed signals have a result. The other parts only steer a replay.
             _ if self.part_of.is_some() && result.is_none() => Span {
                 name: self.part_of.clone(),
                 note: Some(self.error.clone()?),
@@ -328,16 +333,17 @@ impl SpanKind {
 }
 
 impl Span {
-    /// Only for the dashboard. The step whose next attempt this wait is for.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn retried_step(&self) -> Option<&str> {
+    /// The step whose next attempt this wait is for.
+    pub(crate) fn retried_step(&self) -> Option<&str> {
         self.waits.iter().find(|wait| wait.cause == Cause::Attempt).map(|wait| &*wait.name)
     }
 
     /// How it has ended, as a word such as `retried`, or that it is in progress.
     #[must_use]
     pub fn outcome(&self) -> &'static str {
+        if self.is_forgotten && self.kind != SpanKind::FailedAttempt {
+            return "forgotten";
+        }
         self.outcome.unwrap_or(match self.kind {
             SpanKind::Run | SpanKind::Event => self.event.map_or("running", JournalEvent::as_str),
             SpanKind::Step | SpanKind::Children | SpanKind::Changed | SpanKind::Handover => "done",

@@ -103,10 +103,3 @@ impl crate::blocking::Queue {
         block_on(calls::cancel(&self.handle, Recipient::key::<T>(key)))
     }
 }
-
-/// Only for `venturi-web`. Returns `false` if any process has used this token of a form before.
-#[cfg(feature = "async")]
-#[doc(hidden)]
-pub async fn use_form_token(queue: &crate::r#async::Queue, token: u128) -> Result<bool, Error> {
-    crate::queue::runner::Runner::run(&queue.handle, super::queries::UseToken(format!("{token:x}"))).await
-}

@@ -84,7 +84,8 @@ impl crate::r#async::Queue {
         calls::resume_lane(&self.handle, kind, lane).await
     }
 
-    /// The 100 lanes with the most ready or retrying jobs, the largest first.
+    /// At most 100 lanes: first those that a dead job has stopped, and then those with the most
+    /// ready or retrying jobs.
     ///
     /// With more than about 50,000 jobs, the numbers of ready jobs are estimates from a sample. Retrying jobs are counted
     /// among the newest ones, as for [`failures`](Self::failures).
@@ -169,7 +170,8 @@ impl crate::blocking::Queue {
         block_on(calls::resume_lane(&self.handle, kind, lane))
     }
 
-    /// The 100 lanes with the most ready or retrying jobs, the largest first.
+    /// At most 100 lanes: first those that a dead job has stopped, and then those with the most
+    /// ready or retrying jobs.
     ///
     /// With more than about 50,000 jobs, the numbers of ready jobs are estimates from a sample. Retrying jobs are counted
     /// among the newest ones, as for [`failures`](Self::failures).

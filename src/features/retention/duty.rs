@@ -18,7 +18,7 @@ use super::queries::{CleanupOnce, Deleted, Sweep, Swept, TakeUnreadReports, Unre
 use crate::connection::fault::{Fault, FaultKind};
 use crate::job::backoff::mix;
 use crate::job::info::JobStatus;
-use crate::worker::look_back::SLOW;
+use crate::worker::claim::scanning::look_back::SLOW;
 use crate::worker::prelude::*;
 
 /// The average time between two rounds. The more workers there are, the sooner one of them starts the next round.

@@ -65,6 +65,9 @@ pub struct RequeuedWorkflow {
     pub forgotten_steps: Vec<String>,
     /// The name of each signal that is forgotten, oldest first.
     pub forgotten_signals: Vec<String>,
+    /// How many children the forgotten steps had enqueued. When the job repeats these steps, it
+    /// enqueues its children again as new jobs, even those that have completed.
+    pub forgotten_children: u64,
     /// The children and further descendants that are requeued.
     pub children: Vec<JobId>,
     /// Dead children that stay dead, because their parent has gone on without them. `from_step` can take it back to them.
@@ -77,6 +80,7 @@ impl RequeuedWorkflow {
             outcome,
             forgotten_steps: Vec::new(),
             forgotten_signals: Vec::new(),
+            forgotten_children: 0,
             children: Vec::new(),
             passed_children: Vec::new(),
         }

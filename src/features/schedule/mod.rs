@@ -162,6 +162,21 @@ impl ScheduleInfo {
         std::iter::successors(self.next_at, move |at| timetable.as_ref()?.next(*at))
     }
 
+    /// The time zone that applies. One that the expression names takes precedence over
+    /// [`zone`](Self::zone).
+    #[must_use]
+    pub fn effective_zone(&self) -> &str {
+        expression::split_zone(&self.times).0.unwrap_or(&self.zone)
+    }
+
+    /// A time as the clocks of the schedule's zone show it, such as `2030-07-01T07:00:00+02:00`.
+    /// `None` means that the zone is UTC, or that the times are an interval or not valid.
+    #[must_use]
+    pub fn local_time(&self, at: SystemTime) -> Option<String> {
+        let timetable = Timetable::parse(&self.times, &self.zone).ok()?;
+        timetable.local_time(at).filter(|_| !self.effective_zone().eq_ignore_ascii_case("UTC"))
+    }
+
     /// Says how the expression is read where it probably means something else, such as `*/90` for
     /// the minute. [`Schedule::cron`] refuses such an expression, but a stored one goes on.
     #[must_use]

@@ -116,6 +116,13 @@ mod known {
             matches!((self, other), (Self::Every(own), Self::Every(other)) if own == other)
         }
 
+        /// As RFC 3339, with the offset of the zone. An interval has no zone.
+        pub(crate) fn local_time(&self, at: SystemTime) -> Option<String> {
+            let Self::Cron(_, zone) = self else { return None };
+            let at = Timestamp::try_from(at).ok()?;
+            Some(format!("{:.0}", at.display_with_offset(zone.to_offset(at))))
+        }
+
         /// The first time after this one.
         pub(crate) fn next(&self, after: SystemTime) -> Option<SystemTime> {
             match self {
@@ -256,6 +263,10 @@ mod unknown {
         }
 
         pub(crate) fn is_same_interval(&self, _: &Self) -> bool {
+            match *self {}
+        }
+
+        pub(crate) fn local_time(&self, _: SystemTime) -> Option<String> {
             match *self {}
         }
 

@@ -74,6 +74,9 @@ impl Duty for Reporter {
             JournalEvent::Completed => |runs| runs.completed += 1,
             JournalEvent::Retried => |runs| runs.retried += 1,
             JournalEvent::Dead => |runs| runs.dead += 1,
+            // A step with attempts of its own has failed.
+            JournalEvent::Paused if result.settlement.has_any_failure() => |runs| runs.retried += 1,
+            // They are the rest of the runs that have a wait.
             JournalEvent::Paused => |_| {},
             _ => return,
         };

@@ -41,8 +41,7 @@ impl Histogram {
     ///
     /// `None` means that the difference may be noise: it is less than 50 % or less than 5 ms, or there are fewer than five runs.
     /// The p95 is compared only if there are at least 100 runs.
-    #[must_use]
-    pub fn slowdown_since(&self, usual: &Self) -> Option<f64> {
+    pub(crate) fn slowdown_since(&self, usual: &Self) -> Option<f64> {
         let factor = |&(part, least_runs): &(f64, u64)| {
             let (now, before) = (self.quantile(part)?, usual.quantile(part)?);
             let is_clear = self.count() >= least_runs && now >= before.mul_f64(1.5).max(before + NOTICEABLE);

@@ -7,6 +7,10 @@
 //!
 //! But each such wrapper prints the error or has it as a source. So the conversion prints each cause
 //! into nothing, and a `TaskError` that is printed meanwhile reports its meaning.
+//!
+//! The report goes through a thread-local, because `Display` returns no value, and its `Formatter`
+//! takes only text. A mark in that text could be forged by any message, and can't carry the token
+//! of a step. `Error::provide` is made for this, but is not stable.
 
 use std::cell::Cell;
 use std::error::Error as StdError;
@@ -32,7 +36,7 @@ pub(crate) struct Meaning {
 }
 
 thread_local! {
-    /// The meanings that were reported. `None` means that nobody searches on this thread.
+    /// The meanings that were reported. `None` means that no conversion asks on this thread.
     static REPORTED: Cell<Option<Vec<Meaning>>> = const { Cell::new(None) };
 }
 
@@ -56,17 +60,18 @@ impl Meaning {
         reported.into_iter().min_by_key(|meaning| meaning.permanent)
     }
 
-    /// Call it from `Display`. `true` means that a search has taken the meaning. Print nothing then,
-    /// because the errors inside would report theirs, too.
-    pub(crate) fn report(meaning: impl FnOnce() -> Self) -> bool {
-        let Some(mut reported) = REPORTED.try_with(Cell::take).ok().flatten() else { return false };
+    /// The body of `Display` for an error with a meaning. While a conversion asks, it prints
+    /// nothing, because the errors inside would report their meanings, too.
+    pub(crate) fn report_or_print(meaning: impl FnOnce() -> Self, print: impl FnOnce() -> fmt::Result) -> fmt::Result {
+        let Some(mut reported) = REPORTED.try_with(Cell::take).ok().flatten() else { return print() };
         reported.push(meaning());
         REPORTED.set(Some(reported));
-        true
+        Ok(())
     }
 }
 
-/// The application's `Display` may panic, or may convert another error.
+/// Puts back what `REPORTED` had before a conversion, because the application's `Display` may
+/// panic, or may convert another error.
 struct Restore(Option<Vec<Meaning>>);
 
 impl Drop for Restore {

@@ -58,17 +58,6 @@ fn the_limit_on_silence_ends_with_its_transaction_and_takes_the_longest_lease() 
 }
 
 #[test]
-fn a_worker_of_schema_50_stores_a_step_and_completes_its_job() {
-    test_support::not_on_citus!("it calls functions that are meant for the node");
-    let mut db = Db::new();
-    let RunId { job, run } = db.claimed_one(ME);
-    let step = format!("SELECT answer FROM {{schema}}.store_step_inside('{ME}', {job}, {run}, 'book', '1', NULL)");
-    let completion = format!("SELECT {{schema}}.complete_jobs('{ME}', '{{{job}}}', '{{{run}}}', NULL, '{{NULL}}', 0)");
-    assert_eq!([step, completion].map(|call| db.value::<i16>(&call)), [0, 0]);
-    assert_eq!(db.job(job).status, "completed");
-}
-
-#[test]
 fn a_run_that_completes_its_job_twice_is_told_so() {
     let mut db = Db::new();
     let (id, texts) = (db.claimed_one(ME), db.texts.clone());

@@ -62,10 +62,10 @@ pub struct StepFailed {
 impl fmt::Display for StepFailed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // Each replay gets the same one, so a retry would change nothing.
-        if Meaning::report(|| Meaning::new(true)) {
-            return Ok(());
-        }
-        write!(f, "the step {:?} has failed for good in attempt {}: {}", self.step, self.attempts, self.error)
+        let permanent = || Meaning::new(true);
+        Meaning::report_or_print(permanent, || {
+            write!(f, "the step {:?} has failed for good in attempt {}: {}", self.step, self.attempts, self.error)
+        })
     }
 }
 

@@ -61,7 +61,7 @@ impl RunSteps {
     /// How the run ends, after the handler has returned this.
     pub(crate) fn outcome(&self, returned: Result<Outcome, TaskError>) -> Result<Outcome, TaskError> {
         if let Some(note) = self.state().ending.interruption.clone() {
-            return Ok(Outcome::pause_in_with(Duration::ZERO, note));
+            return Ok(Outcome::Pause { resume_in: Duration::ZERO, note: Some(note) });
         }
         self.refusal().map_or(Ok(()), |refusal| Err(TaskError::from(refusal)))?;
         let Some(first_error) = self.state().ending.first_error else { return returned };
@@ -87,7 +87,7 @@ impl RunSteps {
             ending.last_failure.take().into_iter().chain(ignored).reduce(|all, next| format!("{all}; {next}"));
         ending.waits.sort_by_key(|wait| wait.cause);
         let time = ending.waits.iter().filter_map(Wait::time).min().unwrap_or(MAX_DELAY);
-        Ok(Outcome::pause_in_with(time, note(&ending.waits)))
+        Ok(Outcome::Pause { resume_in: time, note: Some(note(&ending.waits)) })
     }
 
     /// The next run repeats each failed step, so the longest of their times counts. A time that the handler has chosen goes first.

@@ -78,7 +78,7 @@ impl Part {
         let json = match self {
             Self::Tasks(tasks) => tagged("tasks", tasks),
             Self::Ends { nth, of, page } => tagged("ends", (nth, of, page)),
-            // Workers of schema 15 read only the first key.
+            // `decode` takes the first key for the tag.
             Self::Failed { attempt, is_last, error, retry_in } => to_raw_value(
                 &json!({ "failed": (attempt, is_last, error), "retry_in": retry_in.map(|it| it.as_secs_f64()) }),
             ),

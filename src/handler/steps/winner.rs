@@ -19,8 +19,7 @@ pub(crate) struct Winner {
     pub(crate) nth: u32,
 }
 
-/// As `["signal", "paid"]`, with the number if it is not 1. Workers of schema 31 know only the first signal of a name. They can't
-/// decode three elements, so their run fails instead of going on with the wrong value.
+/// As `["signal", "paid"]`, with the number if it is not 1.
 #[derive(Serialize, Deserialize)]
 #[serde(untagged)]
 enum Stored {

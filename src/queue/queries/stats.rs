@@ -87,6 +87,7 @@ fn kind_stats(row: &Row) -> Result<KindStats, ReadError> {
         dead: count(row, "dead")?,
         stopped_lanes: count(row, "stopped_lanes")?,
         finished_last_minute: count(row, "finished")?,
+        is_finished_estimated: get(row, "is_estimate")?,
         // A bounded count reads only a sample, which may miss the job that the search through the lanes has found.
         oldest_ready: get::<Option<f64>>(row, "waits")?.map(time::seconds).max(waits_for_worker),
         waits_for_worker,
@@ -104,13 +105,14 @@ impl Operation for ListWorkers {
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         each(rows, |row| {
-            let lease_left: f64 = get(row, "lease_left")?;
+            // A claim that was written by hand may lack its worker or its lease.
+            let lease_left: Option<f64> = get(row, "lease_left")?;
             Ok(WorkerClaims {
-                worker: get(row, "worker")?,
-                is_live: get(row, "is_live")?,
+                worker: get::<Option<String>>(row, "worker")?.unwrap_or_default(),
+                is_live: get::<Option<bool>>(row, "is_live")?.unwrap_or(false),
                 claims: count(row, "claims")?,
                 expired: count(row, "expired")?,
-                lease_left: (lease_left >= 0.0).then(|| time::seconds(lease_left)),
+                lease_left: lease_left.filter(|left| *left >= 0.0).map(time::seconds),
                 kinds: get(row, "kinds")?,
                 oldest_run: oldest_run(row)?,
             })

@@ -2,6 +2,7 @@
 -- Rows: one per kind that has any of these: kind text, ready, scheduled, claimed, abandoned,
 --   dead bigint, retrying bigint (as parts/retrying.sql),
 --   finished bigint       ended within the last minute, with any outcome
+--   is_estimate bool      `finished` may be wrong, which it never is here
 --   waits float8          seconds for which the longest waiting ready job has been claimable (NULL: none is ready)
 --   waits_for_worker float8   the same among the jobs that nothing else holds back
 --   stopped_lanes bigint  ordered lanes that a dead job has stopped
@@ -16,7 +17,7 @@ WITH
 {claims},
 {retrying}
 SELECT s.kind, sum(s.ready)::bigint AS ready, sum(s.scheduled)::bigint AS scheduled, sum(s.claimed)::bigint AS claimed,
-  sum(s.dead)::bigint AS dead, sum(s.finished)::bigint AS finished,
+  sum(s.dead)::bigint AS dead, sum(s.finished)::bigint AS finished, false AS is_estimate,
   (extract(epoch FROM now()) - min(extract(epoch FROM s.ready_since)))::float8 AS waits, bool_or(s.paused) AS paused,
   (extract(epoch FROM now()) - extract(epoch FROM {schema}.needs_worker_since(s.kind, min(s.ready_since))))::float8 AS waits_for_worker,
   coalesce((SELECT c.abandoned FROM claims c WHERE c.kind = s.kind), 0)::bigint AS abandoned,

@@ -2,6 +2,7 @@
 --   $1 most int
 -- Rows: as stats.
 --   finished: exact if fewer than 10,000 jobs have completed in two minutes, and they are kept. Otherwise an estimate from throughput.
+--   is_estimate bool: `finished` may be wrong
 --   waits: exact if the longest waiting job is among the 10,000 oldest ones, or among the first of its kind
 -- Locks: none.  Index: live_ready, live_lanes and live_scheduled, a part of each; live_pkey; live_lease and finished_failed, all of
 --   them; a part of finished_age; throughput_pkey; kind_state_pkey.
@@ -22,6 +23,8 @@ reported AS MATERIALIZED (
 SELECT s.kind, least(sum(s.ready), $1::int)::bigint AS ready, least(sum(s.scheduled), $1::int)::bigint AS scheduled,
   least(sum(s.claimed), $1::int)::bigint AS claimed, least(sum(s.dead), $1::int)::bigint AS dead,
   sum(s.finished)::bigint AS finished,
+  sum(s.finished) > coalesce((SELECT r.jobs FROM recent r WHERE r.kind = s.kind), 0)
+    OR sum(s.finished) > 0 AND (SELECT sum(r.jobs) >= 10000 FROM recent r) IS TRUE AS is_estimate,
   (extract(epoch FROM now()) - min(extract(epoch FROM s.ready_since)))::float8 AS waits, bool_or(s.paused) AS paused,
   (extract(epoch FROM now()) - extract(epoch FROM {schema}.needs_worker_since(s.kind, min(s.ready_since))))::float8 AS waits_for_worker,
   coalesce((SELECT c.abandoned FROM claims c WHERE c.kind = s.kind), 0)::bigint AS abandoned,

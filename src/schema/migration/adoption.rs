@@ -9,14 +9,15 @@ use crate::sql::interest::fnv_1a;
 use super::latest;
 
 /// The version and the [`fingerprint`] of each release that can be adopted and then upgraded. A test computes them from the
-/// records of the releases. Schema 4 is not among them, because its steps are not in [`MIGRATIONS`](super::MIGRATIONS).
+/// records of the releases. Schema 4 is not among them, because no step leads to it that
+/// could be recorded.
 pub(crate) const RELEASES: &[(i32, u64)] = &[
-    (10, 18098999081781249011),
-    (31, 10751051150649320178),
-    (37, 4217405078707688322),
-    (42, 4068485242388620489),
-    (46, 2438610601237284245),
-    (50, 639316506121277463),
+    (10, 3496441023131294294),
+    (31, 10235912060465236050),
+    (37, 12237059183280882236),
+    (42, 282414083237520566),
+    (46, 2299108895745145794),
+    (50, 4963200210560795397),
 ];
 
 /// The version of a schema that has none recorded. 0 means that it has no tables.

@@ -1,7 +1,7 @@
 //! Splits a script into its commands, because Citus refuses several at once.
 
 /// The begin and end of a function's body.
-const BODY: &str = "$venturi";
+pub(super) const BODY: &str = "$venturi";
 
 /// The most bytes that are sent at once. It is half of a small buffer of a socket.
 ///
@@ -60,6 +60,16 @@ mod tests {
         let lengths = |group: Vec<&str>| Vec::from_iter(group.into_iter().map(str::len));
         let lengths = Vec::from_iter(groups(&script).into_iter().map(lengths));
         assert_eq!(lengths, [vec![half, half], vec![10], vec![3 * half], vec![10, 10]]);
+    }
+
+    #[test]
+    fn no_comment_hides_the_end_of_a_command_in_an_upgrade() {
+        use super::super::{MIGRATIONS, comments::without_comments};
+        for step in MIGRATIONS {
+            for command in commands(step.sql) {
+                assert!(commands(&without_comments(command)).len() <= 1, "{command}");
+            }
+        }
     }
 
     #[test]

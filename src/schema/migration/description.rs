@@ -4,7 +4,7 @@ use super::commands::commands;
 use super::functions;
 
 /// In the order in which they refer to each other.
-const SUBJECTS: [&str; 11] = [
+const SUBJECTS: [&str; 10] = [
     include_str!("../../../migrations/schema/jobs.sql"),
     include_str!("../../../migrations/schema/keys.sql"),
     include_str!("../../../migrations/schema/lanes.sql"),
@@ -15,7 +15,6 @@ const SUBJECTS: [&str; 11] = [
     include_str!("../../../migrations/schema/output.sql"),
     include_str!("../../../migrations/schema/citus.sql"),
     include_str!("../../../migrations/schema/types.sql"),
-    include_str!("../../../migrations/older_releases/tables.sql"),
 ];
 
 const VIEWS: &str = include_str!("../../../migrations/schema/views.sql");

@@ -6,7 +6,7 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/guards.sql"),
     include_str!("../../../migrations/functions/enqueue/single.sql"),
     include_str!("../../../migrations/functions/enqueue/several.sql"),
-    include_str!("../../../migrations/functions/enqueue/relay.sql"),
+    include_str!("../../../migrations/functions/enqueue/outbox.sql"),
     include_str!("../../../migrations/functions/enqueue/keyed.sql"),
     include_str!("../../../migrations/functions/enqueue/checks.sql"),
     include_str!("../../../migrations/functions/enqueue/candidates.sql"),
@@ -23,6 +23,7 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/completion.sql"),
     include_str!("../../../migrations/functions/schedules.sql"),
     include_str!("../../../migrations/functions/repair.sql"),
+    include_str!("../../../migrations/functions/roles.sql"),
     include_str!("../../../migrations/functions/fleet/workers.sql"),
     include_str!("../../../migrations/functions/fleet/policies.sql"),
     include_str!("../../../migrations/functions/fleet/abandoned.sql"),
@@ -81,25 +82,12 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/lanes/erasure.sql"),
     include_str!("../../../migrations/functions/histograms.sql"),
     include_str!("../../../migrations/functions/citus/placement.sql"),
-    include_str!("../../../migrations/functions/older_rows/once.sql"),
     include_str!("../../../migrations/functions/older_rows/erasure.sql"),
     include_str!("../../../migrations/functions/older_rows/journal.sql"),
-    include_str!("../../../migrations/functions/older_rows/workers.sql"),
 ];
 
-/// What only the programs of older releases call.
-const FOR_OLDER_RELEASES: &[&str] = &[
-    include_str!("../../../migrations/older_releases/schema_10.sql"),
-    include_str!("../../../migrations/older_releases/schema_10_limits.sql"),
-    include_str!("../../../migrations/older_releases/schema_31.sql"),
-    include_str!("../../../migrations/older_releases/schema_37.sql"),
-    include_str!("../../../migrations/older_releases/schema_42.sql"),
-    include_str!("../../../migrations/older_releases/schema_46.sql"),
-    include_str!("../../../migrations/older_releases/schema_50.sql"),
-];
-
-/// These look at the server and the roles, and need all functions, triggers and views.
-const ADJUSTMENTS: [&str; 10] = [
+/// These look at the server, and need all functions, triggers and views.
+const ADJUSTMENTS: [&str; 9] = [
     include_str!("../../../migrations/functions/citus/clones.sql"),
     include_str!("../../../migrations/functions/citus/ids.sql"),
     include_str!("../../../migrations/functions/citus/first_range.sql"),
@@ -109,8 +97,9 @@ const ADJUSTMENTS: [&str; 10] = [
     include_str!("../../../migrations/functions/citus/passing_on.sql"),
     include_str!("../../../migrations/functions/citus/delivery.sql"),
     include_str!("../../../migrations/functions/citus/removal.sql"),
-    include_str!("../../../migrations/functions/grants.sql"),
 ];
+
+pub(super) const GRANTS: &str = include_str!("../../../migrations/functions/grants.sql");
 
 /// The functions of `citus/ids.sql` and `citus/outbox.sql`, which get copies for the node as the usual ones do. The inventory
 /// lacks them, because a single server does.
@@ -123,14 +112,15 @@ pub(super) const FOR_CITUS: [&str; 10] = [
     "place_in_id_range(bigint)",
     "skip_ids(bigint, integer)",
     "take_id()",
-    "take_news_at_home(boolean)",
+    "take_notifications_at_home(boolean)",
     "tell(text, text)",
 ];
 
 /// The names of the other functions in `citus/` that a single server lacks.
-pub(super) const FOR_CLUSTER: [&str; 27] = [
+pub(super) const FOR_CLUSTER: [&str; 28] = [
     "check_shards",
     "command_on_node",
+    "copy_for_node",
     "deliver_job",
     "deliver_news",
     "demand_from_coordinator",
@@ -161,7 +151,7 @@ pub(super) const FOR_CLUSTER: [&str; 27] = [
 /// The template of the script that installs the functions of each server.
 pub(crate) fn definitions() -> String {
     // Functions name their tables without the schema, as their copies for Citus expect.
-    let files = [FILES, FOR_OLDER_RELEASES].concat().join("\n");
+    let files = FILES.join("\n");
     let functions = ["{finish}", "{kept_columns}"].into_iter().fold(files, |functions, part| {
         with_part(&functions, part, &with_parts(part.to_owned()).replace("{schema}.", ""))
     });
@@ -169,9 +159,14 @@ pub(crate) fn definitions() -> String {
     format!("SET LOCAL check_function_bodies = off;\n\n{functions}")
 }
 
-/// The template of the script that adds or removes what Citus needs, and grants the functions.
-pub(crate) fn adjustments() -> String {
+/// The template of the script that adds or removes what Citus needs.
+pub(super) fn for_citus() -> String {
     ADJUSTMENTS.join("\n")
+}
+
+/// The same, and then it grants the functions.
+pub(crate) fn adjustments() -> String {
+    [&for_citus(), GRANTS].join("\n")
 }
 
 #[cfg(test)]
@@ -185,13 +180,13 @@ mod tests {
     #[test]
     fn each_file_of_functions_is_installed() {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("migrations");
-        let mut paths = vec![folder.join("functions"), folder.join("older_releases")];
+        let mut paths = vec![folder.join("functions")];
         while let Some(path) = paths.pop() {
             if path.is_dir() {
                 paths.extend(fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()));
-            } else if path.extension().is_some_and(|it| it == "sql") && !path.ends_with("tables.sql") {
+            } else if path.extension().is_some_and(|it| it == "sql") {
                 let text = fs::read_to_string(&path).unwrap();
-                assert!([FILES, FOR_OLDER_RELEASES, &ADJUSTMENTS].concat().contains(&&*text), "{}", path.display());
+                assert!([FILES, &ADJUSTMENTS, &[GRANTS]].concat().contains(&&*text), "{}", path.display());
             }
         }
     }
@@ -205,22 +200,6 @@ mod tests {
     fn each_function_for_citus_is_listed() {
         let listed = FOR_CITUS.iter().filter_map(|signature| signature.split('(').next()).chain(FOR_CLUSTER);
         assert_eq!(functions_in(&adjustments()), BTreeSet::from_iter(listed));
-    }
-
-    /// It goes by names, so it does not check the older signatures of today's functions.
-    #[test]
-    fn todays_functions_and_statements_call_nothing_of_older_releases() {
-        let (todays, older) = (FILES.join("\n"), FOR_OLDER_RELEASES.join("\n"));
-        let only_older = &functions_in(&older) - &functions_in(&todays);
-        assert!(only_older.contains("choose_jobs"));
-        let statements = crate::sql::tests::sql_files().into_values();
-        for sql in statements.chain([todays.clone(), adjustments()]) {
-            for line in sql.lines().filter(|line| !line.trim_start().starts_with("--")) {
-                let before_brackets = line.split_inclusive('(').filter_map(|text| text.strip_suffix('('));
-                let mut called = before_brackets.filter_map(|text| text.rsplit([' ', '.']).next());
-                assert!(!called.any(|name| only_older.contains(name)), "{line}");
-            }
-        }
     }
 
     /// `citus/copies.sql` renames each word before a dot that is the name of a function.

@@ -5,34 +5,39 @@
 use crate::connection::database::SchemaName;
 use crate::sql::text::render;
 
+use super::comments::without_comments;
+
 /// Each table and view that a step writes or alters, with the last such step. Views come first, as in
 /// a query. The most used tables follow.
 pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
-    ("jobs", 46),
+    ("jobs", 51),
     ("journal_entries", 10),
     ("live", 51),
     ("kind_state", 51),
-    ("relay", 39),
+    ("relay", 42),
     ("finished", 50),
     ("journal", 50),
-    ("once", 48),
-    ("output", 41),
+    ("once", 51),
+    ("output", 42),
     ("limits", 51),
     ("lane", 46),
-    ("turn", 30),
-    ("shared_rule", 35),
+    ("rate_state", 51),
+    ("shared_rule", 37),
     ("worker", 51),
     ("declaration", 51),
     ("policy", 51),
+    ("chain_link", 51),
+    ("kept_signal_id", 51),
     ("requeue_marker", 51),
+    ("form_token", 51),
     ("schedule", 51),
-    ("throughput", 41),
+    ("throughput", 42),
 ];
 
 /// The batch for a schema of this version. `None` if there is nothing to lock.
 pub(super) fn take(schema: &SchemaName, version: i32) -> Option<String> {
     let tables = tables(version);
-    let sql = include_str!("take_locks.sql").replace("{tables}", &tables);
+    let sql = without_comments(include_str!("take_locks.sql")).replace("{tables}", &tables);
     (version > 0 && !tables.is_empty()).then(|| render(&sql, schema))
 }
 

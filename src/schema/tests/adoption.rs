@@ -1,7 +1,5 @@
 //! What the adoption of a truncated schema relies on.
 
-use std::path::Path;
-
 use crate::schema::migration::adoption::{RELEASES, fingerprint};
 use crate::sql::tests::*;
 
@@ -16,14 +14,7 @@ fn a_new_schema_has_rows_only_in_the_table_migration() {
 }
 
 fn fingerprint_of_release(version: i32) -> u64 {
-    let record = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/releases/schema_{version}/database.sql"));
-    let dump = std::fs::read_to_string(record).unwrap();
-    let (without_roles, _) = dump.split_once("\nGRANT ").unwrap();
-    let mut db = Db::without_schema();
-    db.run("CREATE SCHEMA {schema}");
-    // The dump changes the settings of its session.
-    session().batch_execute(&without_roles.replace("frozen_schema", db.schema.as_str())).unwrap();
-    fingerprint(&db.ask(TakeInventory))
+    fingerprint(&Db::of_release(version).ask(TakeInventory))
 }
 
 /// A fingerprint also changes if `inventory.sql` describes a piece in another way, or no longer looks for its name.

@@ -1,5 +1,5 @@
--- Deletes the output of jobs that were discarded, or deleted by an older program. Each check of a job comes at twice the age of the last,
--- so the cost does not grow with the history.
+-- Deletes the output of jobs that were discarded, or deleted by hand. Each check of a job comes at
+-- twice the age of the last, so the cost does not grow with the history.
 checked AS MATERIALIZED (
   SELECT e.ctid AS tid, e.job_id,
     EXISTS (SELECT FROM {schema}.live l WHERE l.id = e.job_id OFFSET 0) OR EXISTS (SELECT FROM {schema}.finished f WHERE f.id = e.job_id OFFSET 0) AS stays

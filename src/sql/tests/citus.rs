@@ -31,8 +31,7 @@ const WRITES: &[&str] = &[
     "set_signal_aside(",
     "claim_named(",
     "insert_job(",
-    "relay_news(",
-    "delete_locked(",
+    "relay_notifications(",
     "cancel_jobs(",
     "store_signal(",
     "wake_jobs(",
@@ -49,7 +48,7 @@ const WRITES: &[&str] = &[
     "pg_try_advisory_xact_lock(",
 ];
 
-const TABLES: &str = "live|payload|finished|journal|kind_state|once|schedule|limits|lane|lane_change|turn|throughput|worker|declaration|policy|shared_rule|wake|outbox|relay|run_list|rate_state|output|id_range|chain_link|unread_report|wanted_job|wanted_lock|kept_signal_id|requeue_marker|form_token|migration";
+const TABLES: &str = "live|payload|finished|journal|kind_state|once|schedule|limits|lane|lane_change|turn|throughput|worker|declaration|policy|wake|outbox|relay|run_list|rate_state|output|id_range|chain_link|unread_report|wanted_job|wanted_lock|kept_signal_id|requeue_marker|form_token|migration";
 
 #[test]
 fn the_coordinator_itself_changes_nothing_and_reads_no_table_but_migration() {
@@ -99,8 +98,8 @@ fn each_function_that_reads_tables_has_a_copy_for_the_node() {
     );
     let readers: String = db.value(&readers);
     let copied = include_str!("../../../migrations/functions/citus/copies.sql");
-    let left_out = copied.split_once("<> ALL ('{").unwrap().1.split_once('}').unwrap().0;
-    assert!(readers.split('|').all(|reader| left_out.split(',').all(|name| name != reader)), "{readers}");
+    let left_out = copied.split_once("text[] := '{").unwrap().1.split_once('}').unwrap().0;
+    assert!(readers.split('|').all(|reader| left_out.split(',').all(|name| name.trim() != reader)), "{readers}");
 }
 
 #[test]
@@ -182,7 +181,7 @@ fn each_statement_keeps_its_columns_with_the_guard_and_calls_it_before_anything_
 /// Citus has a copy of each function for the node. One that stays has an old result type, or makes calls ambiguous.
 #[test]
 fn a_migration_that_drops_a_function_also_drops_its_copy_for_the_node() {
-    let functions = MIGRATIONS.iter().filter(|migration| migration.version > 16).flat_map(|migration| {
+    let functions = MIGRATIONS.iter().filter(|migration| migration.version > 10).flat_map(|migration| {
         let dropped = migration.sql.split("DROP FUNCTION ").skip(1).map(|rest| rest.split(['.', '(']).nth(1).unwrap());
         dropped.map(move |name| (migration, name))
     });

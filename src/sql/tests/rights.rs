@@ -1,4 +1,4 @@
-//! The roles of `docs/operate/security.md`, made from that page: each can do its work with the rights it names.
+//! The roles of `docs/operate/security.md`: each can do its work with what `grant_role` gives it.
 
 use super::*;
 use crate::job::journal::JournalEvent;
@@ -7,30 +7,23 @@ use crate::job::submit::{NewJob, NewJobs, Once};
 
 const PAGE: &str = include_str!("../../../docs/operate/security.md");
 
-/// Goes on as a role that has been granted what the page says; it is the role of these names.
-fn become_role(db: &mut Db, role: &str, parts: &[&str]) {
-    let schema = db.schema.as_str().to_owned();
-    for part in parts {
-        let named = format!("TO {part};");
-        let block = PAGE.split("```").find(|block| block.starts_with("sql\n") && block.contains(&named)).unwrap();
-        let grants = block.strip_prefix("sql\n").unwrap().replace("venturi", &schema);
-        let grants = grants.replace("mail_api", &format!("{schema}_mail_api"));
-        let grants = parts.iter().fold(grants, |sql, it| {
-            sql.replace(&format!("TO {it};"), &format!("TO {schema}_{it};"))
-                .replace(&format!("GRANT {it}, "), &format!("GRANT {schema}_{it}, "))
-        });
-        let grants = grants.replace(", reader TO", &format!(", {schema}_reader TO"));
-        db.run(&format!("CREATE ROLE {schema}_{part}"));
-        db.client.batch_execute(&grants).unwrap();
-    }
-    db.run(&format!("SET ROLE {schema}_{role}"));
+/// Goes on as a new role that has these privileges.
+fn become_role(db: &mut Db, role: &str) {
+    let name = format!("{}_{role}", db.schema.as_str());
+    db.run(&format!("CREATE ROLE {name}; SELECT {{schema}}.grant_role('{role}', '{name}'); SET ROLE {name}"));
 }
 
-fn end(db: &mut Db, parts: &[&str]) {
+/// The page's example for an SQL caller.
+fn example_of_wrappers() -> &'static str {
+    let mut blocks = PAGE.split("```").filter_map(|block| block.strip_prefix("sql\n"));
+    blocks.find(|block| block.contains("SECURITY DEFINER SET")).unwrap()
+}
+
+fn end(db: &mut Db, roles: &[&str]) {
     let schema = db.schema.as_str().to_owned();
     db.run("RESET ROLE");
-    for part in parts.iter().rev() {
-        db.run(&format!("DROP OWNED BY {schema}_{part}; DROP ROLE {schema}_{part}"));
+    for role in roles {
+        db.run(&format!("DROP OWNED BY {schema}_{role}; DROP ROLE {schema}_{role}"));
     }
 }
 
@@ -66,7 +59,10 @@ fn control(db: &mut Db, id: i64) {
     db.ask(WatchJobs);
     // That statement does not come to these while a job is ready.
     db.rows("SELECT {schema}.has_wakes(NULL), {schema}.has_due_schedules()");
-    assert!(db.ask(UseToken("t".into())));
+    let hold = ChangeLease { token: "c".into(), holder: 1, lease: std::time::Duration::ZERO };
+    assert!(db.ask(BeginChange { hold: hold.clone(), progress: "p".into() }));
+    assert!(db.ask(SaveChange { hold, progress: None, is_last: true }));
+    assert!(db.ask(ReadChange("c".into())).is_some());
     let found = db.ask(find(JobFilter::new(), &JobStatus::ALL));
     assert!(!found.jobs.is_empty());
     let touch = Touch { ids: vec![id], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None };
@@ -105,7 +101,8 @@ fn read(db: &mut Db, id: i64) {
     db.ask(ReadTimings(Period::Hour));
     db.ask(LaneRules(lane("x")));
     db.ask(FindOfLane { target: lane("x"), ids: 0..i64::MAX, with_history: true, look: 10, most: 10 });
-    db.ask(ListFailures(10));
+    db.ask(ListFailures { most: 10, older: 10, older_dead: 10 });
+    db.ask(FindOldestDue { kind: None, most: 5 });
     db.ask(LookUp { id: Some(id), key: "k".into() });
     db.ask(SearchJobs {
         regex: "1".into(),
@@ -140,7 +137,11 @@ fn an_sql_caller_enqueues_but_reaches_no_payload() {
     let mut db = Db::new();
     let other = NewJob { dedup_key: Some("k".into()), payload: large(), ..job("a") };
     db.enqueue(vec![other]);
-    become_role(&mut db, "caller", &["caller"]);
+    let schema = db.schema.as_str().to_owned();
+    let (api, team) = (format!("{schema}_mail_api"), format!("{schema}_mail_team"));
+    let example = example_of_wrappers().replace("venturi", &schema);
+    let example = example.replace("mail_api", &api).replace("mail_team", &team);
+    db.run(&format!("CREATE ROLE {team}; {example} SET ROLE {team}"));
     for table in ["live", "payload", "finished", "journal", "output", "jobs"] {
         assert!(is_denied(&mut db, &format!("TABLE {{schema}}.{table}")), "{table}");
     }
@@ -151,9 +152,8 @@ fn an_sql_caller_enqueues_but_reaches_no_payload() {
     ] {
         assert!(is_denied(&mut db, rewrite), "{rewrite}");
     }
-    let api = format!("{}_mail_api", db.schema.as_str());
     let id: i64 = db.value(&format!("SELECT {api}.enqueue_email('ada')"));
-    end(&mut db, &["caller"]);
+    end(&mut db, &["mail_team"]);
     assert_eq!(db.job(id).status, "pending");
     db.run(&format!("DROP SCHEMA {api} CASCADE"));
 }
@@ -161,7 +161,7 @@ fn an_sql_caller_enqueues_but_reaches_no_payload() {
 #[test]
 fn a_producer_may_call_the_functions_in_sql() {
     let mut db = Db::new();
-    become_role(&mut db, "producer", &["producer"]);
+    become_role(&mut db, "producer");
     db.rows("SELECT {schema}.enqueue('a', to_json(pg_catalog.repeat('x', 2000)), delay => 5)");
     for payload in ["'1'", "to_json(pg_catalog.repeat('x', 2000))", "to_json(pg_catalog.repeat('y', 2000))", "'2'"] {
         for way in ["keep", "replace"] {
@@ -179,11 +179,11 @@ fn a_producer_may_call_the_functions_in_sql() {
 }
 
 #[test]
-fn a_producer_needs_no_more_than_the_page_says() {
+fn a_producer_needs_no_more_than_it_is_granted() {
     let mut db = Db::new();
     let run = db.claimed_one(OTHER);
     db.expire();
-    become_role(&mut db, "producer", &["producer"]);
+    become_role(&mut db, "producer");
     let id = produce(&mut db);
     control(&mut db, id);
     db.ask(Stale { worker: ME.into(), look_back: ALWAYS, most: 10 });
@@ -194,13 +194,13 @@ fn a_producer_needs_no_more_than_the_page_says() {
 }
 
 #[test]
-fn a_worker_needs_no_more_than_the_page_says() {
+fn a_worker_needs_no_more_than_it_is_granted() {
     let mut db = Db::new();
     let lost = db.claimed_one(OTHER);
     db.expire();
     let ids = db.enqueue((0..7).map(|_| NewJob { payload: large(), ..job("a") }).collect());
     db.enqueue(vec![NewJob { delay: 1_000.0, ..job("b") }]);
-    become_role(&mut db, "worker", &["worker"]);
+    become_role(&mut db, "worker");
     db.ask(CheckVersion);
     db.ask(ShowInterest { keys: vec![1] });
     db.ask(Listen);
@@ -249,11 +249,11 @@ fn a_worker_needs_no_more_than_the_page_says() {
 }
 
 #[test]
-fn a_reader_needs_no_more_than_the_page_says_and_can_change_nothing() {
+fn a_reader_needs_no_more_than_it_is_granted_and_can_change_nothing() {
     let mut db = Db::new();
     let run = db.claimed_one(ME);
     db.settle_one(ME, bare(run, JournalEvent::Retried));
-    become_role(&mut db, "reader", &["reader"]);
+    become_role(&mut db, "reader");
     read(&mut db, run.job);
     let texts = db.texts.clone();
     let error = try_ask(&mut db.client, &texts, &enqueue(vec![job("a")])).unwrap_err();
@@ -262,14 +262,13 @@ fn a_reader_needs_no_more_than_the_page_says_and_can_change_nothing() {
 }
 
 #[test]
-fn an_operator_needs_no_more_than_the_page_says() {
+fn an_operator_needs_no_more_than_it_is_granted() {
     let mut db = Db::new();
     let run = db.claimed_one(ME);
     db.settle_one(ME, bare(run, JournalEvent::Dead));
-    let parts = ["producer", "reader", "operator"];
     db.ask(declaration(ME, &["b"], Limits::none().in_all(1)));
     db.ask(cool_down(60));
-    become_role(&mut db, "operator", &parts);
+    become_role(&mut db, "operator");
     assert!([None, Some("x"), Some("/a/b")].iter().all(|lane| db.ask(LiftCooldown::new("a", *lane).unwrap())));
     db.run("DELETE FROM {schema}.limits");
     let id = produce(&mut db);
@@ -295,7 +294,7 @@ fn an_operator_needs_no_more_than_the_page_says() {
     db.ask(ReleaseLane(lane("x")));
     db.ask(SharedNamesakes(lane("x")));
     db.ask(ForgetLane(lane("x")));
-    end(&mut db, &parts);
+    end(&mut db, &["operator"]);
 }
 
 fn is_denied(db: &mut Db, sql: &str) -> bool {
@@ -306,11 +305,11 @@ fn is_denied(db: &mut Db, sql: &str) -> bool {
 #[test]
 fn a_reader_can_neither_open_nor_fill_the_outbox() {
     let mut db = Db::new();
-    become_role(&mut db, "reader", &["reader"]);
-    assert!(is_denied(&mut db, "SELECT {schema}.relay_news(1, true)"));
+    become_role(&mut db, "reader");
+    assert!(is_denied(&mut db, "SELECT {schema}.relay_notifications(true)"));
     let reader = format!("{}_reader", db.schema.as_str());
     db.run(&format!(
-        "RESET ROLE; SELECT {{schema}}.relay_news(1, true); SET ROLE {reader}; SELECT {{schema}}.announce_jobs('v1;a;0', 1)"
+        "RESET ROLE; SELECT {{schema}}.relay_notifications(true); SET ROLE {reader}; SELECT {{schema}}.announce_ids('v1;a;0', '{{1}}')"
     ));
     end(&mut db, &["reader"]);
     assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.outbox"), 0);
@@ -323,7 +322,7 @@ fn only_a_role_that_may_send_signals_can_lock_a_dead_job() {
     db.settle_one(ME, bare(run, JournalEvent::Dead));
     let signal = format!("SELECT {{schema}}.signal({}, 'paid', '1')", run.job);
     for (role, locks) in [("reader", false), ("producer", true)] {
-        become_role(&mut db, role, &[role]);
+        become_role(&mut db, role);
         assert_eq!(is_denied(&mut db, &signal), !locks, "{role}");
         end(&mut db, &[role]);
         assert_eq!(db.value::<bool>("SELECT xmax::text <> '0' FROM {schema}.finished"), locks, "{role}");
@@ -334,10 +333,10 @@ fn only_a_role_that_may_send_signals_can_lock_a_dead_job() {
 fn the_roles_work_where_functions_are_not_public() {
     let mut db = Db::new();
     db.run("REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA {schema} FROM PUBLIC");
-    become_role(&mut db, "producer", &["producer"]);
+    become_role(&mut db, "producer");
     let id = produce(&mut db);
     end(&mut db, &["producer"]);
-    become_role(&mut db, "reader", &["reader"]);
+    become_role(&mut db, "reader");
     read(&mut db, id);
     end(&mut db, &["reader"]);
 }
@@ -353,7 +352,7 @@ fn no_trigger_lends_the_privileges_of_the_owner_to_another_table() {
         db.schema.as_str()
     ));
     assert_eq!(triggers.len(), 6);
-    become_role(&mut db, "reader", &["reader"]);
+    become_role(&mut db, "reader");
     for trigger in triggers {
         let attach = format!(
             "CREATE TEMP TABLE own ON COMMIT DROP AS SELECT f.*, 0 AS event FROM {{schema}}.finished f;
@@ -370,29 +369,28 @@ fn a_function_of_the_owners_enqueues_for_its_role_and_no_other() {
     let mut db = Db::new();
     let schema = db.schema.as_str().to_owned();
     let named = |sql: &str| {
-        let own = ["mail_api", "caller", "anon", "exposed"].into_iter();
+        let own = ["mail_api", "mail_team", "anon", "exposed"].into_iter();
         own.fold(sql.replace("venturi", &schema), |sql, name| sql.replace(name, &format!("{schema}_{name}")))
     };
     // Supabase sets up the schema `public` like this.
     db.run(&named(
-        "CREATE ROLE caller; CREATE ROLE anon; CREATE SCHEMA exposed; GRANT USAGE ON SCHEMA exposed TO anon;
+        "CREATE ROLE mail_team; CREATE ROLE anon; CREATE SCHEMA exposed; GRANT USAGE ON SCHEMA exposed TO anon;
          ALTER DEFAULT PRIVILEGES IN SCHEMA exposed GRANT EXECUTE ON FUNCTIONS TO anon; SET search_path = exposed, mail_api",
     ));
-    let block = PAGE.split("```").find(|block| block.contains("SECURITY DEFINER SET")).unwrap();
-    db.run(&named(block.strip_prefix("sql\n").unwrap()));
+    db.run(&named(example_of_wrappers()));
     let home: String = db.value("SELECT (pg_identify_object('pg_proc'::regclass, 'enqueue_email'::regproc, 0)).schema");
     let enqueue = format!("SELECT {home}.enqueue_email('ada')");
     db.run(&named("SET ROLE anon"));
     assert!(is_denied(&mut db, &enqueue));
-    db.run(&named("SET ROLE caller"));
+    db.run(&named("SET ROLE mail_team"));
     let id: i64 = db.value(&enqueue);
     // The outbox is open only for a second at a time.
     test_support::wait::until("the wrapper uses the outbox", || {
-        let as_caller = named("RESET ROLE; SELECT {schema}.relay_news(1, true); SET ROLE caller");
+        let as_caller = named("RESET ROLE; SELECT {schema}.relay_notifications(true); SET ROLE mail_team");
         db.run(&format!("{as_caller}; {enqueue}; RESET ROLE"));
         db.value("SELECT EXISTS (TABLE {schema}.outbox) OR to_regclass('pg_dist_node') IS NOT NULL")
     });
-    end(&mut db, &["caller", "anon"]);
+    end(&mut db, &["mail_team", "anon"]);
     assert_eq!(db.job(id).status, "pending");
     db.run(&named("DROP SCHEMA exposed, mail_api CASCADE"));
 }

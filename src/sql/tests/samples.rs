@@ -37,6 +37,7 @@ pub(crate) use crate::features::doctor::queries::history::{EstimateHistory, Unco
 pub(crate) use crate::features::doctor::queries::*;
 pub(crate) use crate::features::erasure::queries::*;
 pub(crate) use crate::features::fleet::queries::*;
+pub(crate) use crate::features::form_change::queries::*;
 pub(crate) use crate::features::inspection::queries::*;
 pub(crate) use crate::features::keys::queries::*;
 pub(crate) use crate::features::lanes::queries::order::*;
@@ -198,6 +199,7 @@ pub(crate) fn samples_inside() -> Vec<AnyStatement> {
 
 fn inquiries() -> Vec<AnyStatement> {
     let id = RunId { job: 1, run: 1 };
+    let hold = || ChangeLease { token: "c".into(), holder: 1, lease: Duration::ZERO };
     vec![
         ReadJob(1).into(),
         ReadEnds([1].into()).into(),
@@ -206,7 +208,11 @@ fn inquiries() -> Vec<AnyStatement> {
         FindMissingKey(vec!["a".into()]).into(),
         CountJobs.into(),
         WatchJobs.into(),
-        UseToken("t".into()).into(),
+        BeginChange { hold: hold(), progress: "p".into() }.into(),
+        ResumeChange(hold()).into(),
+        SaveChange { hold: hold(), progress: None, is_last: true }.into(),
+        StopChange("c".into()).into(),
+        ReadChange("c".into()).into(),
         ListPausedKinds.into(),
         ListWorkers.into(),
         Diagnose.into(),
@@ -309,7 +315,8 @@ pub(crate) fn lane(name: &str) -> Target {
 
 pub(crate) fn inspections() -> Vec<AnyStatement> {
     vec![
-        ListFailures(20).into(),
+        ListFailures { most: 20, older: 20, older_dead: 20 }.into(),
+        FindOldestDue { kind: None, most: 5 }.into(),
         ReadPresent.into(),
         NewestLinks { below: i64::MAX, most: 5 }.into(),
         AheadOfDescendants { parents: vec![1], ids: 0..i64::MAX, most: 5 }.into(),

@@ -32,7 +32,7 @@ const TABLES: [&str; 16] = [
 ];
 
 /// These read a whole index by design. The first limits of a kind and its cooldown mark its running jobs. A drain asks each lane at its end.
-const WIDE_READS: [&str; 22] = [
+const WIDE_READS: [&str; 23] = [
     "end_leases",
     "erase_schedules",
     "forget_lane",
@@ -48,6 +48,7 @@ const WIDE_READS: [&str; 22] = [
     "diagnose",
     "lanes",
     "list_limits",
+    "oldest_due",
     "own_claims",
     "schedules",
     "stats",

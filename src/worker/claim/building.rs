@@ -5,12 +5,13 @@
 //!
 //! Say 3 slots are free, and the same exchange stores 2 results. The claim then asks for 5 jobs,
 //! because each job needs a slot unless it is fetched ahead. Only kind `mail` has a backlog, so it
-//! searches that alone. `priority_quotas.rs` may give it a priority floor, `scans.rs` says where in
-//! the index to begin, and `contention.rs` how many extra rows to read.
+//! searches that alone. `priorities/priority_quotas.rs` may give it a priority floor,
+//! `scanning/scans.rs` says where in the index to begin, and `other_workers/contention.rs` how many
+//! extra rows to read.
 
 use super::plan::{Occasion, Plan, plan};
-use super::priority_floor::PriorityFloor;
-use super::scans::Starts;
+use super::priorities::priority_floor::PriorityFloor;
+use super::scanning::scans::Starts;
 use super::{Claimer, PrioritiesBy, Scope, Searched};
 use crate::worker::capacity::{Capacity, Class};
 use crate::worker::prelude::*;
@@ -150,7 +151,8 @@ impl Claimer {
 
     fn fill_slots(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, want: usize) -> Claim {
         let claim = self.statement_for_slots(cx, slots, want);
-        // The quotas only divide the common slots. `boosts.rs` divides the reserved ones.
+        // The quotas only divide the common slots. `priorities/boosts.rs` divides the reserved
+        // ones.
         if slots.class == Class::Reserved {
             return self.search(cx, claim, slots, PriorityFloor::None);
         }
@@ -164,7 +166,8 @@ impl Claimer {
         self.search(cx, self.statement(cx, batch), batch, self.batch_priority_floor)
     }
 
-    /// An ordinary search that also finds out whether the worker may fetch ahead (`ahead.rs`).
+    /// An ordinary search that also finds out whether the worker may fetch ahead
+    /// (`batching/ahead.rs`).
     fn probe(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, want: usize, priority_floor: PriorityFloor) -> Claim {
         self.batch_priority_floor = priority_floor;
         let claim = Claim { purpose: Purpose::Probe, ..self.statement_for_slots(cx, slots, want) };
@@ -242,7 +245,7 @@ impl Claimer {
         claim
     }
 
-    /// Lets a draw choose the priorities of this search, if `boosts.rs` has one for it.
+    /// Lets a draw choose the priorities of this search, if `priorities/boosts.rs` has one for it.
     fn boost(&mut self, claim: &mut Claim, scope: &mut Scope, capacity: &Capacity<'_>) {
         if let Some(round) = &mut claim.round {
             round.boost = self.boosts.in_lanes(capacity.class);

@@ -21,8 +21,22 @@
 //! 3. `building.rs` makes its statement.
 //! 4. The reply starts runs (`replies.rs`), and changes the states again (`searches.rs`).
 //!
-//! Each other file solves one problem, which its head describes. They share these terms, and
-//! `docs/reference/glossary.md` has more:
+//! The folders have the parts that this loop consults. Each of their files solves one problem,
+//! which its head describes.
+//!
+//! | folder | decides |
+//! |---|---|
+//! | `priorities/` | when less urgent jobs go first |
+//! | `lanes_and_limits/` | when a kind with lanes or limits is worth a search |
+//! | `other_workers/` | how to pass on jobs, get past locked rows, and share slots |
+//! | `batching/` | when several jobs share a claim or a call |
+//! | `holding_back/` | which jobs not to claim again at once |
+//! | `scanning/` | when to poll, and where in an index to begin |
+//!
+//! A worker in an application's test stops when no job is left (`leftovers.rs`). It also does
+//! without some of these parts, which `src/worker/drain.rs` lists.
+//!
+//! All files share these terms, and `docs/reference/glossary.md` has more:
 //!
 //! * A claim is *full* if it has got as many jobs as it has asked for, and else *partial*.
 //! * An *exchange* is one statement that stores results and claims jobs for their slots. The *work
@@ -30,32 +44,20 @@
 //! * Under load, enqueues store their notifications in a table, the *outbox*. Each worker empties
 //!   it at the start of its own *time slice*, with a claim by ID.
 
-mod ahead;
-mod announcer;
-mod batches;
-mod boosts;
+mod batching;
 mod building;
-pub(crate) mod contention;
-mod lanes;
+mod holding_back;
+mod lanes_and_limits;
 mod leftovers;
-mod limits;
-mod lingering;
 mod notices;
-mod pacing;
+pub(crate) mod other_workers;
 mod plan;
-mod poll;
-mod priority_floor;
-mod priority_quotas;
+mod priorities;
 mod readiness;
 mod replies;
 mod results;
-mod scans;
+pub(crate) mod scanning;
 mod searches;
-mod sharing;
-mod stream;
-mod throttle;
-mod unreadable;
-mod yielding;
 
 use std::collections::BTreeSet;
 use std::time::Instant;
@@ -68,24 +70,25 @@ use crate::connection::batch_size::BatchSize;
 use crate::time::sooner;
 use crate::worker::prelude::*;
 
-use ahead::{FetchingAhead, MAX_FETCH_SIZE};
-use announcer::Announcer;
-use boosts::Boosts;
-use contention::Contention;
-use lanes::Lanes;
+use batching::ahead::{FetchingAhead, MAX_FETCH_SIZE};
+use batching::batches;
+use batching::lingering::Lingering;
+use batching::stream::Stream;
+use holding_back::throttle::Throttle;
+use holding_back::unreadable::UnreadableJobs;
+use holding_back::yielding::Yielding;
+use lanes_and_limits::lanes::Lanes;
+use lanes_and_limits::limits::KindLimits;
 use leftovers::Leftovers;
-use limits::KindLimits;
-use lingering::Lingering;
-use poll::Poll;
-use priority_floor::PriorityFloor;
-use priority_quotas::PriorityQuotas;
+use other_workers::announcer::Announcer;
+use other_workers::contention::Contention;
+use other_workers::sharing::Sharing;
+use priorities::boosts::Boosts;
+use priorities::priority_floor::PriorityFloor;
+use priorities::priority_quotas::PriorityQuotas;
 use readiness::Readiness;
-use scans::{Reach, Scans};
-use sharing::Sharing;
-use stream::Stream;
-use throttle::Throttle;
-use unreadable::UnreadableJobs;
-use yielding::Yielding;
+use scanning::poll::Poll;
+use scanning::scans::{Reach, Scans};
 
 /// Here and in all its parts, a kind is its index in `Rules::kinds`.
 pub(super) struct Claimer {

@@ -15,7 +15,7 @@
 use std::time::Instant;
 
 use super::Claimer;
-use super::announcer::KnownTo;
+use super::other_workers::announcer::KnownTo;
 use super::searches::BACKLOG_AGE;
 use crate::sql::notification::Claimant;
 use crate::worker::capacity::Capacity;

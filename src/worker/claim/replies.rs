@@ -13,9 +13,9 @@
 
 use std::time::{Duration, Instant};
 
-use super::announcer::KnownTo;
-use super::contention::RETRY_LOCKED;
-use super::priority_floor::PriorityFloor;
+use super::other_workers::announcer::KnownTo;
+use super::other_workers::contention::RETRY_LOCKED;
+use super::priorities::priority_floor::PriorityFloor;
 use super::readiness::State;
 use super::{Claimer, Fullness, LastSearch};
 use crate::connection::fault::Fault;

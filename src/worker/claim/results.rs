@@ -8,11 +8,11 @@
 //! But most ends free nothing, and a search after those would be wasted. So a worker searches in
 //! two cases:
 //!
-//! * It expects a waiting job (`limits.rs`). The search then goes into the same statement as the
-//!   result, and the next job starts without a further round trip.
+//! * It expects a waiting job (`lanes_and_limits/limits.rs`). The search then goes into the same
+//!   statement as the result, and the next job starts without a further round trip.
 //! * The reply to the result says that a job has waited in its lane. The search then follows it.
 //!
-//! A worker that can't make that search tells the others (`announcer.rs`).
+//! A worker that can't make that search tells the others (`other_workers/announcer.rs`).
 
 use std::collections::BTreeSet;
 use std::time::Duration;

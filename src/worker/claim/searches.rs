@@ -13,13 +13,14 @@
 //! | 4, although it has read more candidates | locked rows | at once |
 //! | 4, in a locking read outside a backlog | locked rows | in a second |
 //!
-//! It also passes the reply on to the parts that learn from it, such as `scans.rs` and `limits.rs`.
+//! It also passes the reply on to the parts that learn from it, such as `scanning/scans.rs` and
+//! `lanes_and_limits/limits.rs`.
 
 use std::time::{Duration, Instant};
 
-use super::lanes::{FAST_PATH_LASTS, indexes};
-use super::limits::has_left_jobs;
-use super::priority_floor::PriorityFloor;
+use super::lanes_and_limits::lanes::{FAST_PATH_LASTS, indexes};
+use super::lanes_and_limits::limits::has_left_jobs;
+use super::priorities::priority_floor::PriorityFloor;
 use super::readiness::State;
 use super::{Claimer, Fullness, LastSearch, PrioritiesBy, Scope, Searched};
 use crate::job::claimed::ClaimedJob;
@@ -149,7 +150,8 @@ impl Claimer {
         self.ahead.end();
     }
 
-    /// Lets `lanes.rs` or `contention.rs` learn from the reply, and sums it up.
+    /// Lets `lanes_and_limits/lanes.rs` or `other_workers/contention.rs` learn from the reply, and
+    /// sums it up.
     fn end_of(&mut self, cx: &WorkerContext, scope: &Scope, sent: &Claim, reply: &ClaimReply) -> SearchEnd {
         self.note_old_jobs(cx, reply);
         // An open batch has its slot, and takes whatever jobs there are.
@@ -392,7 +394,7 @@ impl Claimer {
         } else {
             self.boosts.slots_claimed(scope.priority_floor, fullness);
         }
-        // A worker that fetches ahead counts those claims in `ahead.rs`.
+        // A worker that fetches ahead counts those claims in `batching/ahead.rs`.
         if scope.priorities_by == PrioritiesBy::Quotas && scope.purpose == Purpose::FreeSlots {
             self.priorities.claimed(u32::try_from(got).unwrap_or(u32::MAX), scope.priority_floor);
         }

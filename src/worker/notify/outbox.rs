@@ -1,8 +1,8 @@
 //! Opens the outbox while the application's transactions are frequent, and has it emptied at the
 //! start of each time slice of this worker.
 //!
-//! `migrations/functions/enqueue/relay.sql` has the outbox. Usually a claim empties it, and takes the jobs. If the worker can't send
-//! one in time, this duty sends the notifications instead.
+//! `migrations/functions/enqueue/outbox.sql` has the outbox. Usually a claim empties it, and takes
+//! the jobs. If the worker can't send one in time, this duty *relays*: it sends the notifications.
 
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
@@ -36,7 +36,8 @@ pub(in crate::worker) struct OutboxTimer {
 
 impl Duty for OutboxTimer {
     const CONNECTION: ConnectionId = ConnectionId::Watch;
-    /// `take_news` sets its own `lock_timeout`, which saves a transaction block in each round.
+    /// `take_notifications` sets its own `lock_timeout`, which saves a transaction block in each
+    /// round.
     const LOCK_WAIT: LockWait = LockWait::Long;
 
     fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {

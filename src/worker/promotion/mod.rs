@@ -3,7 +3,7 @@
 //! 1. Scan when the next job is due. Notifications and earlier replies tell us when that is. Each
 //!    worker has its time slices, so only one of them scans at that very time.
 //! 2. While this worker has enough to do, scan at most twice a second. Each scan may notify other workers.
-//! 3. Usually look back only to the previous scan (`src/worker/look_back.rs`).
+//! 3. Usually look back only to the previous scan (`src/worker/claim/scanning/look_back.rs`).
 //! 4. Claim the promoted jobs, or tell the others. Their own scans find nothing, so they make no claim.
 //! 5. A job may wait for an earlier run with its dedup key. Scan again when that run ends here, and
 //!    each second in case it ends elsewhere.
@@ -16,8 +16,8 @@ use std::time::{Duration, Instant};
 
 use crate::job::lost_claim::{PASS, UNBOUNDED};
 use crate::time::seconds;
-use crate::worker::claim::contention::RETRY_LOCKED;
-use crate::worker::look_back::{LookBack, SLOW};
+use crate::worker::claim::other_workers::contention::RETRY_LOCKED;
+use crate::worker::claim::scanning::look_back::{LookBack, SLOW};
 use crate::worker::prelude::*;
 use crate::worker::promotion::queries::{Promote, Waiting};
 use crate::worker::time_slices::LONG_TIME_SLICE;

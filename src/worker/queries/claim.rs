@@ -120,7 +120,8 @@ pub(crate) struct Claim {
     pub(crate) purpose: Purpose,
 }
 
-/// What a search means for a worker that fetches ahead. `src/worker/claim/ahead.rs` has the rules.
+/// What a search means for a worker that fetches ahead. `src/worker/claim/batching/ahead.rs` has
+/// the rules.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Purpose {
     /// Each job has a slot.

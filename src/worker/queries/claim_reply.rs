@@ -179,7 +179,7 @@ fn lanes(row: &Row) -> Result<LanesReply, ReadError> {
         free_in: wait(row, "free_in")?,
         more: get(row, "more")?,
         limited: get(row, "limited_kinds")?,
-        permits: get(row, "places")?,
+        permits: get(row, "permits")?,
         gaps: get::<Option<_>>(row, "gaps")?.unwrap_or_default(),
         // The empty name stands for shared lanes, in which any kind may wait.
         waiting: waiting.filter(|kinds| !kinds.iter().any(String::is_empty)),

@@ -17,7 +17,7 @@ const DELAY: Duration = Duration::from_secs(10);
 
 /// The longest delay, which also follows when the server's clock was set ahead. Each worker hears that clock after [`SILENCE`] at the latest, notices
 /// the jump and renews its leases. One that has missed a renewal in an outage tries again within seconds, however long its lease is.
-const LONGEST: Duration = SILENCE.saturating_add(DELAY);
+pub(crate) const LONGEST: Duration = SILENCE.saturating_add(DELAY);
 
 /// An outage adds this many times its length to the delay. A worker doubles its wait between two
 /// attempts to connect. So it may miss the time between two outages, and then wait as long as both

@@ -2,11 +2,12 @@
 //!
 //! A claim is lost when its worker stopped renewing the lease. Then any other worker takes the job back.
 //! 1. Poll when the next lease of another worker expires. Scan if a poll or a claim has seen an expired one.
-//! 2. Scan at most once a second, and usually back to the previous scan only (`src/worker/look_back.rs`).
+//! 2. Scan at most once a second, and usually back to the previous scan only
+//!    (`src/worker/claim/scanning/look_back.rs`).
 //! 3. Recover nothing for a while after an outage (`grace.rs`), nor while our own renewals fail.
 //! 4. After a failure, recover half as many claims at once. So one bad row doesn't stop the others from being recovered.
 
-mod grace;
+pub(crate) mod grace;
 pub(crate) mod queries;
 
 use std::collections::BTreeSet;
@@ -17,7 +18,7 @@ use crate::connection::fault::{Fault, FaultKind};
 use crate::job::info::JobStatus;
 use crate::job::lost_claim::{self, ClaimRecovery, PASS};
 use crate::time::seconds;
-use crate::worker::look_back::LookBack;
+use crate::worker::claim::scanning::look_back::LookBack;
 use crate::worker::prelude::*;
 use crate::worker::quarantine::Quarantine;
 use crate::worker::recovery::queries::{Recover, Recovered, Stale};

@@ -1,7 +1,8 @@
 //! Gathers runs into batches. The runs of a batch share one slot and one call of the handler.
 //!
 //! A job from an ordinary claim joins the open batch of its kind, or opens one in the slot that it was claimed for. Further claims
-//! fill that batch (`claim/batches.rs`). Until it starts, its runs are renewed like others, but the driver does not know them.
+//! fill that batch (`claim/batching/batches.rs`). Until it starts, its runs are renewed like
+//! others, but the driver does not know them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;

@@ -15,6 +15,7 @@ pub(crate) struct Run {
     /// The batch whose slot it shares.
     pub(crate) batch: Option<RunId>,
     /// False while it waits in the window, and when it has left its slot to a job from there.
+    /// Only `Counts` changes it.
     pub(in crate::worker) has_slot: bool,
     /// Its handler was started from the window.
     pub(super) is_fetched_ahead: bool,

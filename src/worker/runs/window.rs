@@ -5,7 +5,7 @@
 //! the handler returns, and not when its result is stored.
 //!
 //! A job starts only if the server has said a moment ago that it may. Its claim says so, and then `window_checks.rs`
-//! asks again. `src/worker/claim/ahead.rs` decides which jobs to fetch.
+//! asks again. `src/worker/claim/batching/ahead.rs` decides which jobs to fetch.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
@@ -37,8 +37,6 @@ pub(super) struct Window {
     waiting: VecDeque<Fetched>,
     /// They have slots, and wait until the server has stored their starts.
     starting: VecDeque<Fetched>,
-    /// The runs without a slot: those in `waiting`, and those whose results are not stored yet.
-    pub(super) without_slot: usize,
     /// The bytes of the payloads and carries in `waiting` and `starting`.
     bytes: usize,
     pub(super) size: WindowSize,
@@ -66,6 +64,11 @@ impl Fetched {
 }
 
 impl Window {
+    /// How many jobs have not begun.
+    pub(super) fn len(&self) -> usize {
+        self.waiting.len() + self.starting.len()
+    }
+
     pub(super) fn remove(&mut self, id: RunId) -> Option<ClaimedJob> {
         let take = |jobs: &mut VecDeque<Fetched>| jobs.remove(jobs.iter().rposition(|it| it.job.id == id)?);
         let Fetched { job, .. } = take(&mut self.waiting).or_else(|| take(&mut self.starting))?;
@@ -105,7 +108,7 @@ impl Runs {
 
     /// How many of these runs have left their slots already.
     pub(in crate::worker) fn count_without_slot(&self, runs: impl Iterator<Item = RunId>) -> usize {
-        if self.window.without_slot == 0 {
+        if self.counts.without_slot() == 0 {
             return 0;
         }
         runs.filter(|id| self.get(*id).is_some_and(|run| !run.has_slot)).count()
@@ -117,8 +120,7 @@ impl Runs {
         for job in jobs {
             let Some(kind) = self.admit(now, &job) else { continue };
             let run = Run::new(now, kind, self.rules.is_blocking(kind), &job, None);
-            self.add_run(kind, job.id, Run { has_slot: false, ..run });
-            self.window.without_slot += 1;
+            self.add_run(job.id, Run { has_slot: false, ..run });
             self.window.bytes += job.bytes_with_carry();
             let lease = self.rules.kind(kind).map(|rule| rule.lease);
             self.confirm(job.id, lease.and_then(|lease| Confirmation::of_claim(sent_at, now, &job, lease)));
@@ -136,9 +138,9 @@ impl Runs {
                 return;
             }
             let Some(first) = self.window.waiting.pop_front() else { return };
-            self.runs.get_mut(&first.job.id).into_iter().for_each(|run| run.has_slot = true);
-            self.window.without_slot -= 1;
-            self.slots += 1;
+            if let Some(run) = self.runs.get_mut(&first.job.id) {
+                self.counts.take_slot(run);
+            }
             if self.rules.needs_record(first.kind, &first.job) {
                 self.window.starting.push_back(first);
             } else {
@@ -199,9 +201,7 @@ impl Runs {
         let Some(run) = self.runs.get_mut(&id).filter(|run| self.rules.may_fetch_ahead(run.kind)) else { return };
         self.window.size.run_ended(now, ran);
         if run.is_fetched_ahead || !self.window.waiting.is_empty() {
-            run.has_slot = false;
-            self.window.without_slot += 1;
-            self.slots -= 1;
+            self.counts.leave_slot(run);
         }
     }
 
@@ -211,7 +211,6 @@ impl Runs {
         if let Some(run) = self.runs.get_mut(&job.id) {
             run.is_fetched_ahead = true;
         }
-        self.handlers += 1;
         self.observe_start(kind, &job, Duration::ZERO);
         self.out.output(Output::Start(Box::new(self.start_of(kind, job))));
     }

@@ -44,5 +44,6 @@ mod snapshots;
 mod streams;
 mod throughput;
 mod time_slices;
+mod versions;
 mod waits;
 mod world;

@@ -56,18 +56,6 @@ fn a_worker_whose_kind_has_a_cap_has_no_second_connection() {
 }
 
 #[test]
-fn a_worker_that_may_have_one_connection_has_no_second_connection() {
-    let mut world = World::new(1);
-    world.behave(|_, _| Behaviour::takes(ms(3)));
-    let mut config = Config { least_beside: 1, ..config(8) };
-    config.set_connections(1);
-    let node = world.add(config, vec![kind("a")]);
-    world.enqueue_many("a", 200);
-    assert!(world.run_while(S(20), |world| !world.all_finished()));
-    assert_eq!(world.nodes[node].events(|event| matches!(event, Event::LinkUp { link: "second" })), 0);
-}
-
-#[test]
 fn a_small_worker_has_no_second_connection() {
     let mut world = World::new(1);
     let node = world.add(config(8), vec![kind("a")]);

@@ -28,7 +28,7 @@ use crate::job::task::Priority;
 use crate::queue::queries::keyed::EnqueueKeyed;
 use crate::queue::queries::{CopyJobs, Enqueue, NewId, ReserveIds, ReservedIds};
 use crate::schema::check::{CheckVersion, Version};
-use crate::schema::setup::{CheckSetup, Problem};
+use crate::schema::setup::{CheckSetup, Problem, Setup};
 use crate::sql::notify::{Listen, Notify, ShowInterest};
 use crate::sql::statement::{AnyStatement, Reply};
 use crate::text::Json;
@@ -208,6 +208,8 @@ pub(crate) struct Server {
     pub(crate) late_heartbeats: usize,
     /// What a check of the setup finds.
     pub(crate) problems: Vec<Problem>,
+    /// The version of the schema and its `compatible_from`, unless they are those of this code.
+    pub(crate) other_version: Option<(i32, i32)>,
     pub(crate) flaw: Option<Flaw>,
     next_id: i64,
     versions: u64,
@@ -350,15 +352,12 @@ impl Server {
         } else if let Some(keyed) = statement.get::<EnqueueKeyed>() {
             Reply::new::<EnqueueKeyed>(keyed.rows.iter().map(|job| self.enqueue_keyed(job)).collect())
         } else if statement.is::<CheckVersion>() {
-            let version = crate::schema::migration::latest();
-            Reply::new::<CheckVersion>(Version {
-                version,
-                compatible_from: 1,
-                at: self.clock(),
-                installed_at: std::time::UNIX_EPOCH,
-            })
+            Reply::new::<CheckVersion>(self.schema_version())
         } else if statement.is::<CheckSetup>() {
-            Reply::new::<CheckSetup>(self.problems.clone())
+            Reply::new::<CheckSetup>(Setup {
+                problems: self.problems.clone(),
+                version_fits: self.other_version.is_none(),
+            })
         } else if let Some(Wake { jobs, after, .. }) = statement.get() {
             let missed = self.signalled.iter().copied().filter(|_| after.is_some());
             Reply::new::<Wake>(self.wake(&jobs.iter().copied().chain(missed).collect::<Vec<_>>()))
@@ -382,6 +381,11 @@ impl Server {
         } else {
             self.inquire(statement)
         }
+    }
+
+    fn schema_version(&self) -> Version {
+        let (version, compatible_from) = self.other_version.unwrap_or((crate::schema::migration::latest(), 1));
+        Version { version, compatible_from, at: self.clock(), installed_at: std::time::UNIX_EPOCH }
     }
 
     fn enqueue_all(&mut self, enqueue: &Enqueue) -> Vec<NewId> {

@@ -142,7 +142,7 @@ impl ErasureSeen {
     /// Only the thread that erases requeues jobs, so a job that had ended can't run, and one that had completed needs no child.
     fn has_a_cause(&self, leftover: &Leftover) -> Option<Breach> {
         let cause = match leftover {
-            Leftover::Running(job) => self.before.job(job.get())?,
+            Leftover::Running(job) | Leftover::LeaseExpired(job) => self.before.job(job.get())?,
             Leftover::NeededByParent { parent, .. } => {
                 self.before.job(parent.get()).filter(|it| it.status == Status::Completed)?
             }
@@ -176,6 +176,7 @@ impl ErasureSeen {
 fn job_of(leftover: &Leftover) -> Option<i64> {
     match leftover {
         Leftover::Running(job)
+        | Leftover::LeaseExpired(job)
         | Leftover::Locked(job)
         | Leftover::ParentOfLeftover(job)
         | Leftover::NeededByParent { job, .. } => Some(job.get()),

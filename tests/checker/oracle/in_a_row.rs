@@ -40,6 +40,8 @@ fn begins_with_right_count(history: &History, run: &Run) -> Option<Breach> {
         "stale-recovered" => (reset_by(history, before, |line| is_stored(history, before, line)), &[1]),
         // A job is spared if its whole batch fails in its last attempt.
         "retried" if history.slot_of((before.job, before.number)).len() > 1 => (known_reset(history, before), &[0, 1]),
+        // A value that the worker can't decode uses no attempt, but the run may fail otherwise.
+        "retried" if before.asks_for_other_type => (known_reset(history, before), &[0, 1]),
         "retried" => (known_reset(history, before), &[1]),
         _ => (reset_by(history, before, |_| false), &[0]),
     };

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::history::{History, group};
 use super::task::Origin;
 use super::views::Snapshot;
-use super::workload::{Merging, Op, Status};
+use super::workload::{Merging, Op, Status, Verb};
 use super::{Breach, Check};
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
@@ -44,6 +44,12 @@ pub(super) fn judge_snapshot(history: &History, snapshot: &Snapshot, found: &mut
     let independent = history.tasks.iter().filter(|it| it.batch.merging == Some(Merging::Independent));
     let independent: Vec<_> = independent.filter_map(|it| it.job).collect();
     let new = new.filter(|job| !independent.contains(&job.id));
+    // These kinds combine, so a retry brings back each task of a key.
+    let new = new.filter(|job| {
+        let mut retries =
+            [Verb::Retry, Verb::Requeue].into_iter().flat_map(|it| history.calls_for(it, job.kind, job.id));
+        !retries.any(|call| call.ended > job.created)
+    });
     for jobs in group(new, |job| Some((job.kind, job.dedup_key.clone()?))).values().filter(|jobs| jobs.len() > 1) {
         found.push(Check::OneJob.of(jobs[1].id, format!("job {} is pending with the same dedup key", jobs[0].id)));
     }

@@ -52,17 +52,3 @@ fn a_schedule_of_the_older_release_whose_kind_is_gone_has_no_more_jobs() {
         assert!(site.ages().is_empty() && !site.has_demand("NULL"));
     });
 }
-
-#[test]
-fn after_a_rollback_to_the_older_release_its_workers_see_the_schedule_once() {
-    for (code, seen) in [(shop([]), "report"), (shop([daily("renamed")]), "renamed")] {
-        on_both(|site: &Site| {
-            site.run(&shop([daily("report")]));
-            site.run(&code);
-            site.start_old_worker("report");
-            assert_eq!(site.seen_by_old_workers(), [seen]);
-            site.run(&code);
-            assert_eq!(site.seen_by_old_workers(), [seen]);
-        });
-    }
-}

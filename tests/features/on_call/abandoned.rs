@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use test_support::wait::until;
-use venturi::admin::{JournalEvent, WaitsFor};
+use venturi::admin::{JobFilter, JobPage, JournalEvent, WaitsFor};
 use venturi::lanes::Limits;
 use venturi::{ErrorKind, JobId, JobStatus};
 
@@ -50,10 +50,15 @@ fn each_limit_names_the_abandoned_job_that_fills_it() {
             let reason = || site.job(second).waits_for.unwrap();
             assert!(matches!(reason(), WaitsFor::FullLane | WaitsFor::FullKind), "{:?}", reason());
             assert_eq!(is_named(site), [false; 3]);
+            let ids = |page: JobPage| Vec::from_iter(page.jobs.iter().map(|job| job.id));
+            let abandoned = || ids(ask!(site, jobs(JobFilter::new().abandoned())).unwrap());
+            assert_eq!(abandoned(), []);
 
             miss_heartbeats(site);
             assert_eq!(reason(), WaitsFor::AbandonedJob(site.job(first).lease_expires_at.unwrap()));
             assert_eq!(is_named(site), [true; 3]);
+            assert_eq!(abandoned(), [first]);
+            assert_eq!(ids(ask!(site, oldest_due(Some("import"))).unwrap()), [second]);
 
             // Freeing the job would not help.
             site.queue.replace_limits("import", None, none().per_lane(0)).unwrap();

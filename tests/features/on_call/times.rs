@@ -27,8 +27,9 @@ fn each_kind_has_its_run_times_and_waits_for_the_hour_and_the_day() {
             assert!(!it.worker_starts.is_empty() && it.worker_starts[0] >= it.whole.since, "{it:?}");
         }
         for runs in [ask!(site, throughput()).unwrap(), ask!(site, daily_throughput()).unwrap()] {
-            assert_eq!(runs.iter().map(|it| it.completed + it.retried).sum::<u64>(), 5, "a pause is not counted");
-            assert!(runs.iter().all(|it| it.completed + it.retried > 0), "{runs:?}");
+            assert_eq!(runs.iter().map(|it| it.completed + it.retried).sum::<u64>(), 5);
+            assert_eq!(runs.iter().map(|it| it.paused).sum::<u64>(), 1);
+            assert!(runs.iter().all(|it| it.completed + it.retried + it.paused > 0), "{runs:?}");
         }
     });
 }

@@ -73,7 +73,7 @@ fn recover(site: &Site) {
     let sessions = "SELECT FROM pg_stat_activity WHERE application_name = $1";
     until("its sessions have ended", || client.query(sessions, &[&site.schema.name()]).unwrap().is_empty());
     site.schema.advance(HOUR).unwrap();
-    site.queue.recover_stale().unwrap();
+    site.queue.recover_stale_after(std::time::Duration::ZERO).unwrap();
     site.schema.advance(HOUR).unwrap();
 }
 

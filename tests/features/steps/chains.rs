@@ -216,7 +216,7 @@ fn a_handover_reads_no_schedule_of_other_jobs() {
         "INSERT INTO schedule (name, kind, times, last_job) SELECT n, 'flow', '@daily', -n FROM generate_series(1, 500) n",
     );
     let rows = fixture.value(&format!(
-        "DO $$ BEGIN PERFORM hand_over({first}, 'flow', '[]', false); END $$;
+        "DO $$ BEGIN PERFORM hand_over({first}, 'flow', '[]', false, NULL); END $$;
          SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_xact_user_tables WHERE relid = 'schedule'::regclass"
     ));
     assert_eq!(rows, "0");

@@ -87,7 +87,7 @@ fn a_sender_that_waits_for_the_handover_reaches_the_successor() {
     let mut client = fixture.session();
     let mut handover = client.transaction().expect("a transaction");
     let sql = format!(
-        "SELECT FROM live WHERE id = {first} FOR UPDATE; SELECT hand_over({first}, 'flow', '[]', true);
+        "SELECT FROM live WHERE id = {first} FOR UPDATE; SELECT hand_over({first}, 'flow', '[]', true, NULL);
          DELETE FROM live WHERE id = {first}"
     );
     handover.batch_execute(&sql).expect("an answer");
@@ -172,7 +172,7 @@ fn a_child_is_refused_and_so_is_a_job_that_has_completed_itself() {
 fn a_renamed_kind_continues_under_its_new_name_and_keeps_its_key_under_both() {
     let fixture = Fixture::new(Front::Threads);
     let first = fixture.value(&format!("SELECT enqueue('old', '[]', once_key => '{KEY}', until_ended => true)"));
-    let successor = fixture.value(&format!("SELECT hand_over({first}, 'flow', '[]', false)"));
+    let successor = fixture.value(&format!("SELECT hand_over({first}, 'flow', '[]', false, NULL)"));
     let next = fixture.holder();
     assert_eq!((next.id.to_string(), &*next.kind), (successor, "flow"));
     assert_eq!(fixture.queue.job_by_raw_key("old", KEY).expect("an answer").map(|job| job.id), Some(next.id));
@@ -305,7 +305,7 @@ fn a_bulk_cancel_reaches_jobs_that_hand_over_meanwhile() {
     let mut handover = client.transaction().expect("a transaction");
     // Only a cancel writes this table, so the call finds the job, and then waits.
     let sql = format!(
-        "LOCK journal IN SHARE MODE; SELECT hand_over({first}, 'flow', '[]', true); DELETE FROM live WHERE id = {first}"
+        "LOCK journal IN SHARE MODE; SELECT hand_over({first}, 'flow', '[]', true, NULL); DELETE FROM live WHERE id = {first}"
     );
     handover.batch_execute(&sql).expect("an answer");
     let pid: i32 = handover.query_one("SELECT pg_backend_pid()", &[]).expect("an answer").get(0);

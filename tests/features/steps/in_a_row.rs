@@ -93,7 +93,7 @@ fn a_program_without_the_code_forgives_a_lost_run_that_has_stored_a_step() {
          INSERT INTO journal (job_id, run_no, event, note, attachment) VALUES ({}, 3, 13, 'new', '1'), ({}, 2, 13, 'old', '1')",
         jobs[0], jobs[1]
     ));
-    fixture.queue.recover_stale().expect("an answer");
+    fixture.queue.recover_stale_after(Duration::ZERO).expect("an answer");
     let states = jobs.map(|job| fixture.job(job)).map(|job| (job.status, job.failure_count));
     assert_eq!(states, [(JobStatus::Pending, 1), (JobStatus::Dead, 3)]);
     assert_eq!(fixture.run_after(MINUTES, jobs[0]), Some((Completed, 1)), "it has the first delay");

@@ -315,7 +315,7 @@ impl Scene {
              SELECT count(*)::int FROM lost"
         );
         if self.number(&expire) > 0 {
-            self.fixture.queue.recover_stale().expect("an answer");
+            self.fixture.queue.recover_stale_after(Duration::ZERO).expect("an answer");
         }
     }
 }

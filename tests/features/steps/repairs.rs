@@ -153,7 +153,8 @@ fn a_first_of_is_forgotten_with_its_children() {
         fixture.work();
         fixture.pass(DAY + DAY / 24);
         fixture.work();
-        fixture.repair(job, RequeueOptions::new().from_step("line 0")).expect("an answer");
+        let done = fixture.repair(job, RequeueOptions::new().from_step("line 0")).expect("an answer");
+        assert_eq!(done.forgotten_children, 1);
         fixture.work_repaired();
         assert_eq!(fixture.statuses(), "pending cancelled pending");
     });

@@ -199,7 +199,6 @@ fn a_restore_of_data_alone_changes_no_row_and_a_paid_order_ships() {
          INSERT INTO schedule (name, kind, times) VALUES ('nightly', 'report', '0 3 * * *');
          UPDATE schedule SET next_at = now();
          INSERT INTO kind_state (kind, names) VALUES ('new', '{new,old}'), ('old', '{new,old}');
-         SET venturi.declaring = 'derived';
          INSERT INTO limits (kind, declared, in_all) VALUES ('new', true, 2), ('old', true, 2)",
     );
     source.queue.set_limits("flow", None, Limits::none().per_lane(1)).expect("limits");

@@ -25,7 +25,7 @@ fn each_signal_of_a_series_comes_once_and_in_order_and_an_id_makes_a_repetition_
         assert_eq!(fixture.push(job, "message", 1, Some("a")), SignalOutcome::Sent);
         assert_eq!(fixture.push(job, "message", 2, None), SignalOutcome::Sent);
         assert_eq!((fixture.work(), fixture.take_notes()), (vec![Paused], numbers(1..=2)));
-        assert_eq!(fixture.job(job).awaited_signal(), Some("message"));
+        assert_eq!(Vec::from_iter(fixture.job(job).waits()).first(), Some(&(venturi::WaitsFor::Signal, "message")));
         assert_eq!(fixture.push(job, "message", 1, Some("a")), SignalOutcome::NotNeeded);
         assert_eq!(fixture.work(), []);
         assert_eq!(fixture.value(&format!("SELECT push_signal({job}, 'message', '3', id => 'b')")), "sent");

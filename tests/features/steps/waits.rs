@@ -251,7 +251,10 @@ fn the_view_and_lists_name_waits_and_the_family() {
     let all = fixture.value(&format!("SELECT string_agg({row}, ', ' ORDER BY id) FROM jobs"));
     assert_eq!(all, format!("children spawn f 3, sleep line 0 t {parent} 0, signal yes t {parent} 0, f {parent} 0"));
     let children = fixture.queue.jobs(JobFilter::new().parent(parent)).expect("a page").jobs;
-    let listed: Vec<_> = children.iter().map(|it| (it.parent, it.waits_for, it.awaited_signal())).collect();
+    fn signal(job: &JobInfo) -> Option<&str> {
+        job.waits().find(|(what, _)| *what == WaitsFor::Signal).map(|(_, name)| name)
+    }
+    let listed: Vec<_> = children.iter().map(|it| (it.parent, it.waits_for, signal(it))).collect();
     let parent = Some(parent);
     assert_eq!(
         listed,

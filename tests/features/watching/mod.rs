@@ -217,7 +217,7 @@ fn a_gap_stands_for_what_a_killed_worker_has_not_stored() {
                 "UPDATE {{schema}}.live SET state = 2, run_count = run_count + 1, claimed_by = 'gone', \
                  claim_expires_at = now() - interval '1 hour' WHERE id = {job}"
             ));
-            site.queue.recover_stale().unwrap();
+            site.queue.recover_stale_after(Duration::ZERO).unwrap();
         };
         let words = |updates: Vec<Update<_>>| {
             let word = |update| match update {

@@ -26,15 +26,6 @@ fn the_first_id_of_an_old_chain_outlasts_retention() {
 
 const MINUTE: Duration = Duration::from_secs(60);
 
-/// Stores the pauses of the orders again, in the way of a worker of schema 10.
-const PAUSE_AGAIN: &str = "SET search_path = frozen_schema;
-    CREATE TEMP TABLE pause AS SELECT job_id, run_no, claimed_by, note FROM journal WHERE waits <> '[]';
-    DELETE FROM journal WHERE waits <> '[]';
-    UPDATE live SET visible_at = created_at WHERE kind = 'order';
-    WITH back AS (
-      UPDATE live j SET visible_at = clock_timestamp() + interval '1 hour' FROM pause p WHERE j.id = p.job_id RETURNING p.*)
-    INSERT INTO journal (job_id, run_no, event, claimed_by, note) SELECT job_id, run_no, 7, claimed_by, note FROM back";
-
 /// Runs all that is due, and returns what the orders have done.
 fn work_on_orders(frozen: &Frozen) -> Vec<String> {
     let mut effects = work(frozen, false);
@@ -69,12 +60,9 @@ fn assert_orders_end_on_time(frozen: &Frozen, is_child_cancelled: bool) {
 }
 
 /// A migrated database whose orders have waited for half an hour.
-fn with_old_waits(are_stored_after_the_migration: bool) -> (Frozen, Queue) {
-    let mut frozen = Frozen::of(10);
+fn with_old_waits() -> (Frozen, Queue) {
+    let frozen = Frozen::of(10);
     frozen.migrate();
-    if are_stored_after_the_migration {
-        frozen.run(PAUSE_AGAIN);
-    }
     frozen.schema.advance(30 * MINUTE).expect("time passes");
     let operator = Queue::lazy(&frozen.database("operator"));
     (frozen, operator)
@@ -82,28 +70,21 @@ fn with_old_waits(are_stored_after_the_migration: bool) -> (Frozen, Queue) {
 
 #[test]
 fn old_waits_are_named_and_outlast_run_now_all() {
-    for is_after in [false, true] {
-        let (frozen, operator) = with_old_waits(is_after);
-        assert_eq!(operator.run_now_all(orders()).expect("an answer").ready, 0);
-        let jobs = operator.jobs(orders()).expect("jobs").jobs;
-        let waits: Vec<_> = jobs.iter().flat_map(JobInfo::waits).map(|(what, name)| (what.as_str(), name)).collect();
-        assert_eq!(
-            waits,
-            [("sleep", "delivery"), ("children", "parts"), ("signal", "approval"), ("sleep", "delivery")]
-        );
-        assert!(jobs.iter().map(|job| job.due_time().is_some()).eq([true, false, false, true]), "{jobs:?}");
-        assert_orders_end_on_time(&frozen, false);
-    }
+    let (frozen, operator) = with_old_waits();
+    assert_eq!(operator.run_now_all(orders()).expect("an answer").ready, 0);
+    let jobs = operator.jobs(orders()).expect("jobs").jobs;
+    let waits: Vec<_> = jobs.iter().flat_map(JobInfo::waits).map(|(what, name)| (what.as_str(), name)).collect();
+    assert_eq!(waits, [("sleep", "delivery"), ("children", "parts"), ("signal", "approval"), ("sleep", "delivery")]);
+    assert!(jobs.iter().map(|job| job.due_time().is_some()).eq([true, false, false, true]), "{jobs:?}");
+    assert_orders_end_on_time(&frozen, false);
 }
 
 #[test]
 fn old_waits_outlast_a_cancel_and_a_requeue() {
-    for is_after in [false, true] {
-        let (frozen, operator) = with_old_waits(is_after);
-        operator.cancel_all(orders()).expect("they are cancelled");
-        assert_eq!(operator.requeue_all(orders().status(JobStatus::Cancelled)).expect("an answer").requeued, 4);
-        assert_orders_end_on_time(&frozen, true);
-    }
+    let (frozen, operator) = with_old_waits();
+    operator.cancel_all(orders()).expect("they are cancelled");
+    assert_eq!(operator.requeue_all(orders().status(JobStatus::Cancelled)).expect("an answer").requeued, 4);
+    assert_orders_end_on_time(&frozen, true);
 }
 
 #[test]
@@ -128,22 +109,22 @@ fn waits_that_the_release_has_cancelled_or_requeued_keep_their_ends() {
 fn a_signal_whose_old_sender_died_before_the_wake_is_noticed_at_once() {
     let signal = "INSERT INTO frozen_schema.journal (job_id, run_no, event, note, attachment)
         SELECT id, 1, 14, 'approval', '\"yes\"' FROM frozen_schema.live WHERE payload::text = '\"Signal\"'";
-    for (before, after) in [(signal, ""), ("", signal)] {
-        let mut frozen = Frozen::of(10);
-        frozen.run_as("producer", before);
-        frozen.migrate();
-        frozen.run_as("producer", after);
-        assert_eq!(work_on_orders(&frozen), ["Signal: charged before true, got yes"]);
-        assert!(frozen.rows("TABLE frozen_schema.wake").is_empty());
-    }
+    let mut frozen = Frozen::of(10);
+    frozen.run_as("producer", signal);
+    frozen.migrate();
+    assert_eq!(work_on_orders(&frozen), ["Signal: charged before true, got yes"]);
+    assert!(frozen.rows("TABLE frozen_schema.wake").is_empty());
 }
 
 #[test]
 fn an_unused_column_stays_if_a_view_of_the_user_has_it() {
     let mut frozen = Frozen::of(42);
     frozen.run_as("owner", "CREATE VIEW frozen_schema.own_limits AS SELECT * FROM frozen_schema.limits");
+    frozen.run_as("owner", "CREATE VIEW frozen_schema.own_schedules AS SELECT * FROM frozen_schema.schedule");
     let before = frozen.rows("TABLE frozen_schema.own_limits");
     frozen.migrate();
+    frozen.drop_leftovers();
+    assert_eq!(frozen.rows("TABLE frozen_schema.own_schedules").len(), 1);
     assert_same(&frozen.rows("TABLE frozen_schema.own_limits"), &before, 42);
     let findings = Queue::lazy(&frozen.database("reader")).doctor().expect("findings");
     let of_schema = Vec::from_iter(findings.iter().filter(|it| it.code.starts_with("schema")));
@@ -245,7 +226,7 @@ fn a_shared_lane_keeps_the_rate_of_its_own_kind_beside_a_longer_one() {
     );
     assert_eq!(Vec::from_iter(waits), ["(/rare/1,240)", "(/waits/1,1)"]);
     let histories =
-        frozen.rows("SELECT DISTINCT memory, debt, starts FROM frozen_schema.lane WHERE lane ~ 'waits|ended'");
+        frozen.rows("SELECT DISTINCT memory, debt, starts FROM frozen_schema.rate_state WHERE lane ~ 'waits|ended'");
     assert_eq!(histories.len(), 1, "{histories:?}");
 }
 

@@ -102,7 +102,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     thread::spawn(|| fetching.run(CancellationToken::new()));
     done.iter().find(|effect| effect == "hangs");
     let mut transaction = client.transaction()?;
-    transaction.batch_execute("SELECT frozen_schema.relay_news(1, true)")?;
+    transaction.batch_execute("SELECT frozen_schema.relay_notifications(true)")?;
     queue.enqueue_with(&mut transaction, chore("in the outbox", 0))?;
     transaction.commit()?;
     Ok(())

@@ -1,11 +1,10 @@
-//! One side of an upgrade. It is built with an earlier venturi and with this one, so it uses only calls that both have.
+//! One side of an upgrade. It is built with the last release and with this one, so it uses only
+//! calls that both have.
 //!
 //! The commands are `migrate`, `enqueue FROM TO` with numbers of jobs, and `work FRONT NAME`, which ends on SIGTERM.
 //! Each job leaves a row in the table `effect`. `trips.rs` has the commands for workflows, and `chain.rs` those for a chain.
 
-#[cfg(feature = "chains")]
 mod chain;
-#[cfg(feature = "workflows")]
 mod trips;
 
 use std::error::Error;
@@ -27,12 +26,10 @@ impl Task for Chore {
     /// A job runs twice, so that its carry also moves from one version to the other.
     type Carry = bool;
 
-    #[cfg(feature = "lanes")]
     fn lane(&self) -> Option<venturi::Lane> {
         (self.number % 2 == 1).then(|| (self.number % 20).into())
     }
 
-    #[cfg(feature = "lanes")]
     fn limits() -> venturi::Limits {
         venturi::Limits::none().ordered().rate_per_lane(20, Duration::from_secs(1))
     }
@@ -78,9 +75,7 @@ fn main() -> Result<(), Box<dyn Error>> {
             let client = Mutex::new(Client::connect(&dsn, NoTls)?);
             work(front, Hand { client, name: name.to_owned() }, database)?;
         }
-        #[cfg(feature = "workflows")]
         ["trips", ref command @ ..] => trips::run(command, &dsn)?,
-        #[cfg(feature = "chains")]
         ["chain", ref command @ ..] => chain::run(command, &dsn)?,
         _ => return Err("migrate, enqueue FROM TO, or work FRONT NAME".into()),
     }

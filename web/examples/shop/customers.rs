@@ -17,18 +17,25 @@ const SUPPLIERS: &[&str] = &["assam-estates", "kyoto-ceramics"];
 /// The carrier delivers an order when so many later ones have come in.
 const ON_THE_ROAD: u64 = 15;
 
-pub(crate) async fn come_and_go(queue: &Queue) -> Result<(), venturi::Error> {
+pub(crate) async fn come_and_go(queue: &Queue) {
     for order in 1.. {
-        place_order(queue, order).await?;
-        if order > ON_THE_ROAD && !is_declined(order - ON_THE_ROAD) {
-            let delivered = Recipient::key::<FulfilOrder>(order - ON_THE_ROAD);
-            queue.push_signal(delivered, "delivered", &"at the front door", None).await?;
-        }
-        if order % 9 == 1 {
-            queue.enqueue(SyncStock { supplier: pick(SUPPLIERS, order), pages: 15 }).await?;
+        // While the database is away, requests fail, but the shop stays open.
+        if let Err(error) = visit(queue, order).await {
+            eprintln!("A request has failed: {error}");
         }
         // Busy and quiet times take turns.
         tokio::time::sleep(Duration::from_millis(600 + 8 * (order % 200).abs_diff(100))).await;
+    }
+}
+
+async fn visit(queue: &Queue, order: u64) -> Result<(), venturi::Error> {
+    place_order(queue, order).await?;
+    if order > ON_THE_ROAD && !is_declined(order - ON_THE_ROAD) {
+        let delivered = Recipient::key::<FulfilOrder>(order - ON_THE_ROAD);
+        queue.push_signal(delivered, "delivered", &"at the front door", None).await?;
+    }
+    if order % 9 == 1 {
+        queue.enqueue(SyncStock { supplier: pick(SUPPLIERS, order), pages: 15 }).await?;
     }
     Ok(())
 }

@@ -14,7 +14,8 @@ use std::error::Error;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use axum::http::header::HOST;
+use axum::Router;
+use axum::extract::OriginalUri;
 use axum::http::request::Parts;
 use tokio::net::TcpListener;
 use tokio_graceful::default_signal;
@@ -28,7 +29,8 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await?;
     let database = Database::from_env()?.schema("shop_demo")?;
     migrate(&database).await?;
-    let queue = Queue::connect(&database).await?;
+    // A page waits this long for a database that is away. Then it says so, and tries again.
+    let queue = Queue::builder(&database).timeout(Duration::from_secs(3)).lazy();
 
     let front = |name| {
         worker(&database, name, 8)
@@ -43,8 +45,11 @@ async fn main() -> Result<(), Box<dyn Error>> {
         .cron("sales-report", "* * * * *", upkeep::SalesReport);
     let (first, second, warehouse) = (front("shop-1").build()?, front("shop-2").build()?, warehouse.build()?);
 
-    println!("The shop is open until Ctrl-C. Its dashboard is at http://{}/", listener.local_addr()?);
-    let dashboard = axum::serve(listener, venturi_web::router(queue.clone(), access));
+    let random = || getrandom::u64().map_err(|error| error.to_string());
+    let secret = format!("{:016x}{:016x}", random()?, random()?);
+    println!("The shop is open until Ctrl-C. Its dashboard is at http://{}/{secret}/", listener.local_addr()?);
+    let pages = venturi_web::router(queue.clone(), move |request| access(request, &secret));
+    let dashboard = axum::serve(listener, Router::new().nest_service("/{secret}", pages));
     let workers = async {
         tokio::try_join!(
             first.run_until(default_signal()),
@@ -55,7 +60,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     tokio::select! {
         stopped = workers => drop(stopped?),
         served = dashboard.into_future() => served?,
-        visited = customers::come_and_go(&queue) => visited?,
+        () = customers::come_and_go(&queue) => {}
     }
     Ok(())
 }
@@ -71,9 +76,10 @@ fn worker(database: &Database, name: &str, slots: usize) -> WorkerBuilder {
         .spawner(tokio::spawn)
 }
 
-/// Everybody on this machine is an operator. The name of the host is checked, because a foreign
-/// site could point its own name at loopback.
-fn access(request: &Parts) -> Access {
-    let host = request.headers.get(HOST).and_then(|host| host.to_str().ok()?.split(':').next());
-    if matches!(host, Some("127.0.0.1" | "localhost")) { Access::act("demo") } else { Access::nothing() }
+/// The demo has no login, so its operator is whoever has the printed address.
+fn access(request: &Parts, secret: &str) -> Access {
+    match request.extensions.get::<OriginalUri>().and_then(|uri| uri.path().split('/').nth(1)) {
+        Some(given) if given == secret => Access::act("demo"),
+        _ => Access::refused("Open the address that the shop printed when it started."),
+    }
 }

@@ -1,19 +1,23 @@
 //! Asks before many jobs are changed, with their number.
 
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use axum::extract::Query;
 use maud::{Markup, html};
 use serde::Deserialize;
+use venturi::internal::{BulkChange, for_cancel};
 use venturi::{JobFilter, JobId, JobStatus, PendingState, Priority};
 
+use super::confirmed::earlier;
+use crate::bulk::Change;
+use crate::confirmed::Work;
 use crate::failure::Failure;
+use crate::fitting::{Fitting, Search};
 use crate::frame::Shown;
 use crate::once::token;
 use crate::page::Page;
-use crate::part::{Part, next_part};
+use crate::part::hidden;
 use crate::state::word;
-use crate::text::number;
 use crate::visit::Visit;
 use crate::which::{WAITING_OR_SLEEPING, Which};
 
@@ -66,6 +70,18 @@ impl What {
         }
     }
 
+    pub(crate) fn change(self) -> BulkChange {
+        match self {
+            Self::Retry => BulkChange::Retry,
+            Self::Requeue => BulkChange::Requeue,
+            Self::Run => BulkChange::Run,
+            Self::Replay => BulkChange::Replay,
+            Self::Cancel => BulkChange::Cancel,
+            Self::Delete => BulkChange::Delete,
+            Self::SetPriority(priority) => BulkChange::SetPriority(priority),
+        }
+    }
+
     /// The words for a link to the question.
     pub(crate) fn short(self) -> &'static str {
         match self {
@@ -101,7 +117,10 @@ impl What {
             Self::Requeue => ("Run these jobs again?", "Requeue them"),
             Self::Run => ("Run these pending jobs now?", "Run them now"),
             Self::Replay => ("Replay the waiting workflows among these jobs?", "Replay them"),
-            Self::Cancel => ("Cancel these jobs, and ask running ones to end?", "Cancel them"),
+            Self::Cancel if self.statuses(which).contains(&JobStatus::Claimed) => {
+                ("Cancel these jobs, and ask running ones to end?", "Cancel them")
+            }
+            Self::Cancel => ("Cancel these jobs?", "Cancel them"),
             Self::Delete => ("Delete these jobs?", "Delete them for good"),
             Self::SetPriority(_) => ("Change the priority of these pending jobs?", self.short()),
         }
@@ -134,8 +153,14 @@ impl What {
         }
     }
 
-    /// The statuses of the jobs that it is about, if this one was chosen. Empty means that it does not fit.
-    fn statuses(self, chosen: &str) -> Vec<JobStatus> {
+    /// The statuses of the jobs that it is about. Empty means that it does not fit.
+    fn statuses(self, which: &Which) -> Vec<JobStatus> {
+        let chosen = which.status();
+        // A running job has no error and no end, and of the states only retrying outlasts its
+        // start.
+        let may_run = which.error.is_empty()
+            && which.finished_since.is_empty()
+            && ["", PendingState::Retrying.as_str()].contains(&&*which.state);
         let possible: &[JobStatus] = match self {
             Self::Retry | Self::Requeue if chosen.is_empty() => &[JobStatus::Dead],
             Self::Retry => &[JobStatus::Pending, JobStatus::Dead, JobStatus::Cancelled],
@@ -143,6 +168,11 @@ impl What {
             Self::Delete if chosen.is_empty() => &[],
             Self::Requeue | Self::Delete => &[JobStatus::Completed, JobStatus::Dead, JobStatus::Cancelled],
             Self::Run | Self::Replay | Self::SetPriority(_) => &[JobStatus::Pending],
+            Self::Cancel if !may_run && chosen != JobStatus::Claimed.as_str() => &[JobStatus::Pending, JobStatus::Dead],
+            // Failing jobs are pending and running in turn, so some would escape otherwise.
+            Self::Cancel if chosen == JobStatus::Pending.as_str() => {
+                return vec![JobStatus::Pending, JobStatus::Claimed];
+            }
             Self::Cancel => &[JobStatus::Pending, JobStatus::Claimed, JobStatus::Dead],
         };
         possible.iter().filter(|status| chosen.is_empty() || status.as_str() == chosen).copied().collect()
@@ -155,20 +185,22 @@ impl What {
             Self::Retry if !which.state.is_empty() => which.state == PendingState::Retrying.as_str(),
             // Ready jobs are due already, and workflows keep waiting.
             Self::Run if ["ready", "waiting", "sleeping", WAITING_OR_SLEEPING].contains(&&*which.state) => false,
-            _ => !self.statuses(which.status()).is_empty(),
+            _ => !self.statuses(which).is_empty(),
         }
     }
 
     /// A job that has run or ended after `asked_at` is left out. But a cancel and a priority are also for jobs that keep running.
     pub(crate) fn filter(self, which: &Which, asked_at: Option<u64>) -> Result<JobFilter, Failure> {
-        let statuses = self.statuses(which.status());
+        let statuses = self.statuses(which);
         if statuses.is_empty() {
             return Err(Failure::of_input("This can't be done with jobs of this status. Choose another one."));
         }
         let mut filter = Which { status: String::new(), ..self.narrow(which) }.filter()?;
-        let asked_at = asked_at.and_then(|micros| UNIX_EPOCH.checked_add(Duration::from_micros(micros)));
-        if let Some(asked_at) = asked_at.filter(|_| !matches!(self, Self::Cancel | Self::SetPriority(_))) {
-            filter = filter.unchanged_since(asked_at);
+        if let Some(asked_at) = asked_at.and_then(instant_of) {
+            filter = self.change().as_of(asked_at, filter);
+        }
+        if self == Self::Cancel {
+            filter = for_cancel(filter);
         }
         Ok(statuses.into_iter().fold(filter, JobFilter::status))
     }
@@ -183,98 +215,89 @@ impl What {
 
     /// The words for these jobs, such as `pending or running jobs of mail`.
     pub(crate) fn words(self, which: &Which) -> String {
-        let statuses: Vec<&str> = self.statuses(which.status()).into_iter().map(|it| word(it.as_str())).collect();
+        let statuses: Vec<&str> = self.statuses(which).into_iter().map(|it| word(it.as_str())).collect();
         Which { status: statuses.join(" or "), ..self.narrow(which) }.words()
     }
 }
 
-/// The question. While it is shown, the jobs are counted part by part.
 #[derive(Deserialize)]
 pub(crate) struct Asked {
     what: What,
-    /// How many jobs earlier parts have counted.
-    #[serde(default)]
-    counted: u64,
     /// The newest job that is included. `None` means all that exist now.
     newest: Option<i64>,
     /// The time of the first part by the database's clock, in microseconds since 1970.
     asked_at: Option<u64>,
+    /// With this, the page shows the confirmed change instead of the question.
+    run: Option<String>,
     /// `after` says where to count on.
     #[serde(flatten)]
     which: Which,
 }
 
-pub(crate) async fn show(visit: Visit, Query(Asked { what, counted, newest, asked_at, which }): Query<Asked>) -> Shown {
-    let asked_at = match asked_at {
+/// While the question is shown, the jobs are counted part by part.
+pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>, Query(so_far): Query<Fitting>) -> Shown {
+    let change = Change::new(asked.what, &asked.which)?;
+    if let Some(run) = &asked.run {
+        return change.show(&visit, run, so_far, &asked.which.after).await;
+    }
+    let asked_at = match asked.asked_at {
         Some(asked_at) => asked_at,
         None => time_of(&visit).await?,
     };
-    let filter = what.filter(&which, Some(asked_at))?;
-    let newest = match newest {
+    let newest = match asked.newest {
         Some(newest) => newest,
         None => newest_of(&visit).await?,
     };
-    let (jobs, next) = count(&visit, filter.up_to(newest.into()), counted).await?;
-    let all = Which { after: String::new(), ..which };
-    let (question, button) = what.question(&all);
-    let fields = [("what", what.name().to_owned()), ("newest", newest.to_string()), ("asked_at", asked_at.to_string())];
+    let search = Search { change: &change, newest, asked_at, only_left: false };
+    let found = search.count(&visit, so_far, &asked.which.after).await?;
+    let (question, button) = change.what.question(&change.which);
+    let mut fields = change.fields();
+    fields.extend([("newest", newest.to_string()), ("asked_at", asked_at.to_string())]);
     let body = html! {
+        (earlier(&visit, &change).await)
         div #part {
             p {
-                strong { (number(jobs)) @if next.is_some() && jobs > 0 { "+" } }
-                @if jobs == 1 && next.is_none() { " job fits" } @else { " jobs fit" }
-                @if next.is_some() { " so far" } ": " (what.words(&all)) "."
+                (found.number())
+                @if !found.is_complete() { " so far" } ": " (change.what.words(&change.which)) "."
             }
-            @if let Some(next) = &next {
-                @let on = Which { after: next.clone(), ..all.clone() };
-                @let counted = [("counted", jobs.to_string())];
-                (next_part("get", "Count on", &[&fields[..], &counted].concat(), &on))
-            }
+            (found.rest(&fields))
+            // The user may confirm before the count has ended. The result then has nothing to
+            // compare.
+            @if found.is_complete() { input form="confirm" type="hidden" name="named" value=(found.jobs); }
         }
-        @if jobs == 0 && next.is_none() {
+        @if found.jobs == 0 && found.is_complete() {
             p.empty { "There is nothing to change." }
         } @else if visit.access.user().is_some() {
-            (confirm(what, button, &fields, &all))
+            (confirm(&change, button, &fields))
         }
-        p { a href=(all.link("jobs")) { "Back to the jobs" } }
+        p { a href=(change.which.link("jobs")) { "Back to the jobs" } }
     };
     Ok(Page { name: "jobs", title: question.to_owned(), refreshes: false, body })
 }
 
-fn confirm(what: What, button: &str, fields: &[(&str, String)], which: &Which) -> Markup {
+fn confirm(change: &Change, button: &str, fields: &[(&str, String)]) -> Markup {
     html! {
-        form method="post" action="change" {
+        form #confirm method="post" action="change" autocomplete="off" {
             (token())
-            @for (name, value) in fields { input type="hidden" name=(name) value=(value); }
-            (which.hidden())
-            @if let Some(warning) = what.warning(which) { p { (warning) } }
-            p { "Jobs that are enqueued or end from now on are not included." }
+            (hidden(fields))
+            @if let Some(warning) = change.what.warning(&change.which) { p { (warning) } }
+            p { "Jobs that come to fit from now on are not included." }
             button.strong { (button) }
         }
     }
 }
 
-async fn time_of(visit: &Visit) -> Result<u64, Failure> {
+pub(crate) async fn time_of(visit: &Visit) -> Result<u64, Failure> {
     let since_1970 = visit.queue().stats_up_to(1).await?.at.duration_since(UNIX_EPOCH).unwrap_or_default();
     Ok(since_1970.as_micros().try_into().unwrap_or(u64::MAX))
+}
+
+/// The instant of a number from [`time_of`].
+pub(crate) fn instant_of(micros: u64) -> Option<SystemTime> {
+    UNIX_EPOCH.checked_add(Duration::from_micros(micros))
 }
 
 async fn newest_of(visit: &Visit) -> Result<i64, Failure> {
     let page = visit.queue().jobs(JobFilter::new().without_content().limit(1)).await?;
     Ok(page.jobs.first().map(|job| job.id).or(page.unreadable.first().copied()).map_or(0, JobId::get))
-}
-
-/// Counts on for a moment. Returns the number so far, and where to go on if there may be more.
-async fn count(visit: &Visit, filter: JobFilter, counted: u64) -> Result<(u64, Option<String>), Failure> {
-    let (mut filter, mut jobs, part) = (filter.limit(1_000), counted, Part::of_reading());
-    loop {
-        let page = visit.queue().jobs(filter.clone()).await?;
-        jobs += (page.jobs.len() + page.unreadable.len()) as u64;
-        match page.next {
-            // The first number comes at once.
-            Some(next) if counted == 0 && jobs > 0 || part.is_over() => return Ok((jobs, Some(next.to_string()))),
-            Some(next) => filter = filter.after(next),
-            None => return Ok((jobs, None)),
-        }
-    }
 }

@@ -3,7 +3,7 @@
 use axum::Extension;
 use axum::http::StatusCode;
 use maud::{Markup, html};
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
 use venturi::RawJob;
 
 use super::{duration, priorities, priority};
@@ -12,17 +12,28 @@ use crate::failure::Failure;
 use crate::frame::Shown;
 use crate::once::token;
 use crate::page::Page;
+use crate::typed;
+use crate::unknown_kind;
 
 /// The fields, as the user typed them.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct Fields {
+    #[serde(deserialize_with = "trimmed")]
     pub(crate) kind: String,
+    pub(crate) accepted_kind: Option<String>,
     payload: String,
     priority: String,
     delay: String,
+    #[serde(deserialize_with = "trimmed")]
     lane: String,
+    #[serde(deserialize_with = "trimmed")]
     key: String,
+}
+
+/// Reads a typed name. A pasted one often has a space around it, which nobody would see.
+fn trimmed<'de, D: Deserializer<'de>>(field: D) -> Result<String, D::Error> {
+    String::deserialize(field).map(|name| typed::trimmed(&name).to_owned())
 }
 
 pub(crate) async fn show(Extension(access): Extension<Access>) -> Shown {
@@ -35,7 +46,8 @@ pub(crate) async fn show(Extension(access): Extension<Access>) -> Shown {
 
 pub(crate) fn form(it: &Fields) -> Markup {
     html! {
-        form.fields method="post" action="enqueue" {
+        // Back would fill it in again, and without the script it would look like a new form.
+        form.fields method="post" action="enqueue" autocomplete="off" {
             (token())
             label { "Kind" input name="kind" value=(it.kind) required; }
             label.wide { "Payload, as JSON" textarea name="payload" rows="8" spellcheck="false" { (it.payload) } }
@@ -43,7 +55,7 @@ pub(crate) fn form(it: &Fields) -> Markup {
             label { "Start in" input name="delay" value=(it.delay) placeholder="10m"; }
             label { "Lane" input name="lane" value=(it.lane); }
             label { "Dedup key" input name="key" value=(it.key); }
-            button.strong { "Enqueue" }
+            (unknown_kind::button("Enqueue", it.accepted_kind.as_deref()))
         }
     }
 }

@@ -10,7 +10,7 @@ use crate::list::badge;
 use crate::page::Page;
 use crate::table::Column::{Number, Text};
 use crate::table::cards;
-use crate::text::{count, number, when};
+use crate::text::{at_least, number, when};
 use crate::visit::Visit;
 use crate::which::Which;
 
@@ -30,9 +30,10 @@ pub(crate) async fn show(visit: Visit) -> Shown {
             (cards(None, columns, html! { @for group in groups { (row(&visit.access, group)) } }))
             p.small { "Errors that differ only in numbers and IDs are one group, and # stands for those." }
         }
-        @if !smaller.is_empty() { p.small { (number(smaller.len() as u64)) " smaller groups are left out." } }
+        @if !smaller.is_empty() { p.small { (at_least(smaller.len() as u64, failures.is_complete)) " smaller groups are left out." } }
         @if !failures.is_complete {
-            p.small { "There are too many jobs to count all. " a href="jobs?state=retrying" { "Retrying" } " and "
+            p.small { "There are too many jobs to count all. A + means at least, and a ~ marks an estimate from a sample. "
+                a href="jobs?state=retrying" { "Retrying" } " and "
                 a href="jobs?status=dead" { "dead" } " jobs can still be listed and retried as a whole." }
         }
     };
@@ -56,7 +57,11 @@ fn row(access: &Access, group: &FailureGroup) -> Markup {
             }
             td { (group.kind) }
             td.status { (badge(state)) }
-            td.number data-label="Jobs" { (count(group.jobs, if group.is_exact { u64::MAX } else { 0 })) }
+            td.number data-label="Jobs" {
+                @if let Some(jobs) = group.estimate() {
+                    "~" (number(jobs)) " " small { "at least " (number(group.jobs)) }
+                } @else { (at_least(group.jobs, group.is_exact)) }
+            }
             td { small { (at) } (when(group.at)) }
             td { @if access.user().is_some() { a.action href=(retry(&jobs)) { "Retry…" } } }
         }
@@ -71,11 +76,11 @@ fn lanes(access: &Access, group: &FailureGroup, jobs: &Which) -> Markup {
                 @for (lane, in_lane) in named {
                     @let jobs = Which { lane: lane.clone(), ..jobs.clone() };
                     li {
-                        a href=(jobs.link("jobs")) { (lane) } ": " (number(*in_lane))
+                        a href=(jobs.link("jobs")) { (lane) } ": " (at_least(*in_lane, group.is_exact))
                         @if access.user().is_some() { " " a href=(retry(&jobs)) aria-label={ "Retry the lane " (lane) } { "(retry…)" } }
                     }
                 }
-                @if !others.is_empty() { li { "and " (number(others.len() as u64)) " more" } }
+                @if !others.is_empty() { li { "and " (at_least(others.len() as u64, group.is_exact)) " more" } }
             }
         }
     }

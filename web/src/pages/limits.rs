@@ -3,20 +3,22 @@
 use axum::extract::Query;
 use maud::{Markup, html};
 use serde::{Deserialize, Serialize};
-use venturi::{Cooldown, LaneStats, Limits, LimitsInfo, OnDead};
+use venturi::internal::{names_nothing, of_one_lane};
+use venturi::{Cooldown, Limits, LimitsInfo, OnDead};
 
+use super::lanes::largest;
 use super::{button, notice};
 use crate::access::Access;
 use crate::failure::Failure;
 use crate::frame::Shown;
 use crate::once::token;
 use crate::page::Page;
-use crate::state::State;
-use crate::table::Column::{Number, Text};
+use crate::table::Column::Text;
 use crate::table::cards;
-use crate::text::{age, none, number, when};
+use crate::text::{none, when};
+use crate::typed::trimmed;
+use crate::unknown_kind;
 use crate::visit::Visit;
-use crate::which::Which;
 
 /// The limits to change, and the result of the last change.
 #[derive(Deserialize)]
@@ -35,9 +37,9 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
         @if all.is_empty() { p.empty { "No kind has limits." } } @else { (list(&visit.access, &all)) }
         @if !cooldowns.is_empty() { section { h2 { "Cooldowns" } (cooling(&visit.access, &cooldowns)) } }
         @if visit.access.user().is_some() { (form(&Fields::of(&asked, &all))) }
-        section {
+        section #lanes {
             h2 { "Largest lanes" }
-            @if lanes.is_empty() { p.empty { "No lane has a job that is ready, running or retrying." } } @else { (largest(&visit.access, &lanes, &all)) }
+            @if lanes.is_empty() { p.empty { "No lane has a job that is ready, running or retrying." } } @else { (largest(&visit.access, &lanes)) }
             @if visit.access.user().is_some() { p { a.action href="erase" { "Erase a lane…" } } }
         }
     };
@@ -93,6 +95,7 @@ pub(super) fn cooling(access: &Access, all: &[Cooldown]) -> Markup {
 pub(crate) struct Fields {
     pub(crate) what: String,
     pub(crate) kind: String,
+    accepted_kind: Option<String>,
     pub(crate) lane: String,
     per_lane: String,
     in_all: String,
@@ -117,6 +120,7 @@ impl Fields {
             what: String::new(),
             shown: String::new(),
             kind,
+            accepted_kind: None,
             lane,
             per_lane: text(now.per_lane),
             in_all: text(now.in_all),
@@ -128,9 +132,37 @@ impl Fields {
         Self { shown: serde_urlencoded::to_string(&fields).unwrap_or_default(), ..fields }
     }
 
+    pub(crate) fn lane(&self) -> Option<&str> {
+        Some(self.lane.as_str()).filter(|lane| !lane.is_empty())
+    }
+
+    pub(crate) async fn store(&mut self, visit: &Visit) -> Result<(), Failure> {
+        // A name that the form has shown is stored like that, so only typed names are checked.
+        let shown = serde_urlencoded::from_str::<Self>(&self.shown).unwrap_or_default();
+        if self.lane != shown.lane {
+            if self.lane().is_some_and(|lane| trimmed(lane).is_empty()) {
+                return Err(Failure::of_input(
+                    "“Lane” has only spaces, so nothing was changed. Type a lane, or clear the field to set the limits \
+                     of the whole kind.",
+                ));
+            }
+            self.lane = trimmed(&self.lane).to_owned();
+        }
+        if self.kind != shown.kind {
+            self.kind = trimmed(&self.kind).to_owned();
+            unknown_kind::point_out(visit, &self.kind, &mut self.accepted_kind).await?;
+        }
+        let (queue, kind, lane) = (visit.queue(), &self.kind, self.lane());
+        match self.applied_to(&queue.limits_for(kind, lane).await?)? {
+            Some(overrides) => queue.replace_limits(kind, lane, overrides).await?,
+            None => _ = queue.reset_limits(kind, lane).await?,
+        }
+        Ok(())
+    }
+
     /// The current overrides with the user's changes, so a field that was left alone overrides
     /// nothing. `None` means that no override is left.
-    pub(crate) fn applied_to(&self, all: &[LimitsInfo]) -> Result<Option<Limits>, Failure> {
+    fn applied_to(&self, all: &[LimitsInfo]) -> Result<Option<Limits>, Failure> {
         let shown = serde_urlencoded::from_str::<Self>(&self.shown).ok();
         let shown = shown.filter(|it| it.kind == self.kind && it.lane == self.lane).unwrap_or_default().limits()?;
         let typed = self.limits()?;
@@ -146,7 +178,8 @@ impl Fields {
         if typed.on_dead != shown.on_dead {
             limits = limits.on_dead(typed.on_dead);
         }
-        Ok(Some(limits).filter(|it| !it.names_nothing()))
+        check(&limits, self.lane())?;
+        Ok(Some(limits).filter(|it| !names_nothing(it)))
     }
 
     fn limits(&self) -> Result<Limits, Failure> {
@@ -167,6 +200,20 @@ impl Fields {
         limits.on_dead = if self.goes_on.is_some() { OnDead::GoOn } else { OnDead::Stop };
         Ok(limits)
     }
+}
+
+/// The library refuses the same, but its messages name methods instead of the fields of this form.
+fn check(limits: &Limits, lane: Option<&str>) -> Result<(), Failure> {
+    if [limits.rate_per_lane, limits.rate_in_all].iter().flatten().any(|rate| rate.starts == 0) {
+        return Err(Failure::of_input("A rate needs at least 1 job. To stop the jobs, set “Jobs at a time” to 0."));
+    }
+    if lane.is_some() && *limits != of_one_lane(limits) {
+        return Err(Failure::of_input(
+            "One lane can only have “Jobs at a time, per lane” and “Rate per lane”. Leave “Lane” empty to set the \
+             other fields for the whole kind.",
+        ));
+    }
+    Ok(())
 }
 
 /// Applies one field to its override. An empty field removes the override, but never the limit
@@ -190,7 +237,7 @@ fn find<'a>(all: &'a [LimitsInfo], kind: &str, lane: &str) -> Option<&'a LimitsI
 
 /// A lane without limits of its own has those that its kind gives each lane.
 fn current(all: &[LimitsInfo], kind: &str, lane: &str) -> Limits {
-    let of_kind = || find(all, kind, "").map(|it| it.limits.of_one_lane());
+    let of_kind = || find(all, kind, "").map(|it| of_one_lane(&it.limits));
     find(all, kind, lane).map(|it| it.limits.clone()).or_else(of_kind).unwrap_or_default()
 }
 
@@ -210,40 +257,9 @@ pub(crate) fn form(it: &Fields) -> Markup {
                 label { "Rate in all" input name="rate_in_all" placeholder="1000/1h burst 10" value=(it.rate_in_all); }
                 label.check { input name="ordered" type="checkbox" value="yes" checked[it.ordered.is_some()]; "Each lane in order" }
                 label.check { input name="goes_on" type="checkbox" value="yes" checked[it.goes_on.is_some()]; "An ordered lane goes on after a dead job" }
-                button.strong { "Set" }
+                (unknown_kind::button("Set", it.accepted_kind.as_deref()))
             }
             p.small { "Other limits stay as they are. To return to the limit of the code or the kind, open the row in the table and clear its field." }
         }
     }
-}
-
-fn largest(access: &Access, lanes: &[LaneStats], all: &[LimitsInfo]) -> Markup {
-    // Only such a lane can need it.
-    let may_stop = |kind: &str| all.iter().any(|it| it.kind == kind && it.limits.stops_at_dead_job());
-    html! {
-        @let columns = [Text("Kind"), Text("Lane"), Number("Due"), Number("Running"), Number("Retrying"), Text("Oldest due"), Text("")];
-        (cards(None, columns, html! {
-            @for it in lanes {
-                @let jobs = Which { lane: it.lane.clone(), ..Which::of(&it.kind, None) };
-                tr {
-                    th scope="row" { (it.kind) }
-                    td data-label="Lane" { a href=(jobs.link("jobs")) { (it.lane) } }
-                    td.number data-label="Due" title="The ready jobs, and the retrying ones whose time has come" { (number(it.ready)) }
-                    td.number data-label="Running" { (in_state(it, State::Running, it.claimed)) }
-                    td.number data-label="Retrying" { (in_state(it, State::Retrying, it.retrying)) }
-                    td data-label="Oldest due" { @if let Some(oldest) = it.oldest_ready { (age(oldest)) } @else { (none()) } }
-                    td {
-                        @if may_stop(&it.kind) {
-                            (button(access, "lane", &[("kind", &it.kind), ("lane", &it.lane)], "Resume after a dead job"))
-                        }
-                    }
-                }
-            }
-        }))
-    }
-}
-
-fn in_state(lane: &LaneStats, state: State, jobs: u64) -> Markup {
-    let which = Which { lane: lane.lane.clone(), ..state.jobs(&lane.kind) };
-    html! { @if jobs == 0 { "0" } @else { a href=(which.link("jobs")) { (number(jobs)) } } }
 }

@@ -2,12 +2,14 @@
 
 pub(crate) mod all;
 pub(crate) mod change;
+pub(crate) mod confirmed;
 pub(crate) mod doctor;
 pub(crate) mod enqueue;
 pub(crate) mod erase;
 pub(crate) mod failures;
 pub(crate) mod job;
 pub(crate) mod jobs;
+mod lanes;
 pub(crate) mod limits;
 pub(crate) mod overview;
 pub(crate) mod repair;
@@ -79,14 +81,13 @@ fn priority(name: &str) -> Priority {
 /// Reads a field such as `10m`. One that was left empty has no duration.
 pub(crate) fn duration(text: &str) -> Result<Option<Duration>, Failure> {
     let wrong = |error| Failure::of_input(format!("{text:?} can't be read: {error}."));
-    if text.trim().is_empty() { Ok(None) } else { venturi::parse_duration(text).map(Some).map_err(wrong) }
+    if text.trim().is_empty() { Ok(None) } else { venturi::internal::parse_duration(text).map(Some).map_err(wrong) }
 }
 
 /// The results that leave undone what the user has asked for, or have a catch.
 const REFUSALS: &[&str] = &[
     "has_begun",
     "leases_locked",
-    "not_needed",
     "takes_none",
     "not_unread",
     "child_is_ending",
@@ -94,56 +95,58 @@ const REFUSALS: &[&str] = &[
     "ended",
     "replaced",
     "not_ended",
+    "was_pending",
+    "died_again",
 ];
 
 /// A sentence about the last change, whose name is in the address.
+///
+/// It outlasts each refresh and reload. So it tells what has happened, and never how things stand.
 pub(crate) fn notice(done: Option<&str>) -> Markup {
     let sentence = match done.unwrap_or_default() {
-        "cancelled" => "The job is cancelled.",
+        "cancelled" => "The job was cancelled.",
         "requested" => "The handler of the job has been asked to end.",
-        "signalled" => "The signal is sent. The job continues.",
-        "signalled_key" => "The signal is sent.",
-        "not_needed" => {
-            "The signal was not delivered: the job has one of this name already, or has stopped waiting for it. A late signal stays for a later wait."
-        }
-        "cancel_recorded" => "The job stays dead. No retry of many jobs brings it back any more.",
-        "children_requeued" => "The failed children of the job are pending again.",
+        "signalled" | "signalled_key" => "The signal is sent.",
+        "cancel_recorded" => "The cancel of the dead job was recorded. No retry of many jobs undoes a cancel.",
+        "children_requeued" => "The failed children of the job were requeued.",
         "takes_none" => {
-            "The job has already ended, is asked to end, or has closed this series. The signal was not stored."
+            "The job had already ended, was asked to end, or had closed this series. The signal was not stored."
         }
         "set_aside" => "The signal is set aside. If the job has failed, retry it.",
         "not_unread" => "The signal was read or set aside meanwhile, so nothing was changed.",
-        "requeued" => "The job is pending again.",
-        "requeued_family" => "The job is pending again, together with its failed children.",
+        "requeued" => "The job was requeued.",
+        "requeued_family" => "The job was requeued, together with its failed children.",
+        "died_again" => "The job was requeued, and has died again.",
         "requeued_without" => {
-            "The job is pending again, but some children stay dead or cancelled. If the job has gone on without them, run it again from a step. If they were cancelled, retry them first."
+            "The job was requeued without some dead or cancelled children. If the job has gone on without them, run it again from a step. If they were cancelled, retry them first."
         }
         "child_is_ending" => {
-            "A child that was cancelled with the job still runs, so nothing was changed. Retry when it has ended."
+            "A child that was cancelled with the job was still running, so nothing was changed. Retry when it has ended."
         }
-        "completed" => "The job has completed, so nothing was changed. To repeat all its effects, choose “Start over”.",
-        "replayed" => "The handler runs again. Its waits keep their ends.",
-        "ready" => "The job is ready now.",
-        "already_ready" => "The job was ready before. See below what it waits for.",
-        "running" => "The job is running already.",
-        "ended" => "The job has already ended.",
-        "priority_set" => "The job has its new priority.",
-        "postponed" => "The job is postponed.",
+        "completed" => "The job had completed, so nothing was changed. To repeat all its effects, choose “Start over”.",
+        "replayed" => "The job was woken for a replay. Its waits have kept their ends.",
+        "ready" => "The job was made ready.",
+        "already_ready" => "The job was ready before, so nothing was changed.",
+        "running" => "The job was running already.",
+        "ended" => "The job had already ended.",
+        "priority_set" => "The job’s priority was changed.",
+        "postponed" => "The job was postponed.",
         "has_begun" => "The job has begun meanwhile, so nothing was changed.",
-        "leases_ended" => "The leases have ended. A running worker recovers the jobs in a moment.",
+        "leases_ended" => "The leases were ended, so that a running worker can recover the jobs.",
         "leases_locked" => {
-            "Some jobs still count as running, because an open transaction locks them. End that session, and try again."
+            "Some jobs could not be freed, because an open transaction had locked them. End that session, and try again."
         }
         "enqueued" => "The job is stored.",
+        "was_pending" => "This job was pending with the schedule’s dedup key, so no new job was stored.",
         "replaced" => "This pending job had the same dedup key, so it has got the new payload.",
         "deleted" => "The job is deleted.",
-        "not_ended" => "The job has not ended, so it was not deleted. Cancel it first.",
-        "paused" => "It is paused now.",
-        "paused_unknown" => "It is paused now. But there is no job of this kind yet, so check its name.",
-        "resumed" => "It resumes now.",
+        "not_ended" => "The job had not ended, so it was not deleted. Cancel it first.",
+        "paused" => "You have paused it.",
+        "paused_unknown" => "You have paused it. But there was no job of this kind yet, so check its name.",
+        "resumed" => "You have resumed it.",
         "stored" => "The schedule is stored. A worker calculates its next time.",
-        "changed" => "The change holds from now on.",
-        "removed" => "It is removed.",
+        "changed" => "The limits were changed.",
+        "removed" => "You have removed it.",
         "none" => "There was nothing to change.",
         _ => return html! {},
     };

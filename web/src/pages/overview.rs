@@ -16,7 +16,7 @@ use crate::frame::Shown;
 use crate::page::Page;
 use crate::table::Column::{Number, Text};
 use crate::table::cards;
-use crate::text::{count, none, number, when};
+use crate::text::{count, counted, none, number, when};
 use crate::visit::Visit;
 use crate::which::Which;
 
@@ -64,6 +64,19 @@ pub(crate) async fn show(visit: Visit, Query(Asked { period, done }): Query<Aske
 
 pub(crate) async fn runs(queue: &Queue, period: Period) -> Result<Vec<Throughput>, Error> {
     if period == Period::Hour { queue.throughput().await } else { queue.daily_throughput().await }
+}
+
+/// The badges for abandoned jobs and stopped lanes. An empty kind means all, and `folder` is the
+/// path to the pages of their queue.
+pub(super) fn blockages(it: &KindStats, kind: &str, folder: &str) -> Markup {
+    html! {
+        @if it.abandoned > 0 {
+            " " a.badge.dead href={ (folder) (Which::abandoned(kind).link("jobs")) } { (number(it.abandoned)) " abandoned" }
+        }
+        @if it.stopped_lanes > 0 {
+            " " a.badge.dead href={ (folder) "limits#lanes" } { (counted(it.stopped_lanes, "lane")) " stopped" }
+        }
+    }
 }
 
 impl Overview {
@@ -117,14 +130,14 @@ impl Overview {
                     a href=(Which::of(kind, None).link("jobs")) { (kind) }
                     @if it.paused { " " span.badge.paused { "paused" } }
                     @if self.unserved.iter().any(|it| it == kind) { " " a.badge.dead href="workers" { "no worker" } }
-                    @if it.abandoned > 0 { " " a.badge.dead href="workers" { (number(it.abandoned)) " abandoned" } }
+                    (blockages(it, kind, ""))
                     @if self.cooldowns.iter().any(|it| it.kind == kind) { " " a.badge.paused href="limits" { "cooldown" } }
                 }
                 (self.counts.cells(Some(kind), "jobs"))
-                td.age data-label="Oldest due" { (counts::oldest_ready(it)) }
+                td.age data-label="Oldest due" { (self.counts.oldest_due(Some(kind), "jobs")) }
                 td.number data-label="Finished last minute" {
                     @if it.finished_last_minute == 0 { (none()) } @else {
-                        a href=(self.counts.last_minute(kind).link("jobs")) { (number(it.finished_last_minute)) }
+                        a href=(self.counts.last_minute(kind).link("jobs")) { (self.counts.finished(Some(kind))) }
                     }
                 }
                 td { (Chart::of(self.period, self.counts.stats.at, self.runs.get(kind).into_iter().flatten()).bars()) }

@@ -15,6 +15,8 @@ use crate::frame::Shown;
 use crate::once::token;
 use crate::page::Page;
 use crate::text::when;
+use crate::typed::trimmed;
+use crate::unknown_kind;
 use crate::visit::Visit;
 
 /// The fields, as the user typed them.
@@ -25,6 +27,7 @@ pub(crate) struct Fields {
     new: String,
     pub(crate) name: String,
     pub(crate) kind: String,
+    accepted_kind: Option<String>,
     pub(crate) times: String,
     pub(crate) zone: String,
     missed: String,
@@ -56,7 +59,7 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
     let gone = || {
         Failure::new(
             StatusCode::NOT_FOUND,
-            format!("There is no schedule {}. It may have been removed.", venturi::quoted(&name)),
+            format!("There is no schedule {}. It may have been removed.", venturi::internal::quoted(&name)),
         )
     };
     let it = all.iter().find(|it| it.name == name).ok_or_else(gone)?;
@@ -111,7 +114,7 @@ pub(crate) fn form(access: &Access, it: &Fields) -> Markup {
             label { "Cancel a job that has not started within" input name="start_within" value=(it.start_within) placeholder="10m"; }
             label { "Lane" input name="lane" value=(it.lane); }
             label { "Dedup key" input name="key" value=(it.key); }
-            button.strong { "Store" }
+            (unknown_kind::button("Store", it.accepted_kind.as_deref()))
         }
         p.small { "New times or a new zone count from now. Occurrences of the old ones that are due still get their jobs." }
     }
@@ -133,6 +136,7 @@ impl Fields {
             shown: String::new(),
             name: it.name.clone(),
             kind: it.kind.clone(),
+            accepted_kind: None,
             times: times.to_owned(),
             zone: zone.to_owned(),
             // `ScheduleInfo` reports an invalid value as `Once`. With an empty field, typing "once" counts as an edit.
@@ -160,15 +164,20 @@ impl Fields {
         shown.filter(|it| !it.name.is_empty() && plain(&it.name) == plain(&self.name))
     }
 
-    pub(crate) async fn store(&self, visit: &Visit) -> Result<(), Failure> {
+    pub(crate) async fn store(&mut self, visit: &Visit) -> Result<(), Failure> {
         let shown = self.shown();
         if let Some(Self { name, kind, .. }) = &shown {
             if !visit.queue().schedules().await?.iter().any(|it| it.name == *name && it.kind == *kind) {
                 return Err(Failure::of_input(format!(
                     "The schedule {} was removed or replaced. Nothing was changed.",
-                    venturi::quoted(name)
+                    venturi::internal::quoted(name)
                 )));
             }
+        } else {
+            // Only here were they typed. A stored schedule keeps its name and its kind as they are.
+            self.name = trimmed(&self.name).to_owned();
+            self.kind = trimmed(&self.kind).to_owned();
+            unknown_kind::point_out(visit, &self.kind, &mut self.accepted_kind).await?;
         }
         let change = self.change(shown.as_ref(), &visit.access)?;
         Ok(visit.queue().change_schedule(&shown.as_ref().unwrap_or(self).name, &change).await?)
@@ -179,8 +188,8 @@ impl Fields {
         let edited = |field: fn(&Self) -> &str| {
             Some(field(self)).filter(|typed| shown.is_none_or(|shown| plain(field(shown)) != plain(typed)))
         };
-        let zone = edited(|it| &it.zone).map(|text| filled(text.trim()).unwrap_or("UTC"));
-        let missed = edited(|it| &it.missed).map(|text| filled(text.trim()).unwrap_or("once").parse::<Missed>());
+        let zone = edited(|it| &it.zone).map(|text| filled(text).unwrap_or("UTC"));
+        let missed = edited(|it| &it.missed).map(|text| filled(text).unwrap_or("once").parse::<Missed>());
         let overlap = edited(|it| &it.overlap).map(|text| if text == "skip" { Overlap::Skip } else { Overlap::Allow });
         let is_hidden = self.payload.trim().is_empty() && !self.is_new() && !access.shows_payloads();
         let keeps_payload = is_hidden || shown.is_some_and(|it| it.payload == hash(&self.payload));
@@ -213,7 +222,7 @@ fn hash(text: &str) -> String {
 }
 
 fn filled(text: &str) -> Option<&str> {
-    Some(text).filter(|it| !it.is_empty())
+    Some(trimmed(text)).filter(|it| !it.is_empty())
 }
 
 fn with<T>(change: ScheduleChange, part: Option<T>, set: fn(ScheduleChange, T) -> ScheduleChange) -> ScheduleChange {

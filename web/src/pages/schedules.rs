@@ -34,14 +34,21 @@ fn row(access: &Access, it: &ScheduleInfo) -> Markup {
         tr {
             th scope="row" { (it.name) }
             td { (it.kind) }
-            td { code { (it.times) } " " small { (it.zone) } }
+            td { code { (it.times) } " " small { (it.effective_zone()) } }
             td data-label="Next" {
                 @if let Some(problem) = &it.problem {
-                    span.failure { (problem) }
-                    @if let Some(job) = it.skips_for { " " a href={ "job?id=" (job) } { "Show job " (job) } }
+                    div.failure {
+                        (problem)
+                        @if let Some(job) = it.skips_for { " " a href={ "job?id=" (job) } { "Show job " (job) } }
+                    }
                 }
                 @else if it.paused_at.is_some() { span.badge.paused { "paused" } }
-                @else { (when_known(it.next_at)) }
+                @else {
+                    (when_known(it.next_at))
+                    @if let Some(local) = it.next_at.and_then(|at| it.local_time(at)) {
+                        " " small.local title={ "In " (it.effective_zone()) } { (local.replace('T', " ")) }
+                    }
+                }
             }
             td data-label="Last" {
                 @match (it.last_at, it.last_job) {

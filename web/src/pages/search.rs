@@ -9,6 +9,7 @@ use crate::frame::Shown;
 use crate::list::list;
 use crate::page::Page;
 use crate::part::Part;
+use crate::typed::trimmed;
 use crate::visit::Visit;
 
 const ON_A_PAGE: u32 = 50;
@@ -21,12 +22,13 @@ pub(crate) struct Asked {
 }
 
 pub(crate) async fn show(visit: Visit, Query(Asked { text, after }): Query<Asked>) -> Shown {
-    let (title, body) = if text.trim().is_empty() {
+    let text = trimmed(&text);
+    let (title, body) = if text.is_empty() {
         ("Search".to_owned(), how_to_ask(&visit))
     } else {
-        let found = search(&visit, &text, after.as_deref()).await?;
+        let found = search(&visit, text, after.as_deref()).await?;
         let cooldowns = visit.queue().cooldowns().await?;
-        (format!("Search for “{}”", text.trim()), results(&visit, &text, &found, &cooldowns, after.is_some()))
+        (format!("Search for “{text}”"), results(&visit, text, &found, &cooldowns, after.is_some()))
     };
     Ok(Page { name: "search", title, refreshes: false, body })
 }

@@ -3,6 +3,7 @@
 use axum::extract::Query;
 use maud::{Markup, html};
 use serde::Deserialize;
+use venturi::internal::slowdown_since;
 use venturi::{Histogram, KindTimings, TimedRuns};
 
 use crate::chart::Period;
@@ -84,7 +85,7 @@ impl Kind<'_> {
     }
 
     fn slowdown(&self) -> Option<f64> {
-        self.hour?.whole.run_times.slowdown_since(&self.day.whole.run_times)
+        slowdown_since(&self.hour?.whole.run_times, &self.day.whole.run_times)
     }
 
     fn row(&self, period: Period) -> Markup {

@@ -13,7 +13,7 @@ use crate::list::badge;
 use crate::page::Page;
 use crate::table::Column::Text;
 use crate::table::cards;
-use crate::text::{age, none, number, when_known};
+use crate::text::{age, counted, none, number, when_known};
 use crate::visit::Visit;
 use crate::which::Which;
 
@@ -39,7 +39,7 @@ pub(crate) async fn show(visit: Visit, Query(after): Query<After>, Query(holder)
     let body = html! {
         (notice(after.done.as_deref()))
         @if let Some(process) = holder.process {
-            p { "One such session is the server's process " (process) "." }
+            p { "One such session was the server's process " (process) "." }
         }
         @for lost in claims.iter().filter(|it| !it.is_live) { (abandoned(&visit.access, lost)) }
         @if !unserved.is_empty() { (without_worker(&unserved)) }
@@ -65,7 +65,8 @@ pub(crate) fn abandoned(access: &Access, lost: &WorkerClaims) -> Markup {
     let end = button(access, "workers", &[("worker", &lost.worker)], "End them now");
     html! {
         p.failure {
-            "The worker " (lost.worker) " is no longer live. Its jobs (" (number(lost.claims)) ") are abandoned: "
+            "The worker " (lost.worker) " is no longer live. Its jobs (" (number(lost.claims)) ") are "
+            a href=(Which::abandoned("").link("jobs")) { "abandoned" } ": "
             @if lost.expired < lost.claims { "they count for their limits until their leases end." }
             @else { "their leases have ended, so a running worker recovers them." }
         }
@@ -135,10 +136,6 @@ fn slots(jobs: u64, slots: Option<u32>) -> Markup {
             (counted(jobs, "job"))
         }
     }
-}
-
-fn counted(count: u64, noun: &str) -> String {
-    format!("{} {noun}{}", number(count), if count == 1 { "" } else { "s" })
 }
 
 fn longest_run(claims: Option<&WorkerClaims>) -> Markup {

@@ -6,7 +6,7 @@ mod drawing;
 use std::time::SystemTime;
 
 use maud::{Markup, html};
-use venturi::admin::ChildSpan;
+use venturi::internal::{ChildSpan, retried_step};
 use venturi::{JobId, JobInfo, JobStatus, JournalEvent, Span, SpanKind, Timeline};
 
 use self::axis::{Activity, Axis, Stretch};
@@ -82,9 +82,7 @@ fn time_after_end(span: &Span, spans: &[Span], last: SystemTime) -> Option<Stret
 
 fn stretch(span: &Span) -> Option<Stretch> {
     let activity = match span.kind {
-        SpanKind::Wait if span.event == Some(JournalEvent::Paused) && span.retried_step().is_none() => {
-            Activity::Waiting
-        }
+        SpanKind::Wait if span.event == Some(JournalEvent::Paused) && retried_step(span).is_none() => Activity::Waiting,
         SpanKind::Wait => Activity::Retrying,
         _ => Activity::Running,
     };
@@ -168,9 +166,10 @@ fn colour(span: &Span, activity: Activity) -> &'static str {
     let has_failed =
         matches!(span.event, Some(JournalEvent::Retried | JournalEvent::Dead | JournalEvent::StaleRecovered));
     match (activity, span.kind) {
+        (_, SpanKind::FailedAttempt) => "fault",
+        _ if span.is_forgotten => "queued",
         (Activity::Waiting, _) | (_, SpanKind::Signal) => "pause",
         (Activity::Retrying, _) => "backoff",
-        (_, SpanKind::FailedAttempt) => "fault",
         _ if has_failed => "fault",
         (_, SpanKind::Step | SpanKind::Children) => "part",
         _ => "work",

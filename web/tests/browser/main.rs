@@ -2,15 +2,22 @@
 //! or fail if `CI` is set.
 #![expect(clippy::expect_used, clippy::indexing_slicing, reason = "what cannot be prepared fails the test")]
 
+mod asked_again;
 mod at_work;
 mod driver;
+mod each_form;
 mod job_and_workers;
 mod layout;
+#[path = "../shared/many.rs"]
+mod many;
+mod many_jobs;
 mod questions;
+mod readable;
 mod refreshing;
 mod second_clicks;
 #[path = "../shared/mod.rs"]
 mod shared;
+mod signals;
 
 use std::future::IntoFuture;
 
@@ -28,14 +35,14 @@ type Fields = &'static [(&'static str, &'static str)];
 /// fields, clicks on a button or a link, and then sees a text.
 const STEPS: &[(&str, Fields, &str, &str)] = &[
     ("enqueue", &[("kind", "mail"), ("payload", "{\"to\": 1}"), ("delay", "1h")], "Enqueue", "The job is stored."),
-    ("", &[], "High priority", "The job has its new priority."),
-    ("", &[("delay", "2h")], "Postpone", "The job is postponed."),
-    ("", &[], "Run now", "The job is ready now."),
-    ("", &[], "Cancel", "The job is cancelled."),
-    ("", &[], "Retry", "The job is pending again."),
+    ("", &[], "High priority", "priority was changed."),
+    ("", &[("delay", "2h")], "Postpone", "The job was postponed."),
+    ("", &[], "Run now", "The job was made ready."),
+    ("", &[], "Cancel", "The job was cancelled."),
+    ("", &[], "Retry", "The job was requeued."),
     ("job?id=1", &[], "Ask it to end", "The handler of the job has been asked to end."),
     ("", &[], "End its leases…", "Make sure that its process is gone"),
-    ("", &[], "End them now", "The leases have ended."),
+    ("", &[], "End them now", "The leases were ended"),
     ("jobs?kind=mail", &[], "Low priority…", "Change the priority of these pending jobs?"),
     ("", &[], "Low priority", "1 got the new priority"),
     ("job?id=2", &[("value", "7")], "Send signal", "The signal is sent."),
@@ -48,44 +55,45 @@ const STEPS: &[(&str, Fields, &str, &str)] = &[
         "The signal is sent.",
     ),
     ("search?text=w-2", &[("id", "yes")], "Retry ticked", "Job 2 needs no retry."),
-    ("overview", &[], "Pause", "It is paused now."),
-    ("", &[], "Resume", "It resumes now."),
+    ("overview", &[], "Pause", "You have paused it."),
+    ("", &[], "Resume", "You have resumed it."),
     ("jobs?status=pending", &[("kind", "mail")], "Filter", "Change all pending jobs of mail"),
     ("", &[], "Cancel…", "Cancel these jobs"),
     ("", &[], "Cancel them", "1 cancelled"),
     ("jobs?status=cancelled", &[], "Retry…", "Retry these jobs?"),
     ("", &[], "Retry them", "1 pending again"),
-    ("jobs", &[], "Run now…", "Run these pending jobs now?"),
-    ("", &[], "Run them now", "0 ready now"),
+    ("enqueue", &[("kind", "report"), ("delay", "1h")], "Enqueue", "The job is stored."),
+    ("jobs?kind=report", &[], "Run now…", "Run these pending jobs now?"),
+    ("", &[], "Run them now", "1 ready now"),
     ("enqueue", &[("kind", "sync"), ("priority", "low"), ("lane", "acme")], "Enqueue", "The job is stored."),
-    ("limits", &[("kind", "sync"), ("ordered", "yes")], "Set", "The change holds from now on."),
-    ("", &[], "Resume after a dead job", "There was nothing to change."),
-    ("", &[], "Lift", "It resumes now."),
+    ("limits", &[("kind", "sync"), ("ordered", "yes")], "Set", "The limits were changed."),
+    ("", &[], "Resume after a dead job", "You have resumed it."),
+    ("", &[], "Lift", "You have resumed it."),
     ("", &[], "Change…", "Set limits"),
     ("", &[("per_lane", "4")], "Set", "4 per lane"),
     ("", &[], "Reset", "No kind has limits."),
-    ("schedules", &[], "Pause", "It is paused now."),
-    ("", &[], "Resume", "It resumes now."),
+    ("schedules", &[], "Pause", "You have paused it."),
+    ("", &[], "Resume", "You have resumed it."),
     ("", &[], "Run now", "The job is stored."),
-    ("", &[], "Cancel", "The job is cancelled."),
+    ("", &[], "Cancel", "The job was cancelled."),
     ("", &[], "Delete…", "be undone"),
     ("", &[], "Delete it for good", "The job is deleted."),
     ("schedules", &[], "New schedule…", "Time zone"),
     ("", &[("name", "weekly"), ("kind", "report"), ("times", "0 7 * * 1")], "Store", "The schedule is stored."),
     ("schedule?name=weekly", &[("zone", "Europe/Berlin")], "Store", "The schedule is stored."),
     ("schedule?name=weekly", &[], "Remove this schedule…", "Its jobs stay."),
-    ("", &[], "Remove it", "It is removed."),
+    ("", &[], "Remove it", "You have removed it."),
     ("jobs?kind=mail", &[], "Cancel…", "Cancel these jobs"),
     ("", &[], "Cancel them", "1 cancelled"),
     ("jobs?kind=mail&status=cancelled", &[], "Delete…", "Delete these jobs?"),
     ("", &[], "Delete them for good", "1 deleted"),
     ("jobs", &[], "Replay…", "Replay the waiting workflows"),
-    ("", &[], "Replay them", "0 ready for a replay"),
+    ("", &[], "Replay them", "1 ready for a replay"),
     ("job?id=11", &[], "Set aside…", "The job will never get this signal."),
     ("", &[], "Set it aside", "The signal is set aside."),
     ("job?id=11", &[("step", "pages")], "Preview", "The effects of the forgotten steps happen again."),
     ("job?id=11", &[], "Preview the retry…", "Children that run again"),
-    ("", &[], "Requeue it", "The job is pending again."),
+    ("", &[], "Requeue it", "together with its failed children"),
     ("limits", &[], "Erase a lane…", "Empty: all kinds"),
     ("", &[("lane", "acme")], "Count its jobs", "1 of sync"),
     ("", &[("confirmed", "acme")], "Erase it for good", "The lane is erased"),
@@ -110,15 +118,30 @@ async fn take_all_steps(tab: &mut Tab, wait_for_text: fn(&Tab, &str)) {
     let fixture = Fixture::new();
     fixture.execute(
         "INSERT INTO {schema}.schedule (name, kind, times) VALUES ('nightly', 'report', '0 7 * * *');
+         INSERT INTO {schema}.worker (name, version, kinds, expires_at) VALUES ('old', '1', '{mail,sync,report}', now());
+         INSERT INTO {schema}.declaration (kind, worker, names) SELECT k, name, ARRAY[k] FROM {schema}.worker, unnest(kinds) k;
          SELECT {schema}.enqueue('running', '1'), {schema}.enqueue('waiting', '1', delay => 3600);
          UPDATE {schema}.live SET state = 2, run_count = 1, claimed_by = 'w', claimed_at = now(), claim_expires_at = 'infinity'
          WHERE id = 1;
          UPDATE {schema}.live SET run_count = 1 WHERE id = 2;
          INSERT INTO {schema}.lane (kind, lane, cools_until) VALUES ('', '/key/7', now() + interval '1 hour');
          INSERT INTO {schema}.once (kind, key, job_id, expires_at) VALUES ('waiting', 'w-2', 2, 'infinity');
-         INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note) VALUES (2, 1, 7, 'w', 'waits for signal: approved')",
+         INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note, waits)
+         VALUES (2, 1, 7, 'w', 'waits for signal: approved', '[{\"for\": \"signal\", \"name\": \"approved\"}]')",
     );
     fixture.execute(include_str!("../dead_import.sql"));
+    // It stops its lane when a step orders its kind, because it counts as a later death.
+    fixture.execute(
+        "INSERT INTO {schema}.finished (id, created_at, visible_at, finished_at, run_count, failure_count, priority,
+           status, outcome, kind, claimed_by, lane, payload)
+         VALUES (10, now(), now(), now() + interval '1 hour', 1, 1, 1, 4, 4, 'sync', 'w', 'bolt', '1')",
+    );
+    fixture.execute(
+        r#"INSERT INTO {schema}.live (id, kind, payload, state, run_count, visible_at)
+           VALUES (9, 'nap', '1', 1, 1, now() + interval '1 hour');
+           INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, waits)
+           VALUES (9, 1, 7, 'w', '[{"for": "sleep", "name": "night", "seconds": 3600}]')"#,
+    );
     visit(tab, &fixture, "ada").await;
     for (page, fields, button, says) in STEPS {
         if !page.is_empty() {

@@ -135,5 +135,5 @@ async fn the_question_about_a_sleep_closes_when_the_next_sleep_begins() {
     assert_eq!(tab.run("return document.querySelector('.question').open", json!([])), false);
     click(".question summary");
     click(".question button");
-    tab.sees("The job is ready now.");
+    tab.sees("The job was made ready.");
 }

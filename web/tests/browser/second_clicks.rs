@@ -89,7 +89,7 @@ async fn a_form_leaves_a_job_alone_that_somebody_else_has_retried() {
     tab.click("Start over…");
     tab.sees("It would repeat all its effects");
     tab.click("Start it over");
-    tab.sees("The job is pending again.");
+    tab.sees("The job was requeued.");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -100,7 +100,7 @@ async fn a_form_that_is_sent_several_times_at_once_acts_once() {
     fixture.execute("INSERT INTO {schema}.schedule (name, kind, times) VALUES ('nightly', 'report', '0 7 * * *')");
     visit(&mut tab, &fixture, "ada").await;
     for (page, fields, button) in [
-        ("enqueue", &[("kind", "mail")][..], "Enqueue"),
+        ("enqueue", &[("kind", "part")][..], "Enqueue"),
         ("schedules", &[], "Run now"),
         ("job?id=1", &[("value", "7")], "Send signal"),
     ] {

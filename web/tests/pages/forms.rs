@@ -28,7 +28,7 @@ async fn a_refusal_does_not_look_like_a_success() {
         let page = fixture.get("ada", &sent.to).await.text;
         ["notice", "failure"].map(|class| page.contains(&format!("<p class=\"{class}\" role=\"status\"")))
     };
-    assert_eq!([send().await, send().await], [[true, false], [false, true]]);
+    assert_eq!(send().await, [true, false]);
     fixture.queue.cancel(1.into()).await.expect("it is cancelled");
     assert_eq!(send().await, [false, true]);
 }

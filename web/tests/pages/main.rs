@@ -2,13 +2,21 @@
 #![expect(clippy::expect_used, reason = "what cannot be prepared fails the test")]
 
 mod at_work;
+mod finding;
 mod forms;
 mod job;
+#[path = "../shared/many.rs"]
+mod many;
+mod many_jobs;
+mod meant;
 mod on_call;
+mod outcomes;
 #[path = "../shared/mod.rs"]
 mod shared;
 mod shop;
+mod signals;
 mod states;
+mod true_numbers;
 mod visible;
 mod workers;
 
@@ -22,6 +30,7 @@ use test_support::wait::TIMEOUT;
 use tower::ServiceExt;
 use venturi::{Database, JobFilter, Limits, Priority, RawJob};
 
+use many_jobs::result_of;
 use shared::Fixture;
 use venturi::r#async::migrate;
 
@@ -136,13 +145,13 @@ async fn a_change_of_many_jobs_leaves_out_those_that_came_after_the_question() {
     let newest = hidden(&question, "newest");
     enqueue().await;
     let fields = [("what", "cancel"), ("kind", "mail"), ("newest", &newest)];
-    let done = fixture.post("ada", "change", &fields).await.text;
+    let done = result_of(&fixture, "change", &fields).await;
     assert!(done.contains("<strong>2</strong> cancelled"), "{done}");
     assert!(fixture.get("ada", "change?what=cancel&kind=mail").await.text.contains("<strong>1</strong>"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_long_change_and_its_count_go_on_where_the_last_request_stopped() {
+async fn a_long_count_goes_on_where_the_last_request_stopped() {
     let fixture = Fixture::new();
     fixture.execute("INSERT INTO {schema}.live (kind, payload) SELECT 'mail', '1' FROM generate_series(1, 2500)");
     let first = fixture.get("ada", "change?what=cancel&kind=mail").await.text;
@@ -155,20 +164,7 @@ async fn a_long_change_and_its_count_go_on_where_the_last_request_stopped() {
         page = fixture.get("ada", &format!("change?what=cancel&kind=mail&{on}")).await.text;
     }
     assert!(page.contains("<strong>2,500</strong>"), "{page}");
-    let mut fields = vec![("changed", "700".to_owned()), ("others", "3".to_owned()), ("after", after)];
-    loop {
-        let all = [("what", "cancel"), ("kind", "mail"), ("newest", &newest)];
-        let all: Vec<_> = all.into_iter().chain(fields.iter().map(|(name, value)| (*name, value.as_str()))).collect();
-        page = fixture.post("ada", "change", &all).await.text;
-        if !page.contains("Continue") {
-            break;
-        }
-        fields = ["changed", "others", "after"].map(|name| (name, hidden(&page, name))).into();
-    }
-    assert!(page.contains("<strong>2,200</strong> cancelled") && page.contains("<strong>3</strong> asked"), "{page}");
-    let left =
-        fixture.queue.jobs(JobFilter::new().status(venturi::JobStatus::Pending).limit(1_000)).await.expect("jobs");
-    assert!(left.jobs.len() == 1_000 && left.next.is_none(), "the first thousand were done before, as the form says");
+    assert_eq!(hidden(&page, "named"), "2500");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -192,7 +188,7 @@ async fn only_changes_that_fit_are_offered_and_jobs_are_deleted_after_a_question
     let id = first.to_string();
     let delete = [("id", id.as_str()), ("what", "delete")];
     assert_eq!(fixture.post("ada", "job", &delete).await.to, format!("job?id={id}&done=not_ended"));
-    fixture.post("ada", "change", &[("what", "cancel"), ("newest", "9000000000000000")]).await;
+    result_of(&fixture, "change", &[("what", "cancel"), ("newest", "9000000000000000")]).await;
     assert!(fixture.get("ada", &format!("job?id={id}")).await.text.contains("Delete it for good"));
     assert_eq!(fixture.post("ada", "job", &delete).await.to, "jobs?done=deleted");
     assert!(fixture.get("ada", "jobs?done=deleted").await.text.contains("The job is deleted"));
@@ -201,7 +197,7 @@ async fn only_changes_that_fit_are_offered_and_jobs_are_deleted_after_a_question
     assert!(question.contains("<strong>1</strong>") && question.contains("be undone"), "{question}");
     assert_eq!(fixture.get("ada", "change?what=delete").await.status, StatusCode::BAD_REQUEST, "no status is chosen");
     let fields = [("what", "delete"), ("status", "cancelled"), ("newest", &hidden(&question, "newest"))];
-    assert!(fixture.post("ada", "change", &fields).await.text.contains("<strong>1</strong> deleted"));
+    assert!(result_of(&fixture, "change", &fields).await.contains("<strong>1</strong> deleted"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -251,7 +247,7 @@ async fn a_schedule_is_stored_changed_and_removed() {
     let stored = fixture.queue.schedules().await.expect("schedules").remove(0);
     assert_eq!((stored.times.as_str(), stored.payload.as_str()), ("every 15m", "{\"a\": 1}"));
     assert_eq!(fixture.get("viewer", "schedule?name=nightly").await.status, StatusCode::FORBIDDEN);
-    for (done, says) in [("removed", "It is removed"), ("none", "nothing to change")] {
+    for (done, says) in [("removed", "You have removed it"), ("none", "nothing to change")] {
         let to = fixture.post("ada", "schedules", &[("name", "nightly"), ("what", "remove")]).await.to;
         assert_eq!(to, format!("schedules?done={done}"));
         assert!(fixture.get("ada", &to).await.text.contains(says));
@@ -395,10 +391,10 @@ async fn a_server_that_is_away_is_named() {
     let answer = away.get("ada", "overview").await;
     assert!(answer.status == 503 && answer.text.contains("The database does not respond"), "{}", answer.text);
     assert!(answer.text.contains("tries again by itself"), "{}", answer.text);
-    let change = [("what", "cancel"), ("newest", "9"), ("changed", "700"), ("after", "jobs.5")];
-    let stopped = away.post("ada", "change", &change).await.text;
-    assert!(stopped.contains("<strong>700</strong> cancelled") && stopped.contains("Continue"), "{stopped}");
-    assert_eq!(hidden(&stopped, "after"), "jobs.5", "it can go on from there");
+    let unsure = away.post("ada", "change", &[("what", "cancel"), ("newest", "9"), ("asked_at", "1")]).await.text;
+    assert!(unsure.contains("See whether it has begun"), "{unsure}");
+    let found = fixture.get("ada", &format!("change?what=cancel&run={}", hidden(&unsure, "run"))).await;
+    assert!(found.status == 404 && found.text.contains("Its form has not arrived"), "{}", found.text);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -424,7 +420,6 @@ async fn the_first_address_leads_to_the_overview_under_any_path() {
     let first = Request::get("/admin/queue").header("x-user", "ada").body(Body::empty()).expect("a request");
     assert_eq!(fixture.ask(first).await.to, "queue/overview");
     assert_eq!(fixture.get("ada", "").await.to, "overview", "with a slash behind the path");
-    // This is how earlier releases were mounted.
     let nested = axum::Router::new().nest("/queue", venturi_web::router(fixture.queue.clone(), shared::access));
     let page = Request::get("/queue/overview").header("x-user", "ada").body(Body::empty()).expect("a request");
     assert_eq!(nested.oneshot(page).await.expect("an answer").status(), StatusCode::OK);
@@ -464,8 +459,7 @@ async fn the_form_for_limits_keeps_what_it_did_not_show() {
 async fn a_cleared_field_returns_to_the_limit_of_the_kind_or_the_code_and_lifts_none() {
     let fixture = Fixture::new();
     fixture.execute(
-        "INSERT INTO {schema}.limits (kind, declared, per_lane)
-         SELECT 'sync', true, 2 FROM set_config('venturi.declaring', 'derived', true);
+        "INSERT INTO {schema}.limits (kind, declared, per_lane) VALUES ('sync', true, 2);
          INSERT INTO {schema}.limits (kind, lane, per_lane) VALUES ('sync', 'acme', 10)",
     );
     let clear = async |lane: &str| {
@@ -568,7 +562,7 @@ async fn a_repair_is_previewed_first_and_names_stay_text() {
     assert_eq!(fixture.get("ada", "repair?id=11&step=charge").await.status, StatusCode::BAD_REQUEST);
     let with_children = [("id", "11"), ("children", "on")];
     assert_eq!(fixture.post("viewer", "repair", &with_children).await.status, StatusCode::FORBIDDEN);
-    assert_eq!(fixture.post("ada", "repair", &with_children).await.to, "job?id=11&done=requeued");
+    assert_eq!(fixture.post("ada", "repair", &with_children).await.to, "job?id=11&done=requeued_family");
     assert!(fixture.get("ada", "job?id=11").await.text.contains("0 of 1 done</a>"));
 }
 
@@ -576,7 +570,7 @@ async fn a_repair_is_previewed_first_and_names_stay_text() {
 async fn a_waiting_workflow_is_replayed_or_gets_a_series() {
     let fixture = family().await;
     assert_eq!(fixture.post("ada", "job", &[("id", "4"), ("what", "replay")]).await.to, "job?id=4&done=replayed");
-    let done = fixture.post("ada", "change", &[("what", "replay"), ("newest", "5")]).await.text;
+    let done = result_of(&fixture, "change", &[("what", "replay"), ("newest", "5")]).await;
     assert!(done.contains("<strong>1</strong> ready for a replay"), "{done}");
     for _ in 0..2 {
         let pushed = [("id", "1"), ("name", "paid"), ("value", "7"), ("push", "on")];
@@ -598,7 +592,7 @@ async fn a_change_of_many_children_keeps_their_parent() {
     for odd in ["one", " ", "1.0"] {
         assert_eq!(cancel(odd).await.status, StatusCode::BAD_REQUEST, "{odd:?}");
     }
-    let done = cancel(&parent).await.text;
+    let done = result_of(&fixture, "change", &[("what", "cancel"), ("newest", &newest), ("parent", &parent)]).await;
     assert!(done.contains("<strong>2</strong> cancelled") && done.contains("jobs?parent=1"), "{done}");
 }
 
@@ -621,11 +615,9 @@ async fn a_signal_is_sent_by_kind_and_once_key() {
             refused.text
         );
     }
-    for done in ["signalled_key", "not_needed"] {
-        let to = send("ada", "order", "1").await.to;
-        assert_eq!(to, format!("signal_key?done={done}"));
-        assert!(fixture.get("ada", &to).await.text.contains("role=\"status\""));
-    }
+    let to = send("ada", "order", "1").await.to;
+    assert_eq!(to, "signal_key?done=signalled_key");
+    assert!(fixture.get("ada", &to).await.text.contains("role=\"status\""));
 }
 
 #[tokio::test(flavor = "multi_thread")]

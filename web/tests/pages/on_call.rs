@@ -4,7 +4,7 @@ use axum::http::StatusCode;
 use venturi::JobFilter;
 
 use super::at_work::has_in_order;
-use super::hidden;
+use super::many_jobs::result_of;
 use super::shared::Fixture;
 
 async fn on_call() -> Fixture {
@@ -63,22 +63,8 @@ async fn a_lane_is_erased_only_by_an_operator_who_types_its_name() {
     assert_eq!(fixture.post("viewer", "erase", &fields("north")).await.status, StatusCode::FORBIDDEN);
     assert_eq!(jobs(&fixture).await, 4);
 
-    // A running job makes it take several parts.
-    fixture.execute(
-        "UPDATE {schema}.live SET state = 2, claimed_by = 'w', claimed_at = now(), claim_expires_at = now() + interval '1 hour' WHERE id = 501",
-    );
-    let (mut page, mut has_waited) = (fixture.post("ada", "erase", &fields("north")).await.text, false);
-    while page.contains("Not done yet") {
-        if page.contains("waiting for running jobs to end: 1 left") {
-            fixture.execute("UPDATE {schema}.live SET claim_expires_at = now() WHERE id = 501");
-            fixture.queue.recover_stale().await.expect("it is recovered");
-            has_waited = true;
-        }
-        let so_far = hidden(&page, "so_far").replace("&quot;", "\"");
-        page = fixture.post("ada", "erase", &[fields("north").as_slice(), &[("so_far", &so_far)]].concat()).await.text;
-    }
+    let page = result_of(&fixture, "erase", &fields("north")).await;
     has_in_order(&page, &["<h1>The lane is erased</h1>", "<strong>3</strong>: 1 of crawl, 2 of upload"]);
-    assert!(has_waited);
     assert_eq!(jobs(&fixture).await, 1);
 }
 
@@ -86,13 +72,9 @@ async fn a_lane_is_erased_only_by_an_operator_who_types_its_name() {
 async fn an_erasure_of_a_mistyped_or_a_shared_lane_is_no_success() {
     let fixture = on_call().await;
     fixture.execute("UPDATE {schema}.live SET lane = '/customer/south' WHERE lane = 'south'");
-    for (lane, says) in [("north ", "<h1>Nothing was found</h1>"), ("south", "erase?lane=%2Fcustomer%2Fsouth")] {
+    for (lane, says) in [("North", "<h1>Nothing was found</h1>"), ("south", "erase?lane=%2Fcustomer%2Fsouth")] {
         let fields = [("lane", lane), ("confirmed", lane)];
-        let mut page = fixture.post("ada", "erase", &fields).await.text;
-        while page.contains("Not done yet") {
-            let so_far = hidden(&page, "so_far").replace("&quot;", "\"");
-            page = fixture.post("ada", "erase", &[fields.as_slice(), &[("so_far", &so_far)]].concat()).await.text;
-        }
+        let page = result_of(&fixture, "erase", &fields).await;
         assert!(page.contains(says) && !page.contains("<h1>The lane is erased</h1>"), "{page}");
     }
 }
@@ -143,5 +125,8 @@ async fn each_page_names_an_abandoned_job_and_only_an_operator_frees_it() {
     }
     assert_eq!(fixture.post("viewer", "workers", &[("worker", "<w>")]).await.status, StatusCode::FORBIDDEN);
     assert_eq!(fixture.post("ada", "workers", &[("worker", "<w>")]).await.status, StatusCode::SEE_OTHER);
-    assert_eq!(fixture.queue.recover_stale().await.expect("it is recovered").repended, 1);
+    assert_eq!(
+        fixture.queue.recover_stale_after(std::time::Duration::ZERO).await.expect("it is recovered").repended,
+        1
+    );
 }

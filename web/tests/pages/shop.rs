@@ -3,33 +3,50 @@
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
 
-use postgres::{Client, NoTls};
+use test_support::cluster::Cluster;
 use test_support::wait::until;
 
-/// It leaves neither a process nor a schema behind.
-struct Shop(Child);
+/// The shop as a process, which ends with the test.
+struct Shop {
+    child: Child,
+    /// The address that it has printed.
+    address: String,
+}
+
+impl Shop {
+    fn open(server: &Cluster) -> Self {
+        let mut command = Command::new(std::env::current_exe().expect("a path").with_file_name("../examples/shop"));
+        command.env("DATABASE_URL", server.url()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        let mut child = command.spawn().expect("the example is built");
+        let mut line = String::new();
+        BufReader::new(child.stdout.take().expect("a pipe")).read_line(&mut line).expect("a line");
+        let shop = Self { child, address: line.split_whitespace().last().unwrap_or_default().to_owned() };
+        assert!(shop.address.starts_with("http://127.0.0.1:"), "{line}");
+        shop
+    }
+
+    fn close(mut self) {
+        Command::new("kill").args(["-INT", &self.child.id().to_string()]).status().expect("a signal");
+        assert!(self.child.wait().expect("an end").success());
+    }
+}
 
 impl Drop for Shop {
     fn drop(&mut self) {
-        _ = self.0.kill();
-        _ = self.0.wait();
-        let url = std::env::var("DATABASE_URL").expect("run it with scripts/with-server");
-        let mut client = Client::connect(&url, NoTls).expect("a connection");
-        client.batch_execute("DROP SCHEMA IF EXISTS shop_demo CASCADE").expect("it is gone");
+        _ = self.child.kill();
+        _ = self.child.wait();
     }
 }
 
 #[test]
 fn the_shop_runs_its_jobs_and_serves_the_dashboard_until_ctrl_c() {
-    let program = std::env::current_exe().expect("a path").with_file_name("../examples/shop");
-    let mut shop = Shop(Command::new(program).stdout(Stdio::piped()).spawn().expect("the example is built"));
-    let mut line = String::new();
-    BufReader::new(shop.0.stdout.take().expect("a pipe")).read_line(&mut line).expect("a line");
-    let address = line.split_whitespace().last().filter(|it| it.starts_with("http://127.0.0.1:")).expect("loopback");
-
+    let server = Cluster::start().expect("a server");
+    let shop = Shop::open(&server);
+    let address = &shop.address;
     let agent: ureq::Agent = ureq::Agent::config_builder().proxy(None).build().into();
     let page = |name| agent.get(format!("{address}{name}")).call().expect("a page").body_mut().read_to_string();
     for (name, text) in [
+        ("", "Overview"),
         ("workers", "warehouse-1"),
         ("schedules", "sales-report"),
         ("limits", "2 per lane"),
@@ -38,8 +55,26 @@ fn the_shop_runs_its_jobs_and_serves_the_dashboard_until_ctrl_c() {
     ] {
         until(text, || page(name).is_ok_and(|page| page.contains(text)));
     }
-    assert!(agent.get(format!("{address}overview")).header("host", "shop.example").call().is_err());
+    let site = Vec::from_iter(address.split('/').take(3)).join("/");
+    for guess in ["overview", "0123456789abcdef0123456789abcdef/overview"] {
+        assert!(agent.get(format!("{site}/{guess}")).call().is_err(), "{guess} needs no secret");
+    }
+    shop.close();
+}
 
-    Command::new("kill").args(["-INT", &shop.0.id().to_string()]).status().expect("a signal");
-    assert!(shop.0.wait().expect("an end").success());
+#[test]
+fn the_shop_takes_orders_again_after_a_crash_of_its_database() {
+    let server = Cluster::start().expect("a server");
+    let mut shop = Shop::open(&server);
+    server.stop_immediate().expect("a crash");
+    let mut complaints = BufReader::new(shop.child.stderr.take().expect("a pipe"));
+    let mut complaint = String::new();
+    complaints.read_line(&mut complaint).expect("a line");
+    assert!(complaint.contains("has failed"), "{complaint}");
+
+    server.restart().expect("a recovery");
+    let now = server.psql("SELECT now()").expect("a time");
+    let new_work = format!("SELECT count(*) FROM shop_demo.jobs WHERE created_at > '{now}' AND status = 'completed'");
+    until("a new job is completed", || server.psql(&format!("{new_work} AND kind = 'send_email'")).unwrap() != "0");
+    shop.close();
 }

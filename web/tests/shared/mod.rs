@@ -73,6 +73,16 @@ impl Fixture {
         });
     }
 
+    /// The first column of a query, which has to be text.
+    pub(crate) fn texts(&self, sql: &str) -> Vec<String> {
+        block_in_place(|| {
+            let mut client = Client::connect(&self.url, NoTls).expect("a connection");
+            let rows =
+                client.query(&sql.replace("{schema}", &self.schema), &[]).expect("the test's own query is right");
+            rows.iter().map(|row| row.get(0)).collect()
+        })
+    }
+
     pub(crate) fn router(&self) -> Router {
         Router::new().nest_service("/admin/queue", venturi_web::router(self.queue.clone(), access))
     }

@@ -137,12 +137,6 @@ pub(crate) fn contenders_with_slots(filter: &str) -> Vec<Contender> {
     named(all, filter)
 }
 
-/// A worker that claims over one connection, and one that may use two.
-pub(crate) fn contenders_by_connections(slots: usize) -> [Contender; 2] {
-    [venturi::Mode::OneConnection(slots), venturi::Mode::Slots(slots)]
-        .map(|mode| Contender::new("venturi", "", "kept", move |url| Venturi::open(url, mode, true)))
-}
-
 /// For a steady rate.
 pub(crate) fn contenders_for_soak() -> Vec<Contender> {
     let venturi = |lanes| move |url| Venturi::open(url, venturi::Mode::Soak { lanes }, true);

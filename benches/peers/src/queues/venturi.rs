@@ -15,7 +15,6 @@ pub(super) enum Mode {
     Slots(usize),
     /// The slots, and the most jobs that are fetched ahead.
     Ahead(usize, usize),
-    OneConnection(usize),
     /// One worker with 16 slots.
     Limited(fn() -> Limits),
     /// A worker with batches has one connection for claims, so there is a worker for each of two cores.
@@ -107,8 +106,6 @@ impl Queue for Venturi {
         let workers = match self.mode {
             Mode::Slots(slots) => vec![worker().register::<Nothing>().concurrency(slots)],
             Mode::Ahead(slots, jobs) => vec![fetching_ahead(worker().register::<Nothing>().concurrency(slots), jobs)?],
-            #[expect(deprecated, reason = "it is the only way to switch the second connection off")]
-            Mode::OneConnection(slots) => vec![worker().register::<Nothing>().concurrency(slots).connections(1)],
             Mode::Limited(_) => vec![worker().register::<Nothing>().concurrency(16)],
             Mode::Soak { .. } => {
                 let small = || worker().register::<Nothing>().concurrency(16).retain_completed(Duration::from_secs(60));

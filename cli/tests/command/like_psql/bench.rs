@@ -62,9 +62,13 @@ impl Bench {
 
     /// Writes a file into the home folder.
     pub(super) fn write(&self, file: &str, text: &str) {
+        self.write_bytes(file, self.fill(text).as_bytes());
+    }
+
+    pub(super) fn write_bytes(&self, file: &str, bytes: &[u8]) {
         let path = self.home.join(file);
         fs::create_dir_all(path.parent().expect("a folder")).expect("a folder");
-        fs::write(&path, self.fill(text)).expect("a file");
+        fs::write(&path, bytes).expect("a file");
         self.set_mode(file, 0o600);
     }
 

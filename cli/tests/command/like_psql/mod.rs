@@ -51,6 +51,28 @@ mod repeats {
     }
 }
 
+#[test]
+fn a_password_in_any_encoding_works_as_with_psql() {
+    const ARRIVED: &str = "a ada venturi tls";
+    const LOGIN: &str = "host=127.0.0.1 port={a} user=ada dbname=venturi";
+    let mut it = Bench::new();
+    it.a.admit("host all ada 127.0.0.1/32 md5").and_then(|()| it.a.set("password_encryption", "md5")).expect("a rule");
+    // Latin-1, Shift JIS, UTF-8, and bytes that look like byte order marks.
+    for password in [&b"caf\xe9"[..], b"\x82\xa0\x81", "café\u{fffd}".as_bytes(), b"\xff\xfea", b"\xef\xbb\xbfa"] {
+        // Only a hash can bring such bytes into a database of UTF-8.
+        let hex: String = password.iter().map(|byte| format!("{byte:02x}")).collect();
+        let hash = it.a.psql(&format!("SELECT md5(decode('{hex}', 'hex') || 'ada'::bytea)")).expect("a hash");
+        it.a.psql(&format!("ALTER ROLE ada PASSWORD 'md5{hash}'")).expect("a superuser");
+        for comment in [&b""[..], b"# Z\xfcrich\r\n", b"\xef\xbb\xbf# Z\xfcrich\n"] {
+            it.write_bytes("passwords", &[comment, b"*:*:*:ada:", password, b"\r\n"].concat());
+            it.same(&format!("PGPASSFILE={{home}}/passwords | {LOGIN}"), ARRIVED);
+            it.write_bytes("services", &[comment, b"[jobs]\npassword=", password].concat());
+            it.same(&format!("PGSERVICEFILE={{home}}/services | {LOGIN} service=jobs"), ARRIVED);
+        }
+    }
+    it.assert_all_is_as_wanted();
+}
+
 fn strings(it: &mut Bench) {
     it.same(URL, TLS);
     it.same("postgresql://ada:sesame@127.0.0.1:{b}", "b ada ada plain");

@@ -119,7 +119,7 @@ impl Books {
         until("their sessions have ended", || self.number(theirs) == 0);
         let expire = "UPDATE venturi.live SET claim_expires_at = now() - interval '1 hour' WHERE state = 2";
         self.client.batch_execute(expire).unwrap();
-        self.queue.recover_stale().unwrap();
+        self.queue.recover_stale_after(Duration::ZERO).unwrap();
         self.queue.run_now_all(JobFilter::new()).unwrap();
     }
 

@@ -8,7 +8,7 @@ mod killing;
 mod process;
 mod tracking;
 
-use process::{Shop, request};
+use process::{Shop, request, request_with};
 use test_support::cluster::Cluster;
 use test_support::wait::until;
 
@@ -28,7 +28,12 @@ fn an_order_that_is_repeated_and_paid_twice_is_sent_once() {
     until("the job is completed", || server.psql("SELECT status FROM venturi.jobs").unwrap() == "completed");
     assert_eq!(server.psql("SELECT order_id, pieces FROM parcels, stock").unwrap(), "7|999998");
 
-    let pages = ["GET /queue", "GET /queue/", "GET /queue/overview"].map(|page| request(&shop.address, page, ""));
-    assert_eq!(pages, [Some(303), Some(303), Some(200)]);
+    let pages = |headers| {
+        ["GET /queue", "GET /queue/", "GET /queue/overview"].map(|page| request_with(&shop.address, page, headers, ""))
+    };
+    // These are `ada:secret` and `ada:wrong`.
+    assert_eq!(pages("Authorization: Basic YWRhOnNlY3JldA==\r\n"), [Some(303), Some(303), Some(200)]);
+    assert_eq!(pages("Authorization: Basic YWRhOndyb25n\r\n"), [Some(401); 3]);
+    assert_eq!(pages(""), [Some(401); 3]);
     shop.stop();
 }

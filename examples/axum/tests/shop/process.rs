@@ -31,7 +31,7 @@ impl Shop {
         fs::write(migrations.join("0002_shop.sql"), include_str!("../../migrations/0002_shop.sql")).unwrap();
         let mut command = Command::new(env!("CARGO_BIN_EXE_shop"));
         command.current_dir(server.folder()).env("DATABASE_URL", server.url()).env("ADDRESS", address);
-        command.env("CHECKOUT_VERSION", version.to_string());
+        command.env("CHECKOUT_VERSION", version.to_string()).env("OPERATOR_PASSWORD", "secret");
         let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
         let mut said = BufReader::new(child.stdout.take().unwrap()).lines();
         let address = said.next().unwrap().unwrap().strip_prefix("listening on ").unwrap().to_owned();
@@ -57,10 +57,15 @@ impl Drop for Shop {
 
 /// Returns the status of the answer, or `None` if none has come.
 pub fn request(address: &str, method_and_path: &str, form: &str) -> Option<u16> {
+    request_with(address, method_and_path, "", form)
+}
+
+/// The same with further headers, each with its line end.
+pub fn request_with(address: &str, method_and_path: &str, headers: &str, form: &str) -> Option<u16> {
     let mut connection = TcpStream::connect(address).ok()?;
     connection.set_read_timeout(Some(TIMEOUT)).ok()?;
     let request = format!(
-        "{method_and_path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\
+        "{method_and_path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n{headers}\
          Content-Type: application/x-www-form-urlencoded\r\nContent-Length: {}\r\n\r\n{form}",
         form.len()
     );

@@ -108,7 +108,7 @@ mod with_settings {
         // Text that only looks like the option stays as it is.
         let password = encrypted("host=db password='a sslmode=verify-full'");
         assert_eq!(password.config().get_password(), Some(&b"a sslmode=verify-full"[..]));
-        assert!(!password.requires_tls());
+        assert_eq!(password.config().get_ssl_mode(), SslMode::Prefer);
     }
 
     #[test]

@@ -246,7 +246,7 @@ fn competes_for_key(job: &JobInfo) -> bool {
     job.status.is_finished() && job.dedup_key.is_some() && job.cancel_requested_at.is_none()
 }
 
-fn ids(found: &FoundJobs) -> impl Iterator<Item = i64> {
+pub(super) fn ids(found: &FoundJobs) -> impl Iterator<Item = i64> {
     found.jobs.iter().map(|job| job.id.get()).chain(found.unreadable.iter().copied())
 }
 

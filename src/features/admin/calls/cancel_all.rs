@@ -1,10 +1,11 @@
 //! Cancelling all jobs of a filter.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicU64, Ordering};
+
+use parking_lot::Mutex;
 
 use super::CANCELLABLE;
-use super::bulk::{Bulk, Order, touch_all};
+use super::bulk::{Bulk, Order, ids, touch_all};
 use super::busy::BusyWaits;
 use super::scan::Scan;
 use crate::error::Error;
@@ -34,19 +35,35 @@ pub(crate) async fn cancel_all(queue: &impl Runner, filter: JobFilter) -> Result
     let cancelled = filter.statuses.is_empty().then_some(JobStatus::Cancelled);
     let statuses: Vec<JobStatus> = CANCELLABLE.into_iter().chain(cancelled).collect();
     let scan = &Scan::new(JobFilter { may_go_on: true, ..filter }, &statuses)?;
-    let (dead, waits) = (&AtomicU64::new(0), &BusyWaits::default());
+    let (details, waits) = (&Mutex::new(CancelledAll::default()), &BusyWaits::default());
     let cancel = |found: FoundJobs| async move {
         let answers = cancel_batch(queue, waits, scan, &found).await?;
-        let is_recorded = |job: &&JobInfo| {
-            let answer = (job.id.get(), Touched::Outcome(CancelOutcome::AlreadyFinished, None));
-            job.status == JobStatus::Dead && !job.is_cancelled() && answers.contains(&answer)
-        };
-        dead.fetch_add(found.jobs.iter().filter(is_recorded).count() as u64, Ordering::Relaxed);
+        count_details(&mut details.lock(), &found, &answers);
         Ok(answers)
     };
     let (skipped, next) =
         Bulk::begin(queue, scan.clone(), Order::ForCancel).await?.change_batches(cancel, tally).await?;
-    Ok(CancelledAll { dead: dead.load(Ordering::Relaxed), skipped, next, ..done })
+    let details = *details.lock();
+    Ok(CancelledAll { cancelled: done.cancelled, requested: done.requested, skipped, next, ..details })
+}
+
+/// Counts the dead jobs and the descendants of a batch, which an outcome alone does not show.
+fn count_details(done: &mut CancelledAll, found: &FoundJobs, answers: &Answers) {
+    let is_recorded = |job: &&JobInfo| {
+        let answer = (job.id.get(), Touched::Outcome(CancelOutcome::AlreadyFinished, None));
+        job.status == JobStatus::Dead && !job.is_cancelled() && answers.contains(&answer)
+    };
+    done.dead += found.jobs.iter().filter(is_recorded).count() as u64;
+    let matching: BTreeSet<i64> = ids(found).collect();
+    for (_, answer) in answers.iter().filter(|(job, _)| !matching.contains(job)) {
+        match answer {
+            Touched::Outcome(CancelOutcome::Cancelled, _) => done.cancelled_children += 1,
+            Touched::Outcome(CancelOutcome::Requested, _) => done.requested_children += 1,
+            // Of the descendants that have ended, a cancel reads only the dead ones.
+            Touched::Outcome(CancelOutcome::AlreadyFinished, _) => done.dead_children += 1,
+            _ => {}
+        }
+    }
 }
 
 /// A child comes back with its parent only if the filter matches that parent, too.

@@ -61,7 +61,7 @@ impl Scan {
     }
 
     /// The same search among the current jobs of these chains, which are at most a batch.
-    pub(super) fn among_chains(&self, chains: Vec<i64>) -> Self {
+    pub(crate) fn among_chains(&self, chains: Vec<i64>) -> Self {
         Self { from: i64::MAX, below: i64::MAX, chains, ..self.clone() }
     }
 

@@ -193,7 +193,7 @@ fn bulk_calls_work_in_batches_and_add_up_the_results() {
             }
         },
     );
-    assert_eq!(done.unwrap(), CancelledAll { cancelled: 617, requested: 617, dead: 0, skipped: 0, next: None });
+    assert_eq!(done.unwrap(), CancelledAll { cancelled: 617, requested: 617, ..CancelledAll::default() });
     assert!(batches.iter().all(|jobs| *jobs <= 500) && batches.len() <= 5, "{batches:?}");
 }
 

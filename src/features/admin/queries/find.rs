@@ -111,6 +111,8 @@ impl Operation for Find {
             param(self.from),
             param(&self.chains),
             param(filter.may_go_on),
+            param(filter.is_abandoned),
+            param(filter.may_have_run),
         ]
     }
 

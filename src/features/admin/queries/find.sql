@@ -23,6 +23,9 @@
 --   $23 chains bigint[]         also the current jobs of these chains, even if their ids are smaller than `from`
 --   $24 may_go_on bool          no job fits that was cancelled, unless it may come back with its parent
 --                               Without a kind or a parent, no follow-up or its descendant fits
+--   $25 abandoned bool          no job fits whose worker is live. It reads all of live_lease
+--   $26 may_have_run bool       despite $20, a job fits that has fitted then and has run since. But
+--                               none fits that has only become due or was claimed since then
 -- Locks: none.  Index: live_pkey, or live_again with has_run; finished_pkey, or finished_failed when no completed jobs are wanted;
 --   payload_pkey, journal_run.  With a parent: live_children, finished_children.  With a key: once_pkey, twice for each kind.
 -- A person may have written an id into both tables. Then it is listed once, and as live if that fits.
@@ -45,12 +48,14 @@ look AS MATERIALIZED (
             SELECT (SELECT o.kind FROM {schema}.once o WHERE o.kind > k.kind ORDER BY o.kind, o.key LIMIT 1)
             FROM with_once k WHERE k.kind IS NOT NULL)
           SELECT o.job_id FROM with_once k
-          CROSS JOIN LATERAL (SELECT o.job_id FROM {schema}.once o WHERE o.kind = k.kind AND o.key = $21::text OFFSET 0) o
-          WHERE {schema}.is_once_key($21::text))))
+          CROSS JOIN LATERAL (
+            SELECT o.job_id FROM {schema}.once o
+            WHERE o.kind = k.kind AND o.key = $21::text OFFSET 0) o)))
         AND ($5::float8 = '-Infinity' OR j.created_at >= to_timestamp($5::float8))
         AND ($6::float8 = 'Infinity' OR j.created_at < to_timestamp($6::float8))
         AND ($7::float8 = '-Infinity' OR j.finished_at >= to_timestamp($7::float8))
         AND ($8::float8 = 'Infinity' OR j.finished_at < to_timestamp($8::float8))) IS NOT TRUE THEN false
+      WHEN $25::bool AND {schema}.is_live_worker(j.claimed_by) THEN false
       WHEN $24::bool AND j.part > 1 AND NOT (
         SELECT f.status = {status.dead} AND f.cancel_requested_at IS NULL
           OR f.parent IS NOT NULL AND f.is_cancelled_alone IS NOT TRUE AND coalesce(
@@ -63,7 +68,27 @@ look AS MATERIALIZED (
         AND {schema}.serves_follow_up(j.id) THEN false
       WHEN $20::float8 IS NOT NULL AND to_timestamp($20::float8) <= coalesce(j.finished_at, (
         SELECT e.at FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
-        WHERE j.run_count > 0 AND e.job_id = j.id AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT 1)) THEN false
+        WHERE j.run_count > 0 AND e.job_id = j.id AND e.claimed_by IS NOT NULL
+        ORDER BY e.run_no DESC LIMIT 1))
+        AND NOT CASE
+          WHEN NOT $26::bool OR {status.pending} <> ALL ($1::smallint[]) THEN false
+          -- Each unfinished job has fitted.
+          WHEN $14::text IS NULL AND $17::text IS NULL AND cardinality($16::text[]) = 0 THEN true
+          -- Of the states, only retrying outlasts a run. So the last run before must have failed.
+          WHEN cardinality($16::text[]) = 0 OR 'retrying' = ANY ($16::text[]) THEN (
+            SELECT run.event IN ({event.retried}, {event.stale_recovered})
+              OR run.waits @> '[{"for": "attempt"}]'
+            FROM {schema}.journal run, generate_series(1, (SELECT 1)) in_order
+            WHERE run.job_id = j.id AND run.claimed_by IS NOT NULL
+              AND run.at < to_timestamp($20::float8)
+            ORDER BY run.run_no DESC
+            LIMIT 1) IS TRUE
+          ELSE false
+        END THEN false
+      WHEN $26::bool AND to_timestamp($20::float8) < CASE
+        WHEN $16::text[] = ARRAY['ready'] THEN j.visible_at
+        WHEN {status.pending} <> ALL ($1::smallint[]) THEN j.claimed_at
+      END THEN false
       WHEN $14::text IS NULL AND $17::text IS NULL AND cardinality($16::text[]) = 0 THEN true
       WHEN j.part > 1 THEN ($14::text IS NULL OR strpos(lower(j.note), lower($14::text)) > 0)
         AND ($17::text IS NULL OR coalesce(j.note, '') LIKE $17::text)
@@ -75,13 +100,19 @@ look AS MATERIALIZED (
           OFFSET 0) r) END AS fits
   FROM (
     SELECT l.id, 1 AS part, l.scan, CASE l.state WHEN {state.claimed} THEN {status.claimed} ELSE {status.pending} END AS status,
-      l.kind, l.dedup_key, l.lane, l.created_at,
+      l.kind, l.dedup_key, l.lane, l.claimed_by, l.claimed_at, l.created_at,
       NULL::timestamptz AS finished_at, NULL::text AS note, l.run_count, l.failure_count, l.visible_at
     FROM (
       (SELECT l.*, 0 AS scan FROM {schema}.live l
        WHERE $1::smallint[] && '{{status.pending},{status.claimed}}' AND $15::bigint IS NULL
-         AND NOT $18::bool AND l.id >= $22::bigint AND l.id < $2::bigint
+         AND NOT $18::bool AND NOT $25::bool AND l.id >= $22::bigint AND l.id < $2::bigint
        ORDER BY l.id DESC LIMIT $9::int)
+      UNION ALL
+      -- Abandoned jobs are old, so the primary key would find them only behind the backlog.
+      (SELECT l.*, 0 FROM {schema}.live l
+       WHERE $25::bool AND $15::bigint IS NULL AND NOT $18::bool AND l.state = {state.claimed}
+         AND l.id {hint.no_index} >= $22::bigint AND l.id {hint.no_index} < $2::bigint
+       ORDER BY l.id {hint.no_index} DESC LIMIT $9::int)
       UNION ALL
       SELECT l.*, p.has_failed::int FROM (VALUES (true), (false)) p (has_failed) CROSS JOIN LATERAL (
         SELECT l.*
@@ -98,7 +129,8 @@ look AS MATERIALIZED (
       SELECT l.*, 0 FROM latest
       CROSS JOIN LATERAL (SELECT l.* FROM {schema}.live l WHERE l.id = latest.id OFFSET 0) l) l
     UNION ALL
-    SELECT f.id, 2, 2, f.status, f.kind, f.dedup_key, f.lane, f.created_at, f.finished_at, f.note, NULL, NULL, NULL
+    SELECT f.id, 2, 2, f.status, f.kind, f.dedup_key, f.lane, NULL, NULL, f.created_at,
+      f.finished_at, f.note, NULL, NULL, NULL
     FROM (
       (SELECT f.* FROM {schema}.finished f
        WHERE $1::smallint[] && '{{status.completed}}' AND $15::bigint IS NULL

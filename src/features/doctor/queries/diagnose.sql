@@ -94,14 +94,18 @@ SELECT now() AS at,
         AND NOT EXISTS (SELECT FROM {schema}.kind_state s WHERE s.kind = r.kind AND (s.paused_at IS NOT NULL OR s.cools_until > now())))
     ORDER BY w.worker LIMIT 20) AS full_workers,
   -- Kinds whose jobs fail again and again, each with the last error of its newest one. They are among the oldest that have run.
-  ARRAY(SELECT format('%s (jobs: %s; the last error of job %s: %s)', g.kind, g.jobs, g.newest, g.error)
+  ARRAY(SELECT format('%s (jobs: %s%s; the last error of job %s: %s)', g.kind, g.jobs,
+      CASE WHEN g.is_cut THEN '+' END, g.newest, g.error)
     FROM (
-      SELECT j.kind, count(*) AS jobs, max(j.id) AS newest, (array_agg(left(r.error, 200) ORDER BY j.id DESC))[1] AS error
+      SELECT j.kind, count(*) AS jobs, max(j.id) AS newest,
+        (array_agg(left(r.error, 200) ORDER BY j.id DESC))[1] AS error, bool_or(j.is_cut) AS is_cut
       FROM (VALUES (true), (false)) p (has_failed)
       CROSS JOIN LATERAL (
-        SELECT l.*
-        {again}
-        ORDER BY l.failure_count > 0, l.id LIMIT 10000) j
+        SELECT l.*, count(*) OVER () = 10000 AS is_cut
+        FROM (
+          SELECT l.id, l.kind, l.state, l.run_count, l.failure_count, l.visible_at
+          {again}
+          ORDER BY l.failure_count > 0, l.id LIMIT 10000) l) j
       CROSS JOIN LATERAL (
         {last_run}
         OFFSET 0) r
@@ -153,7 +157,8 @@ SELECT now() AS at,
   ARRAY(SELECT t.part FROM {schema}.schedule s, unnest(ARRAY[s.name, s.times, s.zone]) WITH ORDINALITY t (part, nth)
     WHERE s.problem IS NULL AND s.retired_at IS NULL ORDER BY s.name, t.nth) AS schedule_times,
   -- Lanes that have not started a job for 10 minutes, each with the reason. Their jobs are among the oldest ones.
-  ARRAY(SELECT format('%s of %s (jobs: %s; the oldest waits for: %s)', w.lane, w.kind, w.jobs,
+  ARRAY(SELECT format('%s of %s (jobs: %s%s; the oldest waits for: %s)', w.lane, w.kind, w.jobs,
+      (SELECT '+' FROM {schema}.live l ORDER BY l.id OFFSET 25000 LIMIT 1),
       ({schema}.waits_for(w.oldest)).reason)
     FROM (
       SELECT r.kind, r.lane, count(*) AS jobs, min(r.visible_at) AS since, max(r.claimed_at) AS claimed_at,

@@ -2,7 +2,7 @@
 -- deleted before.
 --   $1 ids bigint[]
 -- Rows: one per id: job, answer, kind (of a job that was deleted now), once_keys bigint,
---   parent bigint. The answers are:
+--   parent bigint, has_expired bool (the lease of a running job). The answers are:
 --   0 gone   1 running   2 locked, or pending again   3 its parent is unfinished
 --   4 it has children
 -- Locks: the jobs FOR UPDATE SKIP LOCKED, in the order of their ids. It waits only for their once
@@ -13,6 +13,7 @@ WITH
 -- Each job with its answer. NULL means that it may be deleted.
 asked AS MATERIALIZED (
   SELECT given.id, ended.kind, ended.parent,
+    (unfinished.claim_expires_at < now()) IS TRUE AS has_expired,
     CASE
       WHEN unfinished.state = {state.claimed} THEN {erase.running}
       WHEN unfinished.state IS NOT NULL THEN {erase.locked}
@@ -36,7 +37,7 @@ asked AS MATERIALIZED (
     END AS answer
   FROM (SELECT DISTINCT unnest($1::bigint[])) given (id)
   LEFT JOIN LATERAL (
-    SELECT job.state
+    SELECT job.state, job.claim_expires_at
     FROM {schema}.live job
     WHERE job.id = given.id
     {hint.keep_subquery}) unfinished ON true
@@ -92,7 +93,7 @@ markers AS (
 keys AS (
   DELETE FROM {schema}.once own
   WHERE own.job_id = ANY (ARRAY(TABLE erased))
-  RETURNING own.job_id, {schema}.is_once_key(own.key))
+  RETURNING own.job_id)
 
 SELECT asked.id AS job,
   coalesce(asked.answer, CASE
@@ -101,6 +102,7 @@ SELECT asked.id AS job,
   END)::smallint AS answer,
   asked.kind,
   asked.parent,
-  (SELECT count(*) FROM keys WHERE keys.job_id = asked.id AND keys.is_once_key) AS once_keys
+  asked.has_expired,
+  (SELECT count(*) FROM keys WHERE keys.job_id = asked.id) AS once_keys
 FROM asked
 ORDER BY asked.id DESC

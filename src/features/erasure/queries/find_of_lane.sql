@@ -180,9 +180,7 @@ SELECT page.id, page.kind, page.is_unfinished,
   CASE WHEN page.parent IS NOT NULL
     THEN ({schema}.family_in_lane(page.parent, $1::text, asked.kinds)).needed_by
   END AS needed_by,
-  (SELECT count(*)
-   FROM {schema}.once call
-   WHERE call.job_id = page.id AND {schema}.is_once_key(call.key)) AS once_keys,
+  (SELECT count(*) FROM {schema}.once call WHERE call.job_id = page.id) AS once_keys,
   -- NULL if the step has reached `from`, and has returned all that it has found.
   coalesce((TABLE end_of_full_page), nullif(asked.lower_bound, greatest($3::bigint, 1))) AS floor,
   least(

@@ -124,6 +124,7 @@ impl Operation for EraseJobs {
             let job = JobId(get(row, "job")?);
             let fate = match get::<i16>(row, "answer")? {
                 code::erase::GONE => Fate::Gone { kind: get(row, "kind")?, once_keys: count(row, "once_keys")? },
+                code::erase::RUNNING if get(row, "has_expired")? => Fate::Left(Leftover::LeaseExpired(job)),
                 code::erase::RUNNING => Fate::Left(Leftover::Running(job)),
                 code::erase::LOCKED => Fate::Left(Leftover::Locked(job)),
                 code::erase::NEEDED_BY_PARENT => {

@@ -68,6 +68,10 @@ impl Duty for Presence {
         if matches!(notice, Notice::Outage(Outage::ClockJumped) | Notice::Connected(ConnectionId::Work)) {
             self.due = self.due.min(Some(cx.now));
         }
+        // A schema that is made anew has no limits, so the first claim can't wait for that reply.
+        if matches!(notice, Notice::TableMissing) {
+            self.declare_again();
+        }
     }
 }
 

@@ -14,9 +14,14 @@ use crate::job::policy::DEFAULT_BACKSTOP;
 use crate::sql::prelude::*;
 use crate::sql::rows::waits;
 
-/// It reads this many rows of each part.
 #[derive(Clone, Debug)]
-pub(crate) struct ListFailures(pub(crate) i32);
+pub(crate) struct ListFailures {
+    /// It reads this many of the newest rows of each part.
+    pub(crate) most: i32,
+    /// It takes a sample among so many older rows of each unfinished part.
+    pub(crate) older: i32,
+    pub(crate) older_dead: i32,
+}
 
 impl Operation for ListFailures {
     type Output = Failures;
@@ -24,7 +29,8 @@ impl Operation for ListFailures {
     const DOING: &'static str = "listing failures";
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(self.0), param(i32::try_from(READ).unwrap_or(i32::MAX))]
+        let length = i32::try_from(READ).unwrap_or(i32::MAX);
+        vec![param(self.most), param(length), param(self.older), param(self.older_dead)]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
@@ -34,19 +40,43 @@ impl Operation for ListFailures {
             has_all_retrying &= is_exact || is_dead;
             is_complete &= is_exact;
             let Some(error) = get::<Option<String>>(row, "error")? else { continue };
+            let (jobs, weight) = (count(row, "jobs")?, count(row, "weight")?);
             groups.push(FailureGroup {
                 kind: get(row, "kind")?,
                 is_dead,
                 pattern: pattern(&error),
-                jobs: count(row, "jobs")?,
+                jobs,
                 is_exact,
+                weight: jobs.saturating_mul(weight),
+                is_covered: get(row, "is_covered")?,
                 newest: JobId(get(row, "newest")?),
                 error,
-                lanes: get::<Vec<String>>(row, "lanes")?.into_iter().map(|lane| (lane, 1)).collect(),
+                lanes: get::<Vec<String>>(row, "lanes")?.into_iter().map(|lane| (lane, weight)).collect(),
                 at: get(row, "at")?,
             });
         }
         Ok(Failures::new(groups, is_complete, has_all_retrying))
+    }
+}
+
+/// The pending jobs that have been due longest.
+#[derive(Clone, Debug)]
+pub(crate) struct FindOldestDue {
+    pub(crate) kind: Option<String>,
+    pub(crate) most: i32,
+}
+
+impl Operation for FindOldestDue {
+    type Output = Vec<i64>;
+    const TEXT: Text = sql!("oldest_due");
+    const DOING: &'static str = "listing the oldest due jobs";
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&self.kind), param(self.most)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| get(row, "id"))
     }
 }
 
@@ -149,6 +179,7 @@ fn entry(row: &Row) -> Result<Entry, ReadError> {
         error: get(row, "error")?,
         failed_step: get(row, "failed_step")?,
         mark: get::<Option<&str>>(row, "mark")?.and_then(|json| serde_json::from_str(json).ok()).unwrap_or_default(),
+        is_forgotten: get(row, "is_forgotten")?,
         step_began: get(row, "step_began")?,
         is_too_late: get(row, "is_too_late")?,
         ended_as: get::<Option<i16>>(row, "ended_as")?.map(event).transpose()?,

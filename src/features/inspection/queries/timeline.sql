@@ -17,7 +17,7 @@ WITH job AS MATERIALIZED (
     false, f.status, f.kind, f.failed_step
   FROM {schema}.finished f WHERE f.id = $1::bigint
   ORDER BY outcome NULLS FIRST LIMIT 1),
-entry AS MATERIALIZED (
+stored AS MATERIALIZED (
   (SELECT e.id AS entry, e.run_no, e.event, e.at, e.claimed_by, e.note, e.attachment, e.waits,
      e.part_of, e.claimed_at, e.failed_step
    FROM {schema}.journal e WHERE e.job_id = $1::bigint AND e.id <= $2::bigint
@@ -32,6 +32,34 @@ entry AS MATERIALIZED (
   FROM job j
   WHERE NOT j.is_pending
   ORDER BY entry LIMIT $3::int),
+-- A repair wraps each entry that the job forgets, and keeps its note in `part_of`. This unwraps it.
+-- The JSON is cut as text, because the operators fail if a result has a NUL character.
+entry AS MATERIALIZED (
+  SELECT e.entry, e.run_no, e.at, e.claimed_by, e.waits, e.claimed_at, e.failed_step,
+    was.json IS NOT NULL AS is_forgotten,
+    -- A repair by schema 50 has not kept the event, so each of its entries counts as a step.
+    coalesce(was.event, e.event) AS event,
+    CASE WHEN was.json IS NULL THEN e.note ELSE e.part_of END AS note,
+    CASE WHEN was.json IS NULL THEN e.attachment ELSE nullif(was.json, 'null')::json END
+      AS attachment,
+    CASE
+      WHEN was.json IS NULL THEN e.part_of
+      -- The tags of `Part`, whose note is its step with a remark in parentheses.
+      WHEN substring(left(was.json, 20) FROM '^[{]"([a-z]+)"') IN (
+        'tasks', 'ends', 'failed', 'turn', 'reopened', 'due', 'took', 'ahead', 'carried', 'within',
+        'unreadable', 'changed', 'forgotten')
+      THEN substring(e.part_of FROM '^(.*) [(][^()]*[)]$')
+    END AS part_of
+  FROM stored e
+  LEFT JOIN LATERAL (
+    SELECT left(substr(e.attachment::text, mark.length + length(', "was" : ') + 1), -1) AS json,
+      substring(left(e.attachment::text, mark.length) FROM '"was_event" : ([0-9]{1,2})$')::smallint
+        AS event
+    FROM (
+      SELECT CASE WHEN e.note ^@ (e.part_of || ' (forgotten, entry ')
+        THEN strpos(e.attachment::text, ', "was" : ') - 1 END) mark (length)
+    WHERE mark.length > 0
+    {hint.keep_subquery}) was ON true),
 run AS MATERIALIZED (
   SELECT r.run_no, coalesce((
       SELECT e.claimed_at FROM {schema}.journal e, {hint.in_index_order}
@@ -54,7 +82,9 @@ family AS MATERIALIZED (
     AND e.attachment::text ~ '^[[][0-9]{1,18}, ?[0-9]{1,18},'
   ORDER BY e.entry DESC LIMIT $5::int)
 SELECT e.entry, e.run_no, e.event, e.at, e.claimed_by, left(e.note, 2000) AS note, e.waits, e.part_of,
-  CASE WHEN e.part_of IS NULL OR e.event = {event.signal} OR e.attachment::text ^@ '{"forgotten"' THEN left(e.attachment::text, 2000) END AS result,
+  e.is_forgotten,
+  CASE WHEN e.part_of IS NULL OR e.event = {event.signal} THEN left(e.attachment::text, 2000) END
+    AS result,
   CASE WHEN e.part_of IS NOT NULL AND e.attachment::text ^@ '{"failed"' THEN left(e.attachment -> 'failed' ->> 2, 2000) END AS error,
   CASE WHEN e.part_of IS NOT NULL AND e.event = {event.step}
     AND (e.attachment::text ^@ ANY (ARRAY['{"changed"', '{"successor"', '{"predecessor"']) OR e.note = e.part_of || ' (set aside)')

@@ -24,24 +24,3 @@ impl Operation for JobOfKey {
         each(rows, |row| get(row, "id"))
     }
 }
-
-#[cfg(any(feature = "async", test))]
-#[derive(Clone, Debug)]
-pub(crate) struct UseToken(pub(crate) String);
-
-#[cfg(any(feature = "async", test))]
-impl Operation for UseToken {
-    /// `false` means that it was used before.
-    type Output = bool;
-    const TEXT: Text = sql!("use_token");
-    const DOING: &'static str = "checking that a form is sent only once";
-    const WRITES: bool = true;
-
-    fn params(&self) -> Vec<Param<'_>> {
-        vec![param(&*self.0)]
-    }
-
-    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        Ok(!rows.is_empty())
-    }
-}

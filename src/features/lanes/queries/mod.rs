@@ -249,6 +249,9 @@ impl Operation for ListLanes {
                 claimed: count(row, "claimed")?,
                 retrying: count(row, "retrying")?,
                 oldest_ready: get::<Option<f64>>(row, "waits")?.map(time::seconds),
+                stopped_by: get::<Option<i64>>(row, "stopped_by")?.map(Into::into),
+                is_sampled: get(row, "is_sampled")?,
+                has_all_retrying: get(row, "has_all_retrying")?,
             })
         })
     }

@@ -14,7 +14,7 @@ WITH expired AS MATERIALIZED (
   SELECT e.ctid AS tid, e.expires_at, coalesce(
     (SELECT interval '1 day' FROM {schema}.live l WHERE l.id = e.job_id),
     (SELECT greatest(interval '1 day', (now() - least(greatest(f.finished_at, now() - interval '1 year'), now())) / 10)
-     FROM {schema}.finished f WHERE f.id = e.job_id AND f.status + 0 > {status.completed} AND {schema}.is_once_key(e.key)),
+     FROM {schema}.finished f WHERE f.id = e.job_id AND f.status + 0 > {status.completed}),
     -- A cancel by key has to find the jobs that had it before.
     (SELECT interval '1 day' FROM unnest(e.former_jobs) former (id) WHERE {schema}.chain_goes_on(former.id) LIMIT 1)) AS stays_for
   FROM {schema}.once e

@@ -85,6 +85,18 @@ pub(crate) async fn retry_all(queue: &impl Runner, mut filter: JobFilter) -> Res
     Ok(RetriedAll { skipped: done.skipped + busy, left_behind, cancelled, next, ..done })
 }
 
+/// The dead jobs that stay, because they were cancelled. Those that were cancelled with their
+/// family come back if the filter names their parent.
+pub(super) async fn cancelled_dead(
+    queue: &impl Runner,
+    jobs: &[JobInfo],
+    names_parent: bool,
+) -> Result<BTreeSet<JobId>, Error> {
+    let alone = if names_parent { cancelled_alone(queue, jobs).await? } else { BTreeSet::new() };
+    let stays = |job: &&JobInfo| job.cancel_requested_at.is_some() && (!names_parent || alone.contains(&job.id));
+    Ok(jobs.iter().filter(stays).map(|job| job.id).collect())
+}
+
 /// The jobs that a call has met, and has not brought back.
 #[derive(Default)]
 struct Left {
@@ -198,11 +210,9 @@ impl<Q: Runner> Retry<'_, Q> {
         }
     }
 
-    /// Leaves out the dead jobs that were cancelled, unless that happened to their family and the filter names their parent.
     async fn without_cancelled_dead(&self, jobs: Vec<JobInfo>, names_parent: bool) -> Result<Vec<JobInfo>, Error> {
-        let alone = if names_parent { cancelled_alone(self.queue, &jobs).await? } else { BTreeSet::new() };
-        let stays = |job: &JobInfo| job.cancel_requested_at.is_some() && (!names_parent || alone.contains(&job.id));
-        let (staying, rest): (Vec<JobInfo>, Vec<JobInfo>) = jobs.into_iter().partition(stays);
+        let staying = cancelled_dead(self.queue, &jobs, names_parent).await?;
+        let (staying, rest): (Vec<JobInfo>, Vec<JobInfo>) = jobs.into_iter().partition(|job| staying.contains(&job.id));
         let left = &mut *self.left.lock();
         for job in staying {
             let counted = if job.parent.is_some() { &mut left.children } else { &mut left.cancelled };

@@ -38,6 +38,7 @@ pub(crate) async fn requeue_workflow(
     let mut done = RequeuedWorkflow::new(RequeueOutcome::Requeued);
     done.forgotten_steps = cut.steps;
     done.forgotten_signals = cut.signals;
+    done.forgotten_children = cut.children.iter().map(|(_, _, children)| *children as u64).sum();
     let found = if options.has_children {
         Descendants::find(queue, &job, &record, None).await?
     } else {

@@ -62,9 +62,6 @@ keys AS MATERIALIZED (
         FROM {schema}.requeue_marker marker
         WHERE marker.kind = ANY ({schema}.with_declared_names(ARRAY[h.kind]))
           AND marker.dedup_key = h.dedup_key
-        UNION ALL
-        SELECT older.job_id, older.task_at
-        FROM {schema}.requeue_marker_in_once(h.kind, h.dedup_key) older
         OFFSET 0) newer
       WHERE newer.job_id <> h.id AND (newer.task_at, newer.job_id) > (h.task_at, h.id)
       ORDER BY newer.task_at DESC
@@ -134,8 +131,11 @@ set_aside AS (
   FROM cut c WHERE c.event = {event.paused}
   UNION ALL
   SELECT c.id, c.job_id, c.run_no, {event.step}, c.at, NULL, c.claimed_at, format('%s (forgotten, entry %s)', c.note, c.id),
-    json_build_object('forgotten', ($6::json[])[array_position($5::bigint[], c.id)] -> 'forgotten', 'was', c.attachment), NULL, c.note,
-    c.copies_children
+    -- `timeline.sql` unwraps it.
+    json_build_object(
+      'forgotten', ($6::json[])[array_position($5::bigint[], c.id)] -> 'forgotten',
+      'was_event', c.event, 'was', c.attachment),
+    NULL, c.note, c.copies_children
   FROM cut c WHERE c.event <> {event.paused}),
 noted AS (
   INSERT INTO {schema}.journal (job_id, run_no, event, at, claimed_by, claimed_at, note, attachment,

@@ -35,7 +35,7 @@ SET kind = held.kind, payload = held.payload, priority = held.priority,
   -- The trigger takes a row as it is if this column changes. It may be equal in both rows.
   counts_from = held.counts_from
     + CASE WHEN held.counts_from = own.counts_from THEN interval '1 microsecond' ELSE '0' END,
-  next_at = held.next_at, resume_at = held.resume_at, problem = held.problem,
+  next_at = held.next_at, problem = held.problem,
   former_times = held.former_times, former_from = held.former_from, gap_from = held.gap_from,
   last_at = held.last_at, last_job = held.last_job, earlier_jobs = held.earlier_jobs,
   skips_since = held.skips_since, revision = held.revision, declared = held.declared,

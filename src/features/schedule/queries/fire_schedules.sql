@@ -28,7 +28,7 @@ WITH held AS MATERIALIZED (
   CROSS JOIN LATERAL (
     SELECT s.* FROM {schema}.schedule s
     WHERE s.name = g.name AND s.counts_from = g.counts_from AND num_nulls(s.paused_at) = 1
-      AND coalesce(s.resume_at, s.next_at, '-infinity') = coalesce(g.next_at, '-infinity')
+      AND coalesce(s.next_at, '-infinity') = coalesce(g.next_at, '-infinity')
       -- A job that was stored after this statement's snapshot would seem to have ended.
       AND s.last_job IS NOT DISTINCT FROM (SELECT o.last_job FROM {schema}.schedule o WHERE o.name = g.name)
     FOR NO KEY UPDATE SKIP LOCKED) s),
@@ -47,7 +47,7 @@ stored AS MATERIALIZED (
     w.trace, w.start_within, NULL, NULL, w.at, w.lane) e),
 moved AS (
   UPDATE {schema}.schedule s
-  SET next_at = h.following, resume_at = CASE WHEN h.trouble IS NOT NULL THEN h.following END,
+  SET next_at = h.following,
       -- The problem of a rejected job stays until a job is stored.
       problem = coalesce(h.trouble, CASE WHEN n.id IS NULL AND h.next_at < 'infinity' THEN h.problem END),
       -- Overlap may be forbidden later. The oldest jobs of a long backlog may be stuck, and the newest end last.

@@ -30,7 +30,7 @@ SET kind = held.kind, payload = held.payload::json, priority = held.priority,
   times = held.times, zone = held.zone, missed = held.missed, overlap = held.overlap,
   lane = held.lane, revision = held.revision, declared = held.declared, replaced = held.replaced,
   is_made_by_hand = held.is_made_by_hand, declared_at = now(), confirmed_at = now(),
-  declarer_kinds = $15::text[], conflict_at = NULL, retired_at = NULL
+  declarer_kinds = $15::text[], retired_at = NULL
 FROM held
 WHERE own.name = ANY (ARRAY[held.name])
 RETURNING own.name

@@ -217,25 +217,6 @@ fn the_problem_of_a_rejected_job_stays_until_a_change_or_a_job() {
 }
 
 #[test]
-fn a_schedule_that_an_older_worker_has_stopped_keeps_its_time_until_a_newer_one_decides() {
-    let mut db = Db::new();
-    db.set(schedule("s"));
-    for is_valid in [true, false] {
-        db.next_at("now()");
-        let time = db.due()[0].timing.next_at;
-        db.next_at("'infinity', problem = 'not valid'");
-        let due = db.due();
-        assert_eq!(due[0].timing.next_at, time);
-        let jobs = if is_valid { db.fire(&due[0]).len() } else { db.ask(stopped(&due[0])).len() };
-        assert_eq!((jobs, db.due().len()), (usize::from(is_valid), 0));
-        assert_eq!(db.value::<bool>("SELECT problem IS NULL FROM {schema}.schedule"), is_valid);
-    }
-    db.next_at("now()");
-    db.next_at("'infinity', problem = 'it has no more times', last_at = next_at");
-    assert!(db.due().is_empty(), "the older worker has stored the last job");
-}
-
-#[test]
 fn a_pending_job_with_the_same_dedup_key_stands_for_the_new_one() {
     let mut db = Db::new();
     let keyed = || NewJob { dedup_key: Some("k".into()), ..job("a") };

@@ -67,6 +67,7 @@ impl Operation for ReadThroughput {
                 completed: count(row, "completed")?,
                 retried: count(row, "retried")?,
                 dead: count(row, "dead")?,
+                paused: count(row, "paused")?,
             })
         })
     }

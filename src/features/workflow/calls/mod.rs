@@ -10,16 +10,3 @@ pub(crate) mod signal_waits;
 pub(crate) mod signals;
 pub(crate) mod steps;
 pub(crate) mod waits;
-
-use crate::error::{Error, ErrorKind};
-use crate::handler::outcome::TaskError;
-
-/// The result of a method that was added to `Steps`, for an application's own type that implements only the others.
-pub(crate) fn unimplemented<T>(method: &str, _arguments: impl Sized) -> Result<T, TaskError> {
-    Err(TaskError::permanent(missing("Steps", method)))
-}
-
-pub(crate) fn missing(of_trait: &str, method: &str) -> Error {
-    let what = format!("this implementation of {of_trait} has no {method}; implement it, or call it on a Context");
-    Error::new(ErrorKind::Config, what)
-}

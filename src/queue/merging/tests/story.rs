@@ -13,7 +13,7 @@ use crate::queue::settings::QueueSettings;
 use crate::queue::{QueueEngine, QueueInput, QueueOutput};
 use crate::schema::check::{CheckVersion, Version};
 use crate::schema::migration::latest;
-use crate::schema::setup::CheckSetup;
+use crate::schema::setup::{CheckSetup, Setup};
 use crate::sql::statement::{AnyStatement, Reply};
 
 use super::*;
@@ -204,7 +204,7 @@ impl Story {
     fn execute(&mut self, queue: usize) {
         let Some((id, statement)) = self.queues[queue].there.take() else { return };
         let reply = if statement.is::<CheckSetup>() {
-            Ok(Reply::new::<CheckSetup>(Vec::new()))
+            Ok(Reply::new::<CheckSetup>(Setup { problems: Vec::new(), version_fits: true }))
         } else if statement.is::<CheckVersion>() {
             Ok(Reply::new::<CheckVersion>(Version {
                 version: latest(),

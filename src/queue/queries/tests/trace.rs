@@ -1,10 +1,8 @@
 //! The context of a job's trace: how it comes to its row, and that it stays there.
 
-use crate::connection::database::Database;
 use crate::job::journal::JournalEvent;
 use crate::job::lost_claim::ClaimRecovery;
-use crate::job::submit::{NewJob, Submit};
-use crate::job::task::Task;
+use crate::job::submit::NewJob;
 use crate::sql::tests::*;
 
 const TRACE: &str = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
@@ -135,39 +133,4 @@ fn a_context_follows_what_becomes_of_the_two_jobs_that_merge() {
     }
     let error = db.client.query_one(&sql, &[&None::<&str>, &None::<&str>, &"x".repeat(513)]).unwrap_err();
     assert_eq!(error.code().unwrap().code(), "22023");
-}
-
-#[derive(serde::Serialize, serde::Deserialize)]
-struct Page(u8);
-
-impl Task for Page {
-    const KIND: &'static str = "page";
-    type Carry = ();
-}
-
-#[test]
-#[expect(deprecated, reason = "released programs use this form")]
-fn a_prepared_job_brings_its_context_along() {
-    test_support::not_on_citus!("the trace context of a transaction does not reach the node");
-    let mut db = Db::new();
-    let database = Database::new("host=localhost").unwrap().schema(db.schema.as_str()).unwrap();
-    let job = Submit::from(Page(7)).trace(TRACE).dedup_key("k").prepare().unwrap();
-    let sql = job.sql(&database);
-    let id: i64 = db
-        .client
-        .query_one(
-            &sql,
-            &[
-                &job.kind(),
-                &job.payload(),
-                &job.priority(),
-                &job.delay(),
-                &job.dedup_key(),
-                &job.due_at(),
-                &job.trace(),
-            ],
-        )
-        .unwrap()
-        .get(0);
-    assert_eq!(db.trace(id).as_deref(), Some(TRACE));
 }

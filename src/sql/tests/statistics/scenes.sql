@@ -20,13 +20,15 @@ UPDATE {schema}.kind_state SET unmarked = NULL;
 
 -- It waits for a child that is dead.
 INSERT INTO {schema}.live (id, kind, state, run_count, visible_at) VALUES (1, 'a', 1, 1, 'infinity');
-INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note) VALUES (1, 1, 7, 'w', 'waits for children or a dead one: s');
+INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, waits)
+  VALUES (1, 1, 7, 'w', '[{"for": "children", "or_dead": true, "name": "s"}]');
 INSERT INTO {schema}.finished (id, kind, status, outcome, created_at, visible_at, run_count, failure_count, priority, claimed_by, parent)
   VALUES (2, 'a', 4, 4, now(), now(), 1, 0, 1, 'w', 1);
 
 -- The same, while another child is ready.
 INSERT INTO {schema}.live (id, kind, state, run_count, visible_at, parent) VALUES (1, 'a', 1, 1, 'infinity', NULL), (2, 'a', 0, 0, now(), 1);
-INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, note) VALUES (1, 1, 7, 'w', 'waits for children or a dead one: s');
+INSERT INTO {schema}.journal (job_id, run_no, event, claimed_by, waits)
+  VALUES (1, 1, 7, 'w', '[{"for": "children", "or_dead": true, "name": "s"}]');
 INSERT INTO {schema}.finished (id, kind, status, outcome, created_at, visible_at, run_count, failure_count, priority, claimed_by, parent)
   VALUES (7, 'a', 4, 4, now(), now(), 1, 0, 1, 'w', 1);
 

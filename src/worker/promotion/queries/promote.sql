@@ -11,7 +11,7 @@
 --   more_untried bool  the same for such a job
 --   next_due float8    seconds from now until the next one is due (NULL: none)
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits. Locked rows do not count, so they hide no later ones.
--- Index: live_scheduled (three probes per kind), live_unreadable (two), live_pkey, live_astray.
+-- Index: live_scheduled (three probes per kind), live_unreadable (two), live_pkey.
 -- Trap: the times are subtracted as numbers, because a visible_at of 'infinity' must not fail the statement for all jobs.
 WITH reader AS (
   SELECT $4::text AS name,
@@ -57,13 +57,7 @@ promoted AS (
       SELECT d.id FROM decided d
       WHERE d.obstacle IS NULL AND d.id NOT IN (SELECT unnest(later.replaced) FROM decided later)))
     AND j.state + 0 = {state.scheduled}
-  RETURNING j.id, j.kind),
--- Workers of version 7 make jobs ready without regard to their lanes.
-astray AS (
-  UPDATE {schema}.live j SET state = {state.ready_in_lane}
-  WHERE j.id = ANY (ARRAY(
-    SELECT s.id FROM {schema}.live s, generate_series(1, (SELECT 1)) in_order
-    WHERE s.state = {state.ready} AND s.lane > '' ORDER BY s.id LIMIT $3::int FOR NO KEY UPDATE OF s SKIP LOCKED)))
+  RETURNING j.id, j.kind)
 SELECT ARRAY(SELECT p.id FROM promoted p) AS ids, ARRAY(SELECT p.kind FROM promoted p) AS kinds,
        ARRAY(SELECT id FROM offered) AS untried,
        ARRAY(SELECT d.obstacle FROM decided d WHERE d.obstacle <> d.id) AS earlier,

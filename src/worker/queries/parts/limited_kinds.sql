@@ -25,7 +25,7 @@ CASE WHEN claim.id IS NULL THEN ARRAY(
   FROM {schema}.kind_state own
   WHERE own.needs = {needs.limits} AND own.kind = ANY ($3::text[])
   ORDER BY own.kind)
-END AS places,
+END AS permits,
 
 -- For each of them, the seconds between two starts under its rate in all, unless lanes have a rate.
 -- Only together with `free_in`, the seconds until a claim may find more.

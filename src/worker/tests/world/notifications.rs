@@ -116,7 +116,7 @@ impl World {
         notifies
     }
 
-    /// Works like `take_news`. Also returns whether the outbox is open for another second.
+    /// Works like `take_notifications`. Also returns whether the outbox is open for another second.
     fn take_notifications(&mut self, opens: bool) -> (Vec<(i64, String)>, bool) {
         let it = &mut self.outbox;
         it.commits += it.notifications.len();
@@ -132,7 +132,7 @@ impl World {
         if self.time < self.outbox.open_until { OutboxState::Open } else { OutboxState::Over }
     }
 
-    /// Works like `relay_news`.
+    /// Works like `relay_notifications`.
     pub(in crate::worker::tests) fn relay(&mut self, round: &RelayNotifications) -> OutboxState {
         let (taken, renews) = self.take_notifications(round.opens);
         for (_, notification) in &taken {
@@ -140,7 +140,7 @@ impl World {
         }
         if renews || !taken.is_empty() {
             let no_jobs = notification::encode(&[], notification::NEVER);
-            self.broadcast(&format!("{no_jobs};relay=0;commits={}", taken.len()));
+            self.broadcast(&format!("{no_jobs};relay=;commits={}", taken.len()));
         }
         self.outbox_state()
     }

@@ -66,7 +66,6 @@ fn failed_step(spans: &[Span], run: u32) -> Option<&str> {
 }
 
 fn last_step(spans: &[Span], run: u32) -> Option<&str> {
-    let is_forgotten = |span: &Span| span.result.as_deref().is_some_and(|it| it.starts_with(r#"{"forgotten""#));
-    let is_step = |span: &&Span| matches!(span.kind, SpanKind::Step | SpanKind::Children) && !is_forgotten(span);
+    let is_step = |span: &&Span| matches!(span.kind, SpanKind::Step | SpanKind::Children) && !span.is_forgotten;
     spans.iter().filter(|span| span.run_count <= run).rfind(is_step)?.name.as_deref()
 }

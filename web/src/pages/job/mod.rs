@@ -26,6 +26,7 @@ use crate::pending;
 use crate::progress::bar;
 use crate::text::pretty;
 use crate::timeline::timeline;
+use crate::typed::trimmed;
 use crate::visit::Visit;
 
 #[derive(serde::Deserialize)]
@@ -54,7 +55,7 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
     let lacks_worker =
         job.waits_for == Some(WaitsFor::FreeWorker) && visit.queue().unserved_kinds().await?.contains(&job.kind);
     let body = html! {
-        (notice(asked.done.as_deref()))
+        (notice(asked.done.as_deref().map(|done| as_it_went(done, &job))))
         @if let Some(lost) = lost { (workers::abandoned(&visit.access, lost)) }
         @if let Some(later) = later.filter(|later| *later != id) {
             p { "This job has handed over. The current job of its chain is " a href={ "job?id=" (later) } { "job " (later) } "." }
@@ -81,7 +82,12 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
 /// Reads the ID of a job from an address or a form.
 pub(crate) fn id_of(text: &str) -> Result<JobId, Failure> {
     let wrong = |_| Failure::of_input(format!("{text:?} is not the ID of a job. A job ID looks like 1234."));
-    text.trim().parse().map(|id: i64| JobId::from(id)).map_err(wrong)
+    trimmed(text).parse().map(|id: i64| JobId::from(id)).map_err(wrong)
+}
+
+/// A worker may be faster than the page. The job then looks as if its retry had not worked.
+fn as_it_went<'a>(done: &'a str, job: &JobInfo) -> &'a str {
+    if ["requeued", "requeued_family"].contains(&done) && job.status == JobStatus::Dead { "died_again" } else { done }
 }
 
 async fn newest_output(visit: &Visit, id: JobId) -> Result<Vec<Update<()>>, venturi::Error> {

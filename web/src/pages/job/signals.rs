@@ -25,7 +25,7 @@ pub(super) fn signal_forms(access: &Access, job: &JobInfo) -> Markup {
 
 pub(crate) fn signal_form(id: JobId, seen: Seen, name: &str, value: &str) -> Markup {
     html! {
-        form.filters method="post" action="signal" {
+        form.filters method="post" action="signal" autocomplete="off" {
             (token())
             input type="hidden" name="id" value=(id);
             input type="hidden" name="seen" value=(seen);

@@ -3,7 +3,6 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use super::*;
-use crate::schema::migration;
 
 const RATES: [fn(Limits, u32, Duration) -> Limits; 2] = [Limits::rate_in_all, Limits::rate_per_lane];
 
@@ -151,15 +150,10 @@ fn one_claim_counts_the_starts_of_two_kinds_in_a_shared_lane() {
 #[test]
 fn rates_that_were_used_up_before_the_turns_stay_so() {
     test_support::not_on_citus!("it sends several commands at once");
-    let mut db = Db::without_schema();
-    db.client.batch_execute(&migration::bootstrap(&db.schema)).unwrap();
-    for step in migration::MIGRATIONS.iter().filter(|step| step.version <= 10) {
-        db.run(&format!("{}; INSERT INTO {{schema}}.migration VALUES ({}, '', now(), 5)", step.sql, step.version));
-    }
+    let mut db = Db::of_release(10);
     db.run(
         "INSERT INTO {schema}.limits (kind, lane_starts, lane_period, lane_burst) VALUES ('a', 4, 7200, 3); \
          INSERT INTO {schema}.limits (kind, kind_starts, kind_period) VALUES ('b', 1, 3600); \
-         INSERT INTO {schema}.kind_state (kind, needs) VALUES ('a', 1), ('b', 1); \
          INSERT INTO {schema}.lane (kind, lane, next_start) VALUES ('a', 'used', now() + '3 h'), \
            ('', '/used/1', now() + '3 h'), ('b', '', now() + '1 h'), ('a', 'rested', now() - interval '3 h')",
     );

@@ -119,6 +119,25 @@ fn an_old_job_with_a_limit_is_claimed_without_reading_the_dead_rows_behind_it() 
 }
 
 #[test]
+fn a_claim_looks_once_for_jobs_that_lack_their_lane_however_many_ordered_lanes_it_serves() {
+    let mut dump = Dump::begin(Limits::none().ordered());
+    dump.db.run("UPDATE {schema}.limits SET declared = true");
+    dump.db.lanes(1);
+    dump.leave_dead_rows(30_000, 0, "NULL");
+    dump.leave_dead_rows(30_000, 1, "NULL");
+    let jobs = dump.db.enqueue((0..10).map(|lane| in_lane(&lane.to_string())).collect());
+    for claim in [unblocked(&jobs), in_lanes(ME)] {
+        let [for_one, for_all] = [1, 10].map(|want| {
+            let (buffers, reply) =
+                dump.buffers(&SettleAndClaim { settle: None, claim: Some(Claim { want, ..claim.clone() }) });
+            assert_eq!(reply.claim.unwrap().jobs.len().try_into(), Ok(want));
+            buffers
+        });
+        assert!(for_all < 2 * for_one, "{for_one} buffers for one lane, and {for_all} for ten");
+    }
+}
+
+#[test]
 fn a_question_for_a_lingering_batch_reads_no_dead_rows_once_its_jobs_are_known() {
     let mut dump = Dump::begin(Limits::none().in_all(400));
     let jobs = dump.db.enqueue(vec![job("a"), in_lane("1")]);

@@ -1,1 +1,0 @@
--- Safe before the new code. It changes no table, only the functions in lanes/.

@@ -1,1 +1,0 @@
--- Safe before the new code. Only `schedule_changed` in functions.sql changes.

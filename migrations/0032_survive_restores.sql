@@ -1,1 +1,0 @@
--- Safe before the new code. Only functions change: triggers leave restored rows alone, and `repair` is new.

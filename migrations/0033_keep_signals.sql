@@ -1,1 +1,0 @@
--- Safe before the new code. Only functions change: a name may have several signals, and a dead job keeps those that it gets.

@@ -1,3 +1,0 @@
--- Safe while workers and queues run. It changes no table.
---
--- `apply_declarations` and `expire_workers` leave out the work for former names if there are none.
