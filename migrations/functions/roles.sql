@@ -27,10 +27,11 @@ DECLARE
   -- Our functions that run as their owner, without the triggers. The schema may hold such functions
   -- of the application, too, and no role must get those.
   definers   CONSTANT text[] := ARRAY[
-    'done_with_children', 'earlier_run', 'follows_earlier_task', 'has_due_schedules', 'has_wakes',
-    'is_attended', 'is_followed_in_order', 'is_lock_wanted', 'kind_needs_key', 'kind_replaces',
-    'setup_problems', 'stay_home', 'stop_wanting', 'take_id', 'take_notifications',
-    'take_notifications_at_home', 'tell', 'total_with_children', 'want_lock'];
+    'advance_mark', 'current_mark', 'done_with_children', 'earlier_run', 'follows_earlier_task',
+    'has_due_schedules', 'has_wakes', 'is_attended', 'is_followed_in_order', 'is_lock_wanted',
+    'kind_needs_key', 'kind_replaces', 'setup_problems', 'stay_home', 'stop_wanting', 'take_id',
+    'take_notifications', 'take_notifications_at_home', 'tell', 'total_with_children',
+    'want_lock'];
   -- The one schema that the role gets to use.
   opened     CONSTANT regnamespace := (
     SELECT named.oid FROM pg_namespace named WHERE named.nspname = coalesce(wrappers, own_name));

@@ -137,12 +137,13 @@ CREATE INDEX live_ready ON {schema}.live (kind, priority, created_at, id)
   WHERE state = 0;
 
 -- Workers make these jobs ready when they are due. `live_ready` is ordered by age, so it could not
--- also find them.
-CREATE INDEX live_scheduled ON {schema}.live (kind, visible_at)
+-- also find them. With the ID, a scan can begin in the middle of jobs that fall due together.
+CREATE INDEX live_scheduled ON {schema}.live (kind, visible_at, id)
   WHERE state = 1;
 
--- Workers take back the claims whose lease has expired.
-CREATE INDEX live_lease ON {schema}.live (claim_expires_at)
+-- The running jobs, among which workers look for expired leases. The end of the lease would be a
+-- bad key: each renewal would add an entry, and those of ended jobs would lie ahead of any mark.
+CREATE INDEX live_running ON {schema}.live ((coalesce(claimed_at, '-infinity')), id)
   WHERE state = 2;
 
 -- Jobs that have ended a run, so that lists find retries and waits behind a backlog. A first claim

@@ -45,6 +45,9 @@ CREATE TABLE {schema}.wake (
 COMMENT ON TABLE {schema}.wake IS
   'Jobs whose wait may be over, or that a cancel could not lock. Workers delete the rows. Never change it.';
 
+-- Workers read all rows from their mark on.
+CREATE INDEX wake_order ON {schema}.wake (xid);
+
 -- Stores a wake for a signal, and for a pause, whose signal or children may have come meanwhile.
 -- It also refuses new children of a job that is cancelled.
 CREATE TRIGGER entry_added BEFORE INSERT ON {schema}.journal

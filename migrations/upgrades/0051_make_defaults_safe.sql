@@ -489,6 +489,69 @@ ALTER INDEX {schema}.schedule_due RENAME TO schedule_due_50;
 CREATE INDEX schedule_due ON {schema}.schedule (coalesce(next_at, '-infinity'))
   WHERE num_nonnulls(paused_at) = 0;
 
+-- Marks. Workers of schema 50 read all of `live_running` where they have used `live_lease`.
+
+DROP INDEX {schema}.live_lease;
+CREATE INDEX live_running ON {schema}.live ((coalesce(claimed_at, '-infinity')), id)
+  WHERE state = 2;
+
+DROP INDEX {schema}.live_scheduled;
+CREATE INDEX live_scheduled ON {schema}.live (kind, visible_at, id)
+  WHERE state = 1;
+
+CREATE INDEX wake_order ON {schema}.wake (xid);
+
+CREATE TABLE {schema}.mark (
+  xid          bigint        NOT NULL,
+  at           timestamptz   NOT NULL,
+  kinds        text[]        COLLATE "C" NOT NULL,
+  times        nummultirange NOT NULL,
+  xids         nummultirange NOT NULL,
+  older        jsonb         NOT NULL,
+  open_xids    bigint[]      NOT NULL,
+  open_times   numrange[]    NOT NULL,
+  pages_left   bigint,
+  covers_from  bigint        NOT NULL,
+  CONSTRAINT mark_pkey PRIMARY KEY (xid)
+) WITH (
+  autovacuum_vacuum_scale_factor = 0,
+  autovacuum_vacuum_threshold = 1000,
+  vacuum_truncate = off);
+
+COMMENT ON TABLE {schema}.mark IS
+  'One row: where the living entries of the indexes are. Workers maintain it. Deleting it is safe.';
+
+CREATE TABLE {schema}.late_key (
+  xid  bigint   NOT NULL,
+  part text     COLLATE "C" NOT NULL,
+  keys numrange NOT NULL,
+  CONSTRAINT late_key_pkey PRIMARY KEY (xid, part, keys)
+) WITH (
+  autovacuum_vacuum_scale_factor = 0,
+  autovacuum_vacuum_threshold = 5000,
+  autovacuum_vacuum_cost_delay = 0,
+  vacuum_index_cleanup = on,
+  vacuum_truncate = off);
+
+COMMENT ON TABLE {schema}.late_key IS
+  'Index entries that the mark may lack. Triggers add the rows, and workers delete them. Never change it.';
+
+-- They get their bodies with the other functions.
+CREATE FUNCTION {schema}.late_job() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+CREATE FUNCTION {schema}.late_turn() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+
+CREATE TRIGGER late_job AFTER INSERT OR UPDATE ON {schema}.live
+  FOR EACH ROW
+  WHEN (NEW.state >= 0 AND (
+    CASE NEW.state WHEN 0 THEN NEW.created_at WHEN 1 THEN NEW.visible_at ELSE NEW.claimed_at END
+      BETWEEN clock_timestamp() - interval '0.5 s' AND now() + interval '10 s') IS NOT TRUE)
+  EXECUTE FUNCTION {schema}.late_job();
+
+CREATE TRIGGER late_turn AFTER INSERT OR UPDATE ON {schema}.turn
+  FOR EACH ROW
+  WHEN (NEW.due NOT BETWEEN clock_timestamp() - interval '0.5 s' AND now() + interval '10 s')
+  EXECUTE FUNCTION {schema}.late_turn();
+
 -- For workers of schema 50, until the next upgrade
 
 CREATE FUNCTION {schema}.schedule_50() RETURNS trigger

@@ -96,6 +96,7 @@ mod tests {
         let expected = [
             "id_range.begun_at",
             "limits.changed_at",
+            "mark.at",
             "migration.applied_at",
             "relay.open_until",
             "schedule.paused_at",

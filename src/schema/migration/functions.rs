@@ -4,6 +4,12 @@ use crate::sql::text::{with_part, with_parts};
 
 const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/guards.sql"),
+    include_str!("../../../migrations/functions/marks/keys.sql"),
+    include_str!("../../../migrations/functions/marks/reading.sql"),
+    include_str!("../../../migrations/functions/marks/late_keys.sql"),
+    include_str!("../../../migrations/functions/marks/trimming.sql"),
+    include_str!("../../../migrations/functions/marks/survey.sql"),
+    include_str!("../../../migrations/functions/marks/advance.sql"),
     include_str!("../../../migrations/functions/enqueue/single.sql"),
     include_str!("../../../migrations/functions/enqueue/several.sql"),
     include_str!("../../../migrations/functions/enqueue/outbox.sql"),

@@ -32,6 +32,8 @@ pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("form_token", 51),
     ("schedule", 51),
     ("throughput", 42),
+    ("turn", 51),
+    ("wake", 51),
 ];
 
 /// The batch for a schema of this version. `None` if there is nothing to lock.

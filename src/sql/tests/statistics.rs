@@ -3,6 +3,8 @@
 //! A healthy queue is almost empty when autovacuum looks at it. The planner then takes a scan of a whole index for as cheap as one
 //! probe, however much the table has grown since.
 
+mod night;
+
 use super::*;
 use crate::job::id::JobId;
 
@@ -91,22 +93,28 @@ fn drain(db: &mut Db, left: i32) {
     }
 }
 
-fn check(gather_statistics: impl Fn(&mut Db), grows: bool) {
-    // A server of its own, because the snapshots of other tests would keep the deleted rows.
+/// A server of its own, because the snapshots of other tests would keep the deleted rows.
+fn private_server() -> (cluster::Cluster, Db) {
     let server = cluster::Cluster::start().unwrap();
-    let connect = |settings: &str| {
-        let mut client = Client::connect(&server.url(), NoTls).unwrap();
-        client.batch_execute(&format!("{settings} SET statement_timeout = 0")).unwrap();
-        client
-    };
     let schema = schema_named("venturi");
-    let mut db = Db { client: connect(SESSION), texts: Texts::new(&schema), schema };
+    let mut db = Db { client: connect(&server, SESSION), texts: Texts::new(&schema), schema };
     migrate(&mut db.client, &db.schema).unwrap();
     TABLES.iter().for_each(|table| db.run(&format!("ALTER TABLE {{schema}}.{table} SET (autovacuum_enabled = off)")));
+    (server, db)
+}
+
+fn connect(server: &cluster::Cluster, settings: &str) -> Client {
+    let mut client = Client::connect(&server.url(), NoTls).unwrap();
+    client.batch_execute(&format!("{settings} SET statement_timeout = 0")).unwrap();
+    client
+}
+
+fn check(gather_statistics: impl Fn(&mut Db), grows: bool) {
+    let (server, mut db) = private_server();
     gather_statistics(&mut db);
     // The plans of the first session are older than the rows. The last one is the application's, without our settings.
     let mut sessions = [(SESSION, own()), (SESSION, own()), ("", of_application())]
-        .map(|(settings, statements)| Session { client: connect(settings), statements, prepared: BTreeMap::new() });
+        .map(|(settings, statements)| Session::new(&server, settings, statements));
     if grows {
         sessions[0].costs(&db);
         db.run(CROWD);
@@ -171,6 +179,10 @@ struct Session {
 }
 
 impl Session {
+    fn new(server: &cluster::Cluster, settings: &str, statements: Vec<AnyStatement>) -> Self {
+        Self { client: connect(server, settings), statements, prepared: BTreeMap::new() }
+    }
+
     /// Runs each statement in each scene, and undoes it.
     fn costs(&mut self, db: &Db) -> Vec<(&'static str, Cost)> {
         let Self { client, statements, prepared } = self;
