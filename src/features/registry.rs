@@ -7,7 +7,7 @@ use super::{cooldown, fleet, lanes, output, retention, schedule, throughput, wor
 use crate::error::Error;
 use crate::worker::context::WorkerContext;
 use crate::worker::duty::{Duties, Scheduled};
-use crate::worker::{promotion, recovery, requests};
+use crate::worker::{marking, promotion, recovery, requests};
 
 /// The settings of a worker that only features read.
 #[derive(Clone, Debug, Default)]
@@ -25,6 +25,7 @@ impl FeatureSettings {
 /// The background duties. On each connection an earlier duty goes first, so the worker's own stand in the same list.
 pub(crate) fn duties(cx: &WorkerContext) -> Duties {
     let mut duties: Duties = vec![
+        Scheduled::new(marking::Marking::new(cx)),
         Scheduled::new(fleet::duty::presence::Presence::new(cx)),
         Scheduled::new(cooldown::duty::Cooldowns::default()),
         Scheduled::new(output::duty::Outputs::default()),

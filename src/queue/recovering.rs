@@ -49,6 +49,6 @@ impl QueueEngine {
 /// Begins a pass.
 pub(super) fn find_stale(id: CallId, done: RecoveredStale) -> (AnyStatement, QueuePurpose) {
     // No worker has an empty name, so this finds the claims of all workers.
-    let stale = Stale { worker: "".into(), look_back: lost_claim::UNBOUNDED, most: lost_claim::PASS };
+    let stale = Stale { worker: "".into(), most: lost_claim::PASS };
     (stale.into(), QueuePurpose::Stale(id, done))
 }

@@ -14,6 +14,7 @@ mod codes;
 mod deadlines;
 mod demand;
 mod granting;
+mod marks;
 mod model;
 mod nonsense;
 mod notifying;

@@ -17,7 +17,7 @@ use crate::connection::database::SchemaName;
 pub(crate) const KNOWN_NEEDS: i32 = 0;
 
 /// Parts that several texts have. A part may contain those below it.
-const PARTS: [(&str, &str); 22] = [
+const PARTS: [(&str, &str); 23] = [
     // It has other parts in it, so it comes before them.
     ("{retrying}", include_str!("parts/retrying.sql")),
     ("{erased_kinds}", include_str!("parts/erased_kinds.sql")),
@@ -25,6 +25,7 @@ const PARTS: [(&str, &str); 22] = [
     ("{listed}", include_str!("parts/listed.sql")),
     ("{last_run}", include_str!("parts/last_run.sql")),
     ("{untried}", include_str!("parts/untried.sql")),
+    ("{running}", include_str!("parts/running.sql")),
     ("{again}", include_str!("parts/again.sql")),
     ("{deletable}", include_str!("parts/deletable.sql")),
     ("{finish}", include_str!("parts/finish.sql")),

@@ -12,7 +12,6 @@
 //! | takes no fast path through lanes | the order would depend on the machine's speed | `lanes_and_limits/lanes.rs` |
 //! | gives priorities their shares without a random start | the order would differ each time | `mod.rs` |
 //! | searches all kinds when a job becomes ready | that job could overtake older ones | `notices.rs` |
-//! | always searches from the beginning of the index | it could end without a job behind the bound | `scanning/scans.rs` |
 //! | searches after each end under `in_all` | it could end without a job that waited for the permit | `results.rs` |
 //! | does not skip a job that it could not read | it could end while that job is ready | `results.rs` |
 //! | fills an open batch without a timeout | the size of a batch would depend on the load | `batching/batches.rs` |

@@ -161,10 +161,8 @@ impl Exchanger {
     }
 
     fn poll(&mut self, cx: &WorkerContext) -> Option<Call<Self>> {
-        let (poll, sent_at) = (self.claimer.poll().start(cx)?, cx.now);
-        Some(Call::new(poll, move |it: &mut Self, cx, sent, reply| {
-            it.claimer.poll().answered(cx, sent_at, sent, reply)
-        }))
+        let poll = self.claimer.poll().start(cx)?;
+        Some(Call::new(poll, |it: &mut Self, cx, _, reply| it.claimer.poll().answered(cx, reply)))
     }
 
     fn ask_for_batch(&mut self, cx: &WorkerContext) -> Option<Call<Self>> {
@@ -173,9 +171,7 @@ impl Exchanger {
             return None;
         }
         let (kind, question) = self.claimer.ask_for_batch(cx)?;
-        Some(Call::new(question, move |it: &mut Self, cx, sent, reply| {
-            it.claimer.heard_of_batch(cx, kind, sent, reply)
-        }))
+        Some(Call::new(question, move |it: &mut Self, cx, _, reply| it.claimer.heard_of_batch(cx, kind, reply)))
     }
 
     fn find_leftovers(&self, cx: &WorkerContext) -> Option<Call<Self>> {

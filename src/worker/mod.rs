@@ -16,6 +16,7 @@ mod exchange;
 pub(crate) mod health;
 pub(crate) mod kinds;
 mod lease;
+pub(crate) mod marking;
 pub(crate) mod notice;
 mod notify;
 pub(crate) mod prelude;

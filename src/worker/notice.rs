@@ -98,12 +98,10 @@ pub(crate) enum Notice {
     ReconcileWanted,
     /// While `true`, a reconciliation waits until the second connection is free.
     ReconcileWaits(bool),
-    /// The lease of another worker has expired.
-    LeaseExpired,
+    /// The lease of another worker has ended, unless it was renewed.
+    LeaseMayEnd,
     /// Recovery has ended this job, which may be in a lane.
     RecoveredAsDead(i64),
-    /// Recovery scans for expired leases.
-    LeasesScanned,
 }
 
 /// A time in which workers could not renew their leases.

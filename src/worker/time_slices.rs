@@ -65,16 +65,7 @@ impl Rank {
 
     /// True if this worker claims that new job at once. The hash keeps a regular pattern of jobs from falling to one worker.
     pub(crate) fn owns(self, job: i64) -> bool {
-        self.owns_number(job.unsigned_abs())
-    }
-
-    /// True for one of the workers.
-    pub(crate) fn owns_name(self, name: &str) -> bool {
-        self.owns_number(fnv_1a(name.as_bytes()))
-    }
-
-    fn owns_number(self, number: u64) -> bool {
-        mix(number) % u64::from(self.workers()) == u64::from(self.before)
+        mix(job.unsigned_abs()) % u64::from(self.workers()) == u64::from(self.before)
     }
 
     /// When the first slice of this worker after `at` begins.

@@ -8,7 +8,6 @@
 pub mod certificates;
 
 use std::sync::Arc;
-use std::time::SystemTime;
 
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
@@ -28,13 +27,10 @@ use crate::job::task::{Priority, Task, check_kind};
 use crate::limits::{MAX_DELAY, MAX_KEY, MAX_NAME};
 use crate::queue::queries::Enqueue;
 use crate::queue::queries::keyed::{EnqueueKeyed, KeyedJob};
-use crate::sql::Operation;
 use crate::sql::notification::{self, CancelledJobs, Kinds};
-use crate::sql::param::typed;
-use crate::sql::samples::{ME, claim, samples};
+use crate::sql::samples::samples;
 use crate::sql::statement::AnyStatement;
 use crate::sql::text::render;
-use crate::worker::queries::claim::{Bounds, Claim};
 use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
 use crate::worker::settings::worker_name;
 
@@ -170,7 +166,6 @@ pub const COLUMNS: &[(&str, Type)] = &[
     ("answer", Type::INT2),
     ("event", Type::INT2),
     ("looked", Type::INT8),
-    ("looked_for", Type::FLOAT8),
     ("stale", Type::BOOL),
     ("suspect", Type::BOOL),
     ("too_late", Type::BOOL),
@@ -297,19 +292,7 @@ pub fn rows(results: &[Vec<Row>; 2]) {
             assert!(claim.jobs.is_sorted_by_key(|job| (job.priority, job.created_at, job.id)));
             for job in &claim.jobs {
                 json(job.payload.get(), job.carry.as_deref().map(RawValue::get));
-                writable(job.id.job, job.created_at);
             }
-        }
-    }
-}
-
-/// What was read of a row can be where the next claim begins.
-fn writable(id: i64, at: SystemTime) {
-    let bounds = Bounds { created_at: vec![Some(at)], ids: vec![id] };
-    let statement = SettleAndClaim { settle: None, claim: Some(Claim { bounds: Some(bounds), ..claim(ME) }) };
-    for command in statement.commands() {
-        for (value, ty) in typed(&command.params) {
-            assert!(value.to_sql_checked(&ty, &mut Default::default()).is_ok(), "{value:?}");
         }
     }
 }

@@ -102,24 +102,25 @@ $venturi_next_mark$;
 --             written without triggers
 --   restarts  the stored mark may be wrong or useless: the server's clock was set, or the last call
 --             has timed out
--- Returns
---   is_ready  the mark covers these kinds, so a search for them steps over few dead entries
---   goes_on   the next call should follow at once
+-- Returns true if the mark is incomplete, so that the next call should follow at once.
 CREATE OR REPLACE FUNCTION {schema}.advance_mark(
-  kinds text[], rereads boolean, restarts boolean, OUT is_ready boolean, OUT goes_on boolean)
+  kinds text[], rereads boolean, restarts boolean, OUT goes_on boolean)
 LANGUAGE plpgsql VOLATILE SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 SET enable_bitmapscan = off
 SET enable_sort = off
 SET jit = off
+SET lock_timeout = '250ms'
 AS $venturi_advance_mark$
 #variable_conflict use_variable
 DECLARE
   shortest_pause CONSTANT interval := '0.25 s';
   -- Workers store a mark each minute at least. Older releases store none, however many jobs end.
   longest_pause  CONSTANT interval := '5 min';
-  is_locked      boolean;
+  lock_key       CONSTANT bigint :=
+    hashtextextended('venturi mark ' || (current_schemas(false))[2], 0);
+  is_enough      boolean;
   last           mark;
   next           mark;
   result         record;
@@ -128,24 +129,23 @@ BEGIN
     RAISE EXCEPTION 'venturi: only the role of a worker may store a mark' USING ERRCODE = '42501';
   END IF;
 
-  is_locked := pg_try_advisory_xact_lock(
-    hashtextextended('venturi mark ' || (current_schemas(false))[2], 0));
+  -- If the stored mark will do, the worker neither waits for another one nor repeats its work.
   SELECT * INTO last FROM stored_mark();
-  is_ready := (kinds <@ last.kinds) IS TRUE AND (
-    last.at BETWEEN now() - longest_pause AND clock_timestamp() OR has_few_dead_rows());
-  IF NOT is_locked THEN
-    -- The other worker goes on with a survey by itself.
-    goes_on := restarts OR NOT is_ready;
-    RETURN;
-  ELSIF is_ready AND NOT (rereads OR restarts)
-    AND last.at BETWEEN now() - shortest_pause AND clock_timestamp()
-    AND last.pages_left IS NULL
-    AND NOT lower_inf(last.times)
+  is_enough := kinds <@ last.kinds
+    AND NOT restarts
+    AND last.at BETWEEN now() - longest_pause AND clock_timestamp();
+  goes_on   := false;
+  IF is_enough IS NOT TRUE THEN
+    PERFORM pg_advisory_xact_lock(lock_key);
+  ELSIF last.at > now() - shortest_pause
+    AND NOT (rereads OR last.pages_left IS NOT NULL OR lower_inf(last.times))
   THEN
-    goes_on := false;
+    RETURN;
+  ELSIF NOT pg_try_advisory_xact_lock(lock_key) THEN
     RETURN;
   END IF;
 
+  SELECT * INTO last FROM stored_mark();
   IF last.xid IS NULL OR restarts
     -- The clock was set back.
     OR last.at > clock_timestamp()
@@ -182,8 +182,7 @@ BEGIN
   END IF;
 
   INSERT INTO mark SELECT next.*;
-  is_ready := true;
-  goes_on  := next.pages_left IS NOT NULL OR lower_inf(next.times);
+  goes_on := next.pages_left IS NOT NULL OR lower_inf(next.times);
   -- A crash may lose this commit, because the last mark and its late keys are then back, too.
   PERFORM set_config('synchronous_commit', 'off', true);
 END

@@ -66,6 +66,7 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/by_id/kinds.sql"),
     include_str!("../../../migrations/functions/by_id/lanes.sql"),
     include_str!("../../../migrations/functions/by_id/claim.sql"),
+    include_str!("../../../migrations/functions/lanes/finding.sql"),
     include_str!("../../../migrations/functions/lanes/unserved.sql"),
     include_str!("../../../migrations/functions/lanes/waits_for.sql"),
     include_str!("../../../migrations/functions/lanes/lingering.sql"),

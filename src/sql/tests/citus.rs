@@ -14,6 +14,7 @@ const OWN_FORMS: [(&str, &str); 3] =
 
 /// A statement with one of these changes or locks something. The others also work with the rights of a reader.
 const WRITES: &[&str] = &[
+    "advance_mark(",
     "limit_silence(",
     "set_config('venturi.locked'",
     "want_recipient(",

@@ -56,7 +56,7 @@ fn absurd_counts_do_not_keep_others_from_being_recovered() {
         // More failures than runs before this one, by hand.
         db.run("UPDATE {schema}.live SET failure_count = run_count");
         db.expire();
-        let stale = db.ask(Stale { worker: OTHER.into(), look_back: ALWAYS, most: 10 });
+        let stale = db.ask(Stale { worker: OTHER.into(), most: 10 });
         assert!(stale.len() == 5, "{stale:?}");
         let row = |id| ClaimRecovery { resets: false, id, claimed_by: ME.into(), dead, suspect: false, delay: 0.0 };
         let rows = db.ask(Recover { rows: runs.into_iter().map(row).collect() });

@@ -186,7 +186,7 @@ fn a_producer_needs_no_more_than_it_is_granted() {
     become_role(&mut db, "producer");
     let id = produce(&mut db);
     control(&mut db, id);
-    db.ask(Stale { worker: ME.into(), look_back: ALWAYS, most: 10 });
+    db.ask(Stale { worker: ME.into(), most: 10 });
     let row =
         ClaimRecovery { resets: false, id: run, claimed_by: OTHER.into(), dead: false, suspect: false, delay: 0.0 };
     assert!(db.ask(Recover { rows: vec![row] }).len() == 1);
@@ -204,6 +204,7 @@ fn a_worker_needs_no_more_than_it_is_granted() {
     db.ask(CheckVersion);
     db.ask(ShowInterest { keys: vec![1] });
     db.ask(Listen);
+    db.ask(AdvanceMark { kinds: vec!["a", "b"], rereads: true, restarts: false });
     db.ask(poll_of(&["a", "b"], ME));
     db.ask(Promote { kinds: vec!["a", "b"], look_back: ALWAYS, most: 10, ..Promote::default() });
     let runs: Vec<RunId> = db.claim(claim(ME)).jobs.iter().map(|job| job.id).collect();
@@ -225,7 +226,7 @@ fn a_worker_needs_no_more_than_it_is_granted() {
     let complete =
         Complete { worker: ME.into(), id: runs[6], note: None, attachment: None, slot_wait: 0.0, lease: Some(900.0) };
     ask_inside(&mut db.client, &db.texts, &complete).unwrap();
-    db.ask(Stale { worker: ME.into(), look_back: ALWAYS, most: 10 });
+    db.ask(Stale { worker: ME.into(), most: 10 });
     let row =
         ClaimRecovery { resets: false, id: lost, claimed_by: OTHER.into(), dead: true, suspect: false, delay: 0.0 };
     assert!(db.ask(Recover { rows: vec![row] }).len() == 1);

@@ -4,7 +4,7 @@
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, UNIX_EPOCH};
 
 use serde_json::value::RawValue;
 
@@ -64,6 +64,7 @@ pub(crate) use crate::schema::inventory::TakeInventory;
 use crate::schema::setup::CheckSetup;
 pub(crate) use crate::sql::notify::*;
 pub(crate) use crate::worker::promotion::queries::*;
+pub(crate) use crate::worker::queries::advance_mark::AdvanceMark;
 pub(crate) use crate::worker::queries::any_startable::*;
 pub(crate) use crate::worker::queries::batch_due::BatchDue;
 pub(crate) use crate::worker::queries::cancellations::*;
@@ -107,7 +108,6 @@ pub(crate) fn samples() -> Vec<AnyStatement> {
         both(false, by_id(&[3], false)).into(),
         both(false, claim(ME)).into(),
         both(true, claim(ME)).into(),
-        both(false, Claim { bounds: Some(bounds()), ..claim(ME) }).into(),
         both(false, Claim { passes_busy: true, ..many() }).into(),
         both(false, Claim { past_locked: true, passes_busy: true, ..claim(ME) }).into(),
         both(true, Claim { past_locked: true, ..claim(ME) }).into(),
@@ -118,8 +118,8 @@ pub(crate) fn samples() -> Vec<AnyStatement> {
         SettleAndClaim { settle: None, claim: Some(Claim { past_locked: true, ..claim(ME) }) }.into(),
         brief(vec![bare(id, JournalEvent::Completed)], false).into(),
         brief(vec![bare(id, JournalEvent::Completed)], true).into(),
-        SettleAndClaim { settle: None, claim: Some(Claim { bounds: Some(bounds()), ..claim(ME) }) }.into(),
-        Stale { worker: worker.clone(), look_back: 1.0, most: 1 }.into(),
+        AdvanceMark { kinds: vec!["a", "b"], rereads: false, restarts: false }.into(),
+        Stale { worker: worker.clone(), most: 1 }.into(),
         Recover { rows: vec![recovery] }.into(),
         Promote { kinds: vec!["a"], look_back: 1.0, most: 1, ..Promote::default() }.into(),
         poll_of(&["a"], ME).into(),
@@ -420,10 +420,6 @@ fn chains() -> Vec<AnyStatement> {
     ]
 }
 
-fn bounds() -> Bounds {
-    Bounds { created_at: vec![None, Some(SystemTime::UNIX_EPOCH), None], ids: vec![0, 1, 0] }
-}
-
 /// Of more kinds than rows that are looked at.
 fn many() -> Claim {
     Claim { want: 1, spare: 0, ..claim(ME) }
@@ -478,7 +474,7 @@ pub(crate) fn enqueue(rows: Vec<NewJob>) -> Enqueue {
 }
 
 pub(crate) fn poll_of(kinds: &[&'static str], worker: &str) -> NextWork {
-    NextWork { kinds: kinds.to_vec(), worker: worker.into(), look_back: ALWAYS, horizon: 1_000.0 }
+    NextWork { kinds: kinds.to_vec(), worker: worker.into(), horizon: 1_000.0 }
 }
 
 pub(crate) fn by_id(ids: &[i64], empties_outbox: bool) -> Claim {
@@ -496,9 +492,7 @@ pub(crate) fn claim(worker: &str) -> Claim {
         want: 1_000,
         spare: 4,
         past: 0,
-        look_back: ALWAYS,
         skip: Vec::new(),
-        bounds: None,
         round: None,
         finds_lanes: false,
         by_id: None,

@@ -111,7 +111,7 @@ impl<'a> Worker<'a> {
 
     /// As if by somebody else: our own claims run out like all others.
     fn recover(&mut self) {
-        let rows = self.ask(Stale { worker: "nobody".into(), look_back: ALWAYS, most: 10 });
+        let rows = self.ask(Stale { worker: "nobody".into(), most: 10 });
         let rows = rows.into_iter().map(|row| ClaimRecovery {
             resets: false,
             id: row.id,

@@ -165,7 +165,7 @@ fn a_timeout_for_transactions_is_lifted() {
 #[test]
 fn absurd_seconds_are_brought_into_range() {
     let mut db = Db::new();
-    let claim = Claim { leases: vec![f64::INFINITY, f64::NAN], look_back: f64::MAX, ..claim(ME) };
+    let claim = Claim { leases: vec![f64::INFINITY, f64::NAN], ..claim(ME) };
     assert!(db.claim(claim).jobs.is_empty());
     let id = db.enqueue(vec![NewJob { delay: f64::MAX, ..job("a") }])[0];
     assert!(db.job(id).due_in > 99.0 * 365.0 * 86_400.0);

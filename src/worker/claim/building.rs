@@ -5,17 +5,15 @@
 //!
 //! Say 3 slots are free, and the same exchange stores 2 results. The claim then asks for 5 jobs,
 //! because each job needs a slot unless it is fetched ahead. Only kind `mail` has a backlog, so it
-//! searches that alone. `priorities/priority_quotas.rs` may give it a priority floor,
-//! `scanning/scans.rs` says where in the index to begin, and `other_workers/contention.rs` how many
-//! extra rows to read.
+//! searches that alone. `priorities/priority_quotas.rs` may give it a priority floor, and
+//! `other_workers/contention.rs` says how many extra rows to read.
 
 use super::plan::{Occasion, Plan, plan};
 use super::priorities::priority_floor::PriorityFloor;
-use super::scanning::scans::Starts;
 use super::{Claimer, PrioritiesBy, Scope, Searched};
 use crate::worker::capacity::{Capacity, Class};
 use crate::worker::prelude::*;
-use crate::worker::queries::claim::{Bounds, ById, Claim, Purpose};
+use crate::worker::queries::claim::{ById, Claim, Purpose};
 use crate::worker::queries::settle::Settlement;
 
 impl Claimer {
@@ -143,8 +141,7 @@ impl Claimer {
             }
         }
         let mut claim = self.statement(cx, slots);
-        let first_changes = self.lanes.first_changes(&claim.kinds);
-        claim.by_id = Some(ById { ids, empties_outbox, unblocked, first_changes });
+        claim.by_id = Some(ById { ids, empties_outbox, unblocked });
         self.in_flight = Some(self.scope(&claim, slots));
         claim
     }
@@ -219,18 +216,15 @@ impl Claimer {
         let mut scope = self.scope(&claim, capacity);
         self.stream.searches();
         for open in &capacity.kinds {
-            let (known_ids, known_ids_due) = self.readiness.take_all(open.index);
-            let reach = self.scans.begin(open.index, cx.now);
-            scope.kinds.push(Searched { kind: open.index, slots: open.slots, reach, known_ids, known_ids_due });
+            let known_ids = self.readiness.take_all(open.index);
+            scope.kinds.push(Searched { kind: open.index, slots: open.slots, known_ids });
         }
 
         // A plain search counts each name of a renamed kind by itself, so it could exceed a cap.
         let counts_names_together = capacity.shares_capacity(claim.size());
         if counts_names_together || capacity.indexes().any(|kind| self.limits.of(kind).uses_lanes()) {
-            self.lanes.apply(cx, &mut claim, &scope.kinds);
+            self.lanes.apply(cx, &mut claim);
         } else {
-            let starts: Vec<_> = scope.kinds.iter().map(|it| it.reach.starts()).collect();
-            claim.bounds = bounds(capacity, &starts);
             self.contention.apply(&mut claim);
         }
 
@@ -260,11 +254,9 @@ impl Claimer {
 
     /// The second connection refills the slots of its results, and leaves all decisions to the first.
     fn second_search(&self, cx: &WorkerContext, slots: &Capacity<'_>) -> Option<Claim> {
-        let starts: Vec<_> = slots.indexes().map(|kind| self.scans.bounds(kind)).collect();
         let mut claim = Claim {
             // The work connection is after the first rows, but may not have locked them yet.
             past: i32::try_from(self.claiming()).unwrap_or(i32::MAX),
-            bounds: bounds(slots, &starts),
             finds_lanes: false,
             ..self.statement(cx, slots)
         };
@@ -278,12 +270,11 @@ impl Claimer {
         Claim { want: self.bounded(want), suspect: !cx.runs.have_suspect(), ..self.statement(cx, slots) }
     }
 
-    /// A plain search of these kinds from the beginning. All other claims are made from it.
+    /// A plain search of these kinds. All other claims are made from it.
     fn statement(&self, cx: &WorkerContext, capacity: &Capacity<'_>) -> Claim {
         let mut claim = Claim {
             worker: cx.rules.worker.clone(),
             want: self.bounded(capacity.slots()),
-            look_back: self.poll.look_back_of_claim(cx),
             skip: self.skipped(cx).chain(self.yielding.jobs()).collect(),
             finds_lanes: true,
             ..Claim::default()
@@ -318,22 +309,4 @@ impl Claimer {
             skips_yielding: !self.yielding.is_empty(),
         }
     }
-}
-
-/// Turns the starts of each kind into the statement's two arrays, which have an element for each
-/// name and priority. `None` if all kinds are read from the beginning.
-fn bounds(capacity: &Capacity<'_>, starts: &[Option<Starts>]) -> Option<Bounds> {
-    if starts.iter().all(Option::is_none) {
-        return None;
-    }
-    let mut bounds = Bounds { created_at: Vec::new(), ids: Vec::new() };
-    for (open, starts) in capacity.kinds.iter().zip(starts) {
-        for _ in open.rule.names() {
-            for start in starts.unwrap_or_default() {
-                bounds.created_at.push(start.map(|(created_at, _)| created_at));
-                bounds.ids.push(start.map_or(0, |(_, id)| id));
-            }
-        }
-    }
-    Some(bounds)
 }

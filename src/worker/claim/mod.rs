@@ -11,7 +11,7 @@
 //! | search through lanes | the same, and the kind has lanes or limits | `claim_in_lanes.sql` |
 //!
 //! What it remembers of jobs is only a hint. The server checks limits and order, locks decide who
-//! gets a job, and after each `poll_max` the worker searches all its kinds.
+//! gets a job, and after each `poll_max` the worker searches all its kinds (`poll.rs`).
 //!
 //! The main loop has four steps:
 //!
@@ -31,7 +31,6 @@
 //! | `other_workers/` | how to pass on jobs, get past locked rows, and share slots |
 //! | `batching/` | when several jobs share a claim or a call |
 //! | `holding_back/` | which jobs not to claim again at once |
-//! | `scanning/` | when to poll, and where in an index to begin |
 //!
 //! A worker in an application's test stops when no job is left (`leftovers.rs`). It also does
 //! without some of these parts, which `src/worker/drain.rs` lists.
@@ -52,11 +51,11 @@ mod leftovers;
 mod notices;
 pub(crate) mod other_workers;
 mod plan;
+mod poll;
 mod priorities;
 mod readiness;
 mod replies;
 mod results;
-pub(crate) mod scanning;
 mod searches;
 
 use std::collections::BTreeSet;
@@ -83,17 +82,15 @@ use leftovers::Leftovers;
 use other_workers::announcer::Announcer;
 use other_workers::contention::Contention;
 use other_workers::sharing::Sharing;
+use poll::Poll;
 use priorities::boosts::Boosts;
 use priorities::priority_floor::PriorityFloor;
 use priorities::priority_quotas::PriorityQuotas;
 use readiness::Readiness;
-use scanning::poll::Poll;
-use scanning::scans::{Reach, Scans};
 
 /// Here and in all its parts, a kind is its index in `Rules::kinds`.
 pub(super) struct Claimer {
     readiness: Readiness,
-    scans: Scans,
     lanes: Lanes,
     limits: KindLimits,
     lingering: Lingering,
@@ -113,7 +110,7 @@ pub(super) struct Claimer {
     /// Runs while there are signs of a backlog: a notification without IDs, or a job that has
     /// waited long.
     backlog: Timer,
-    /// When the next results of a lasting backlog bring a full scan of all kinds.
+    /// When the next results of a lasting backlog bring a search of all kinds.
     rescan: Timer,
     /// The claim of the work connection.
     in_flight: Option<Scope>,
@@ -173,10 +170,8 @@ struct Searched {
     kind: usize,
     /// How many of its jobs may start.
     slots: usize,
-    reach: Reach,
-    /// The announced jobs that the search is expected to find, and when they were due for a claim.
+    /// The announced jobs that the search is expected to find.
     known_ids: Vec<i64>,
-    known_ids_due: Timer,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -232,7 +227,6 @@ impl Claimer {
         let undeclared = rules.kinds.iter().enumerate().filter(|(_, rule)| rule.needs_declaration());
         Self {
             readiness: Readiness::new(rules.kinds.len(), cx.now),
-            scans: Scans::new(rules),
             lanes: Lanes::default(),
             limits: KindLimits::new(rules.kinds.len()),
             lingering: Lingering::new(rules),

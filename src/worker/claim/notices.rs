@@ -52,7 +52,7 @@ impl Claimer {
     }
 
     pub(in crate::worker) fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
-        self.poll.on_notice(cx, notice);
+        self.poll.on_notice(notice);
         self.leftovers.on_notice(cx, notice);
         match *notice {
             Notice::Announced(kind, job, claimant) => self.hear_of_job(cx, kind, job, claimant),
@@ -66,12 +66,7 @@ impl Claimer {
             }
             Notice::Ready(kind) if cx.hears_notifications() => self.hear_of_kind(cx, kind),
             // Without notifications, any other kind may have a more urgent job.
-            Notice::Ready(_) | Notice::Claimable => self.expect_any_job(cx),
-            Notice::Rescan => {
-                self.scans.end_pause();
-                self.expect_any_job(cx);
-            }
-            Notice::Connected(ConnectionId::Work) => self.lanes.forget_cursor(),
+            Notice::Ready(_) | Notice::Claimable | Notice::Rescan => self.expect_any_job(cx),
             Notice::SliceBegan => self.own_slice.set(cx.after(CLAIM_WITHIN)),
             Notice::Outbox(state) => self.is_outbox_open = state == OutboxState::Open,
             Notice::Declared(kind) => {
@@ -134,7 +129,6 @@ impl Claimer {
     /// This kind may have any number of jobs, of any age.
     pub(super) fn expect_jobs_of(&mut self, cx: &WorkerContext, kind: usize) {
         self.lanes.must_read_all_queues = true;
-        self.scans.owe_full(kind);
         self.lingering.forget_jobs(kind);
         let at = if let Some(question) = self.lingering.next_question(cx, kind) {
             question

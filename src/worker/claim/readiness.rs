@@ -92,9 +92,8 @@ impl Readiness {
         std::mem::take(&mut kind.known_ids)
     }
 
-    /// For a search, which makes the kind idle. Returns the known IDs, and when they were due.
-    pub(super) fn take_all(&mut self, kind: usize) -> (Vec<i64>, Timer) {
-        let taken = self.0.get_mut(kind).map(std::mem::take).unwrap_or_default();
-        (taken.known_ids, taken.known_ids_due)
+    /// For a search, which makes the kind idle. Returns the known IDs.
+    pub(super) fn take_all(&mut self, kind: usize) -> Vec<i64> {
+        self.0.get_mut(kind).map(std::mem::take).unwrap_or_default().known_ids
     }
 }

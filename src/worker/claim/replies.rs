@@ -43,7 +43,6 @@ impl Claimer {
         self.ahead.set_growth(connection, 0);
         self.ahead.claim_took(cx.since(sent_at));
         self.size.answered(got, cx.since(sent_at));
-        self.poll.claim_checked(cx, sent_at, sent.look_back, reply.stale);
         self.boosts.claimed(sent.round.as_ref().and_then(|round| round.boost), &reply);
         self.note_jobs(cx, &reply);
 
@@ -142,8 +141,6 @@ impl Claimer {
             self.add_known_id(cx, kind, job.id, cx.after(RETRY_LANE));
         } else {
             self.lanes.must_read_all_queues = true;
-            // A retry may be older than the point at which searches begin.
-            self.scans.lower(kind, job.created_at);
             self.readiness.search_at(kind, cx.now);
         }
     }

@@ -13,7 +13,7 @@
 //! | 4, although it has read more candidates | locked rows | at once |
 //! | 4, in a locking read outside a backlog | locked rows | in a second |
 //!
-//! It also passes the reply on to the parts that learn from it, such as `scanning/scans.rs` and
+//! It also passes the reply on to the parts that learn from it, such as
 //! `lanes_and_limits/limits.rs`.
 
 use std::time::{Duration, Instant};
@@ -25,13 +25,13 @@ use super::readiness::State;
 use super::{Claimer, Fullness, LastSearch, PrioritiesBy, Scope, Searched};
 use crate::job::claimed::ClaimedJob;
 use crate::sql::notification::ALL;
-use crate::time::{seconds, sooner};
+use crate::time::sooner;
 use crate::worker::capacity::Class;
 use crate::worker::prelude::*;
 use crate::worker::queries::claim::{Claim, Purpose};
 use crate::worker::queries::claim_reply::{ClaimReply, LanesReply};
 
-/// How often a lasting backlog lets all kinds be scanned in full. They may have urgent jobs that
+/// How often a lasting backlog lets all kinds be searched. They may have urgent jobs that
 /// nobody has announced.
 const RESCAN_EVERY: Duration = Duration::from_secs(1);
 
@@ -46,23 +46,9 @@ const OUTBOX_PAUSE: Duration = Duration::from_millis(40);
 #[derive(Clone, Copy)]
 struct SearchEnd {
     fullness: Fullness,
-    coverage: Coverage,
     surplus: Surplus,
     /// The time until the next search, if this one has left out jobs or may have left locked ones.
     again_in: Option<Duration>,
-    /// How long the server has read the index, if that says something about dead entries.
-    took: Option<Duration>,
-}
-
-/// Whether a search may have passed over jobs on its way.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Coverage {
-    /// It has reported each job that it has passed over.
-    Exact,
-    /// It may have passed over some in silence: locked ones, suspects, or those off the fast path.
-    Inexact,
-    /// It has left out jobs on purpose: those above its priority floor, or those that yield.
-    Restricted,
 }
 
 /// What it means if a search finds more jobs than it has slots.
@@ -160,30 +146,18 @@ impl Claimer {
         let surplus = if has_only_new_jobs { Surplus::Outbox } else { Surplus::Backlog };
 
         let mut again_in = None;
-        let took = if let Some(seen) = &reply.lanes {
+        if let Some(seen) = &reply.lanes {
             self.lanes.searched(sent, reply, seen);
             self.pass_on_wakes(cx, scope, seen, surplus);
-            time_to_read_all_queues(seen)
         } else {
             again_in = self.contention.searched(sent, reply);
-            reply.looked_for.map(seconds)
-        };
-
-        let coverage = if !scope.priority_floor.is_none() || scope.skips_yielding {
-            Coverage::Restricted
-        } else if took.is_none() || sent.passes_busy || sent.past_locked || is_for_batch {
-            Coverage::Inexact
-        } else {
-            Coverage::Exact
-        };
-        SearchEnd {
-            fullness: Fullness::of(reply.size(), scope.want),
-            coverage,
-            surplus,
-            again_in: if coverage == Coverage::Restricted { Some(Duration::ZERO) } else { again_in },
-            // With a priority floor, the search may not have met the dead entries.
-            took: if scope.priority_floor.is_none() { took } else { None },
         }
+
+        // It has left out jobs on purpose: those above its priority floor, or those that yield.
+        if !scope.priority_floor.is_none() || scope.skips_yielding {
+            again_in = Some(Duration::ZERO);
+        }
+        SearchEnd { fullness: Fullness::of(reply.size(), scope.want), surplus, again_in }
     }
 
     /// A job that has waited long shows that slots are scarce, unless its limit explains the wait.
@@ -244,7 +218,7 @@ impl Claimer {
         }
     }
 
-    /// Sets the next search of a kind and its bounds. Returns true if more of its jobs may start now.
+    /// Sets the next search of a kind. Returns true if more of its jobs may start now.
     fn learn_of_kind(
         &mut self,
         cx: &WorkerContext,
@@ -256,28 +230,28 @@ impl Claimer {
         let kind = searched.kind;
         let is_of_kind = |job: &&ClaimedJob| cx.rules.names_of(kind).any(|name| name == &*job.kind);
         let jobs: Vec<&ClaimedJob> = reply.jobs.iter().filter(is_of_kind).collect();
-        if let Some(took) = end.took {
-            self.scans.took(kind, searched.reach, scope.kinds.len(), took, cx.now);
-        }
-        if end.coverage != Coverage::Exact {
-            self.scans.owe(kind);
-        }
         let rest = match &reply.lanes {
             Some(seen) => self.rest_in_lanes(cx, searched, &jobs, reply, seen, end),
-            None => self.rest_without_lanes(cx, searched, &jobs, reply, scope, end),
+            None => rest_without_lanes(cx, searched, &jobs, reply, end),
         };
 
         let may_be_more = rest == Rest::Unread || end.again_in == Some(Duration::ZERO);
         self.lingering.searched(searched, &jobs, may_be_more);
-        self.keep_known_ids(cx, searched, &jobs, may_be_more);
+        // It has stopped before an announced job, which the fast path might never reach.
+        if may_be_more && searched.known_ids.iter().any(|known| jobs.iter().all(|job| job.id.job != *known)) {
+            self.lanes.must_read_all_queues = true;
+        }
         let next_search = if rest == Rest::Unread && end.surplus == Surplus::Outbox && end.again_in.is_none() {
             // New jobs keep coming. They would fill each next search, and searches would never end.
             Some(cx.after(OUTBOX_PAUSE))
         } else if may_be_more || scope.class.batch().is_some() {
             // A claim for a batch takes no suspect, so another one has to follow in any case.
             Some(cx.now)
+        } else if let Rest::PassedOver(at) = rest {
+            Some(at)
         } else {
-            self.later_search(cx, kind, rest, end)
+            // A notification will say when it has jobs again.
+            None
         };
         self.readiness.search_at(kind, next_search);
         if !may_be_more && rest == Rest::Nothing {
@@ -286,40 +260,7 @@ impl Claimer {
         may_be_more
     }
 
-    /// What a plain search has left of a kind. It also moves the bounds of that kind.
-    fn rest_without_lanes(
-        &mut self,
-        cx: &WorkerContext,
-        searched: &Searched,
-        jobs: &[&ClaimedJob],
-        reply: &ClaimReply,
-        scope: &Scope,
-        end: SearchEnd,
-    ) -> Rest {
-        let kind = searched.kind;
-        let is_at_cap = is_at_cap(searched, jobs, reply);
-        if reply.saw_more() && end.fullness == Fullness::Partial {
-            // Its candidates were locked. The next search has to read them again.
-            self.scans.lower(kind, reply.oldest);
-        } else {
-            let stopped_at = match end.fullness {
-                _ if is_at_cap => jobs.last().copied(),
-                // That may be a job of another kind. All older ones of this kind were read.
-                Fullness::Full => reply.jobs.last(),
-                Fullness::Partial => None,
-            };
-            self.scans.advance(kind, reply, scope.priority_floor, jobs, stopped_at);
-        }
-
-        let has_stopped = is_at_cap || end.fullness == Fullness::Full;
-        // A job that commits late may lie before the new bound.
-        if has_stopped || reply.saw_more() {
-            self.scans.owe(kind);
-        }
-        if has_stopped { Rest::Unread } else { Rest::passed_over_until(end.again_in.map(|wait| cx.after(wait))) }
-    }
-
-    /// What a search through lanes has left of a kind. It also moves the bounds of that kind.
+    /// What a search through lanes has left of a kind.
     fn rest_in_lanes(
         &mut self,
         cx: &WorkerContext,
@@ -331,7 +272,6 @@ impl Claimer {
     ) -> Rest {
         let kind = searched.kind;
         let fullness = if is_at_cap(searched, jobs, reply) { Fullness::Full } else { end.fullness };
-        self.scans.set(kind, self.lanes.job_bounds(cx, kind));
         let free_at = self.limits.searched(cx, kind, jobs, fullness, seen);
         let limit = self.limits.of(kind);
 
@@ -352,32 +292,6 @@ impl Claimer {
         let shortest_wait = backoff.into_iter().chain(pause).min();
         let retry_at = shortest_wait.map(|wait| cx.after(wait).max(limit.refill_at(cx, kind)));
         Rest::passed_over_until(sooner(free_at, retry_at))
-    }
-
-    /// When to search a kind in which no job may start now. `None` means after a notification.
-    fn later_search(&self, cx: &WorkerContext, kind: usize, rest: Rest, end: SearchEnd) -> Option<Instant> {
-        let retry_at = if let Rest::PassedOver(at) = rest { Some(at) } else { None };
-        // An owed scan would only meet the same locked rows, so it waits for their retry.
-        if end.again_in.is_some() {
-            return retry_at;
-        }
-        sooner(retry_at, self.scans.owed_at(kind, cx.now))
-    }
-
-    /// Makes sure that no announced job is forgotten which the search has not got.
-    fn keep_known_ids(&mut self, cx: &WorkerContext, searched: &Searched, got: &[&ClaimedJob], may_be_more: bool) {
-        let mut missing = searched.known_ids.iter().filter(|known| got.iter().all(|job| job.id.job != **known));
-        if searched.reach.starts().is_some() {
-            // They may lie before the bounds of the search, so a claim by ID has to check them.
-            let due = searched.known_ids_due.after(cx.now).unwrap_or(cx.now);
-            for job in missing {
-                self.add_known_id(cx, searched.kind, *job, due);
-            }
-        } else if may_be_more && missing.next().is_some() {
-            // A full scan that has stopped early has not seen all priorities.
-            self.lanes.must_read_all_queues = true;
-            self.scans.owe_full(searched.kind);
-        }
     }
 
     /// Counts the jobs for the shares of the priorities, and notes if slots are scarce.
@@ -411,12 +325,17 @@ fn is_at_cap(searched: &Searched, jobs: &[&ClaimedJob], reply: &ClaimReply) -> b
     jobs.len() + reply.malformed.len() >= searched.slots
 }
 
-/// `None` if the search was on the fast path, and has skipped that read.
-fn time_to_read_all_queues(seen: &LanesReply) -> Option<Duration> {
-    match seen.took {
-        Some(took) => Some(seconds(took)),
-        None if seen.one_backlog => None,
-        // The server may leave out a time that is short.
-        None => Some(Duration::ZERO),
+/// What a plain search has left of a kind.
+fn rest_without_lanes(
+    cx: &WorkerContext,
+    searched: &Searched,
+    jobs: &[&ClaimedJob],
+    reply: &ClaimReply,
+    end: SearchEnd,
+) -> Rest {
+    if is_at_cap(searched, jobs, reply) || end.fullness == Fullness::Full {
+        Rest::Unread
+    } else {
+        Rest::passed_over_until(end.again_in.map(|wait| cx.after(wait)))
     }
 }

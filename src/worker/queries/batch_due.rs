@@ -1,6 +1,6 @@
 //! Asking when the next batch of a kind with a linger is due.
 
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use crate::sql::prelude::*;
 use crate::time;
@@ -24,9 +24,6 @@ pub(crate) struct NextBatch {
     pub(crate) needs_shared_lane: bool,
     /// The jobs that wait. `None` if there are too many.
     pub(crate) ready: Option<Vec<i64>>,
-    /// No job without a lane that the question could see is older.
-    pub(crate) oldest: Option<SystemTime>,
-    pub(crate) took: Duration,
 }
 
 impl Operation for BatchDue {
@@ -50,8 +47,6 @@ impl Operation for BatchDue {
             has_rate: get(row, "has_rate")?,
             needs_shared_lane: get(row, "needs_shared_lane")?,
             ready: get(row, "ready")?,
-            oldest: get(row, "oldest")?,
-            took: time::seconds(get(row, "looked_for")?),
         })
     }
 }

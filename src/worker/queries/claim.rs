@@ -34,7 +34,7 @@ pub(super) enum Method {
 }
 
 /// How many rows a claim reads.
-const ROWS: &str = "$6::int + $7::int + $11::int";
+const ROWS: &str = "$6::int + $7::int + $10::int";
 
 /// The candidates, with one suspect at most.
 const ALLOWED: &str = "SELECT tid FROM candidates WHERE losses < {losses.of_suspect} \
@@ -44,9 +44,9 @@ impl Method {
     /// How many parameters such a claim has.
     pub(super) fn params(self) -> usize {
         match self {
-            Self::ById => 11,
-            Self::Plain | Self::Locking => 16,
-            Self::InLanes => 17,
+            Self::ById => 9,
+            Self::Plain | Self::Locking => 13,
+            Self::InLanes => 16,
         }
     }
 
@@ -74,7 +74,6 @@ impl Method {
             ("{batch_limit}", include_str!("parts/batch_limit.sql")),
             ("{limited_kinds}", include_str!("parts/limited_kinds.sql")),
             ("{for_fetch_ahead}", include_str!("parts/for_fetch_ahead.sql")),
-            ("{stale}", include_str!("parts/stale.sql")),
         ];
         parts.iter().fold(template.to_owned(), |sql, (placeholder, part)| with_part(&sql, placeholder, part))
     }
@@ -99,14 +98,10 @@ pub(crate) struct Claim {
     pub(crate) spare: i32,
     /// How many of the first rows to leave to another claim of this worker.
     pub(crate) past: i32,
-    /// Seconds.
-    pub(crate) look_back: f64,
     /// Jobs to leave alone, such as those whose earlier run still goes on here.
     pub(crate) skip: Vec<i64>,
     /// Take one suspect at most, or none. `claim.sql` says what a suspect is.
     pub(crate) suspect: bool,
-    /// Where to begin. `None` means at the beginning.
-    pub(crate) bounds: Option<Bounds>,
     /// Lock rows while reading them, so that locked ones hide no others. The reply does not tell if there were any.
     pub(crate) past_locked: bool,
     /// Pass over the rows that other workers are claiming. The reply does not tell if there were any.
@@ -141,14 +136,12 @@ pub(crate) struct ById {
     pub(crate) empties_outbox: bool,
     /// The kinds with limits in which no other job is known to wait. Under a limit in all, only their jobs start without a search.
     pub(crate) unblocked: Vec<&'static str>,
-    /// For each name of the claim, as [`LaneCursor::first_change`](super::lane_cursor::LaneCursor::first_change) has it.
-    pub(crate) first_changes: Vec<Option<i64>>,
 }
 
-/// Where a round through the lanes begins.
+/// What a claim through lanes takes over from the last one.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Round {
-    /// As `lane_cursor.rs` writes it. The claim begins to read there, and may then miss jobs.
+    /// As `lane_cursor.rs` writes it.
     pub(crate) cursor: Option<String>,
     /// For so long after a read of all queues, a claim with a cursor may go on with the only
     /// backlog.
@@ -172,14 +165,6 @@ pub(crate) struct Boost {
     pub(crate) priority_floor: i32,
     /// They are older than this.
     pub(crate) passed_at: SystemTime,
-}
-
-/// The first keys that a claim reads: one for each of its kinds and, within it, each priority.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Bounds {
-    /// `None` means from the beginning.
-    pub(crate) created_at: Vec<Option<SystemTime>>,
-    pub(crate) ids: Vec<i64>,
 }
 
 impl Claim {
@@ -241,10 +226,8 @@ impl Claim {
                 param(self.want),
                 param(&by_id.ids),
                 param(&self.skip),
-                param(look_back(self.look_back)),
                 param(by_id.empties_outbox),
                 param(&by_id.unblocked),
-                param(&by_id.first_changes),
             ]);
             return params;
         }
@@ -252,7 +235,6 @@ impl Claim {
             param(self.priority_floor),
             param(self.want),
             param(spare),
-            param(look_back(self.look_back)),
             param(&self.skip),
             param(self.suspect),
         ]);
@@ -268,13 +250,9 @@ impl Claim {
             ]);
             return params;
         }
-        let (created_at, ids) = self.bounds.as_ref().map_or((&[][..], &[][..]), |it| (&it.created_at, &it.ids));
-        let created_at: Vec<_> = created_at.iter().map(|at| at.map(Stamp::from)).collect();
         params.extend([
             param(past),
             param(self.finds_lanes),
-            param(created_at),
-            param(ids.to_vec()),
             param(self.passes_busy),
             param(self.purpose == Purpose::Ahead),
         ]);

@@ -23,8 +23,8 @@
 --     too_late bool       this job should have started earlier, so it must not start any more
 --     needs_record bool   if it is fetched ahead, its start has to be stored first
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits.
--- Index: live_ready (one probe per kind), then TIDs; live_lease (one probe); kind_state_pkey;
---   payload_pkey for large payloads only.
+-- Index: mark_pkey, late_key_pkey; live_ready (one probe per kind and priority), then TIDs;
+--   lane_change_pkey, turn_due, kind_state_pkey; payload_pkey for large payloads only.
 WITH
 {candidates},
 
@@ -37,5 +37,5 @@ SELECT job.*,
 FROM (SELECT) one
 LEFT JOIN taken job ON false
 UNION ALL
-SELECT job.*, NULL, NULL, NULL, NULL, NULL, NULL
+SELECT job.*, NULL, NULL
 FROM taken job

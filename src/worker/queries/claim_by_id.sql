@@ -1,8 +1,8 @@
 -- claim_by_id: take jobs by their IDs.
 --
--- A search begins at the start of an index, where an old snapshot may keep the entries of 200,000
--- jobs that are gone. But a notification has usually told the worker that job 4711 is new, and one
--- lookup in the primary key finds that job. migrations/functions/by_id/claim.sql does the work.
+-- A search reads the first entries of each kind and priority. But a notification has usually told
+-- the worker that job 4711 is new, and one lookup in the primary key finds that job.
+-- migrations/functions/by_id/claim.sql does the work.
 --
 --   $1 worker text              unique for each start of a worker
 --   $2 leases float8[]          seconds, one per kind
@@ -11,19 +11,16 @@
 --   $5 want int                 free slots
 --   $6 ids bigint[]             the announced jobs
 --   $7 skip bigint[]            jobs to leave alone
---   $8 look_back float8         seconds, as in parts/stale.sql
---   $9 empties_outbox bool      also take the jobs whose notifications wait in the outbox
---   $10 unblocked text[]        the kinds with limits in which the worker knows of no waiting job
---   $11 first_changes bigint[]  one per kind, for is_first_in_lane. NULL: take no job in a lane
--- Rows: those of the function, with `stale`.
+--   $8 empties_outbox bool      also take the jobs whose notifications wait in the outbox
+--   $9 unblocked text[]         the kinds with limits in which the worker knows of no waiting job
+-- Rows: those of the function.
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED, and advisory ones for the outbox, lanes and limits; waits
 --   only as list_runs does.
--- Index: live_pkey, then TIDs; kind_state_pkey; live_lease (one probe); relay_pkey, outbox_pkey;
+-- Index: live_pkey, then TIDs; kind_state_pkey; relay_pkey, outbox_pkey;
 --   payload_pkey for large payloads only;
 --   live_begun and the keys of limits, run_list and rate_state for kinds with limits only;
 --   live_lanes and the keys of lane, turn and lane_change for jobs in lanes only.
-SELECT claim.*,
-  {stale}
+SELECT claim.*
 FROM {schema}.claim_named(
   worker        => $1::text,
   leases        => $2::float8[],
@@ -32,6 +29,6 @@ FROM {schema}.claim_named(
   want          => $5::int,
   ids           => $6::bigint[],
   skip          => $7::bigint[],
-  is_beat       => $9::bool,
-  unblocked     => $10::text[],
-  first_changes => $11::bigint[]) claim
+  is_beat       => $8::bool,
+  unblocked     => $9::text[],
+  first_changes => '{}'::bigint[]) claim

@@ -1,7 +1,7 @@
 //! Reading the reply to a claim.
 
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use log::Level;
 
@@ -22,16 +22,8 @@ pub(crate) struct ClaimReply {
     /// Jobs that were fetched ahead without their payloads and carries, because those before them
     /// were too large. With their kinds.
     pub(crate) without_payload: Vec<(RunId, String)>,
-    /// A claim of another worker has run out.
-    pub(crate) stale: bool,
     /// How many candidates a plain search has read.
     pub(crate) looked: u64,
-    /// How many seconds it needed to find them.
-    pub(crate) looked_for: Option<f64>,
-    /// The age of the oldest one.
-    pub(crate) oldest: Option<SystemTime>,
-    /// It has seen all jobs that were committed by then.
-    pub(crate) at: Option<SystemTime>,
     /// The answer to `finds_lanes`: at least one of the kinds that need them, if there are any.
     pub(crate) lane_kinds: Vec<String>,
     /// The ready jobs that a claim by ID has not taken.
@@ -46,8 +38,6 @@ pub(crate) struct ClaimReply {
 pub(crate) struct LeftJob {
     pub(crate) id: i64,
     pub(crate) kind: String,
-    /// `None` if it is infinite.
-    pub(crate) created_at: Option<SystemTime>,
     pub(crate) reason: LeftAs,
     /// It was in the outbox, and no other worker has heard of it.
     pub(crate) is_untold: bool,
@@ -86,8 +76,6 @@ pub(crate) struct LanesReply {
     pub(crate) served: bool,
     /// Kinds whose workers should hear of new turns.
     pub(crate) wakes: Vec<String>,
-    /// Seconds of the search, if deleted rows have made it slow.
-    pub(crate) took: Option<f64>,
     /// All work of the kinds is in the lanes of one kind and priority.
     pub(crate) one_backlog: bool,
     pub(crate) cursor: Option<String>,
@@ -119,15 +107,11 @@ impl ClaimReply {
     pub(super) fn read(claim: &Claim, rows: &[Row]) -> Self {
         let mut reply = Self::default();
         let Some((first, jobs)) = rows.split_first() else { return reply };
-        reply.stale = get(first, "stale").unwrap_or(false);
         match claim.method() {
             Method::ById => reply.outbox = get(first, "outbox_state").ok().map(OutboxState::parse),
             Method::InLanes => reply.lanes = lanes(first).ok(),
             Method::Plain | Method::Locking => {
                 reply.looked = count(first, "looked").unwrap_or(0);
-                reply.looked_for = get(first, "looked_for").ok();
-                reply.oldest = get(first, "oldest").ok();
-                reply.at = get(first, "at").ok();
                 reply.lane_kinds = get(first, "lane_kinds").unwrap_or_default();
             }
         }
@@ -160,7 +144,6 @@ fn left_job(row: &Row, reason: i32) -> Result<LeftJob, ReadError> {
     Ok(LeftJob {
         id: get(row, "id")?,
         kind: get(row, "kind")?,
-        created_at: get(row, "created_at")?,
         reason: match reason {
             code::left::LOCKED => LeftAs::Locked,
             code::left::NEEDS_LANES => LeftAs::NeedsLanes,
@@ -186,7 +169,6 @@ fn lanes(row: &Row) -> Result<LanesReply, ReadError> {
         served: get(row, "served")?,
         busy: get(row, "busy")?,
         wakes: get::<Option<_>>(row, "wakes")?.unwrap_or_default(),
-        took: get(row, "took")?,
         one_backlog: cursor.as_ref().is_some_and(|cursor| cursor.contains(BEFORE_BACKLOG)),
         cursor,
         with_rate_or_order: get::<Option<_>>(row, "with_rate_or_order")?.unwrap_or_default(),

@@ -111,14 +111,11 @@ impl Operation for SettleAndClaim {
 
     #[cfg(test)]
     fn name(&self) -> &'static str {
-        let is_bounded = self.claim.as_ref().is_some_and(|claim| claim.bounds.is_some());
         match (&self.settle, &self.claim) {
             (Some(_), Some(Claim { by_id: Some(_), .. })) => "exchange_by_id",
             (None, Some(Claim { by_id: Some(_), .. })) => "claim_by_id",
-            (Some(_), Some(_)) if is_bounded => "exchange_from",
             (Some(_), Some(_)) => "exchange",
             (Some(_), None) => "settle",
-            (None, _) if is_bounded => "claim_from",
             (None, _) => "claim",
         }
     }

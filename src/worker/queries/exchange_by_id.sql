@@ -5,8 +5,8 @@
 -- run one job at a time, 4711 may only start once 4710 no longer counts as running.
 --
 -- The parameters are those of claim_by_id.sql, which explains them:
---   $1 worker  $2 leases  $3 kinds  $4 capacities  $5 want  $6 ids  $7 skip  $8 look_back
---   $9 empties_outbox  $10 unblocked  $11 first_changes
+--   $1 worker  $2 leases  $3 kinds  $4 capacities  $5 want  $6 ids  $7 skip  $8 empties_outbox
+--   $9 unblocked
 -- Those of the settlement follow, without the worker. exchange.rs renumbers them.
 -- Rows: those of claim_named. The first also has the columns of settle_completed.
 -- Locks: as settle_completed and claim_named.
@@ -17,8 +17,7 @@ WITH
 -- Only the first row, which has no job, carries the arrays of the settlement.
 SELECT CASE WHEN claim.id IS NULL THEN settled.ids END AS ids,
   CASE WHEN claim.id IS NULL THEN settled.runs END AS runs,
-  settled.unread, settled.freed_kinds, claim.*,
-  {stale}
+  settled.unread, settled.freed_kinds, claim.*
 FROM (
   {accepted}
 ) settled,
@@ -32,6 +31,6 @@ FROM (
     want          => $5::int,
     ids           => $6::bigint[],
     skip          => $7::bigint[],
-    is_beat       => $9::bool,
-    unblocked     => $10::text[],
-    first_changes => $11::bigint[]) claim
+    is_beat       => $8::bool,
+    unblocked     => $9::text[],
+    first_changes => '{}'::bigint[]) claim

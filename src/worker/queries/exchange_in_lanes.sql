@@ -7,8 +7,8 @@
 --
 -- The parameters are those of claim_in_lanes.sql, which explains them:
 --   $1 worker  $2 leases  $3 kinds  $4 capacities  $5 priority_floor  $6 want  $7 spare
---   $8 look_back  $9 skip  $10 suspect  $11 cursor  $12 fast_path_lasts  $13 boost_floor
---   $14 passed_at  $15 lingers  $16 is_ahead  $17 is_probe
+--   $8 skip  $9 suspect  $10 cursor  $11 fast_path_lasts  $12 boost_floor
+--   $13 passed_at  $14 lingers  $15 is_ahead  $16 is_probe
 -- Those of the settlement follow, without the worker. exchange.rs renumbers them.
 -- Rows: those of claim_in_lanes. The first also has the columns of settle_completed.
 -- Locks: as settle_completed and claim_in_lanes.
@@ -22,10 +22,9 @@ SELECT CASE WHEN claim.id IS NULL THEN settled.ids END AS ids,
   settled.unread, settled.freed_kinds, claim.*,
   {batch_limit},
   {limited_kinds},
-  {for_fetch_ahead},
-  {stale}
+  {for_fetch_ahead}
 FROM (
-  SELECT set_config('venturi.lingers', $15::text, true),
+  SELECT set_config('venturi.lingers', $14::text, true),
     array_agg(id) AS ids,
     array_agg(run_count) AS runs,
     -- The claim gets the vacated lanes of the kinds that it searches.
@@ -50,12 +49,12 @@ FROM (
       $5::int,       -- priority_floor
       $6::int,       -- want
       $7::int,       -- spare
-      $9::bigint[],  -- skip
-      $10::bool),    -- suspect
-    start         => $11::text,
-    bounded       => $11::text IS NOT NULL,
+      $8::bigint[],  -- skip
+      $9::bool),     -- suspect
+    start         => $10::text,
+    bounded       => $10::text IS NOT NULL,
     vacated_kinds => settled.kinds,
     vacated_lanes => settled.lanes,
-    survey_lasts  => $12::float8,
-    favour        => ($13::int, $14::timestamptz),  -- boost_floor, passed_at
-    is_ahead      => $16::bool) claim
+    survey_lasts  => $11::float8,
+    favour        => ($12::int, $13::timestamptz),  -- boost_floor, passed_at
+    is_ahead      => $15::bool) claim

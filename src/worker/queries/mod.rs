@@ -1,5 +1,6 @@
 //! The statements that claim jobs, renew their leases and settle them.
 
+pub(crate) mod advance_mark;
 pub(crate) mod any_startable;
 pub(crate) mod batch_due;
 pub(crate) mod cancellations;

@@ -9,9 +9,7 @@ use crate::sql::prelude::*;
 pub(crate) struct NextWork {
     pub(crate) kinds: Vec<&'static str>,
     pub(crate) worker: Arc<str>,
-    /// Seconds.
-    pub(crate) look_back: f64,
-    /// Seconds until the worker asks again.
+    /// For how many seconds it looks ahead for due jobs.
     pub(crate) horizon: f64,
 }
 
@@ -35,7 +33,7 @@ impl Operation for NextWork {
     const TEXT: Text = sql!("next_work");
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(&self.kinds), param(&*self.worker), param(look_back(self.look_back)), param(seconds(self.horizon))]
+        vec![param(&self.kinds), param(&*self.worker), param(seconds(self.horizon))]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

@@ -6,53 +6,57 @@
 --
 --   $1 kinds text[]       registered kinds
 --   $2 worker text        its own leases don't count
---   $3 look_back float8   seconds, for `due` and `stale`: what is older is not read. NULL: no bound
---   $4 horizon float8     seconds until the worker asks again: leases that end later are not read
+--   $3 horizon float8     seconds. The worker asks again within them, so it needs no later due time
 -- Rows: one:
 --   wakes bool            the table `wake` has rows, so the wait of a job may be over
 --   due bool              a scheduled job is due already, or waits for this worker to try if it
 --                         can read it: promote
 --   stale bool            a lease of another worker has run out: recover
---   next_due float8       seconds until the next scheduled job is due. NULL: there is none
---   next_expiry float8    seconds until the next lease of another worker ends. NULL: none does
---                         within the horizon
+--   next_due float8       seconds until the next scheduled job is due. NULL: none is, up to the
+--                         horizon
+--   next_expiry float8    seconds until the next lease of another worker ends. NULL: there is none
 --   at timestamptz        now
 -- Locks: none.
--- Index: live_scheduled (two probes per kind), live_lease (two probes), wake_pkey (one probe),
+-- Index: live_scheduled (two probes per kind), live_running, wake_order (one probe),
 --   live_unreadable (one probe per kind).
-SELECT (SELECT wake.job_id FROM {schema}.wake wake ORDER BY wake.job_id LIMIT 1) IS NOT NULL
-    AS wakes,
+WITH known AS MATERIALIZED (SELECT {schema}.current_mark() AS mark)
+SELECT
+  EXISTS (
+    SELECT 1
+    FROM known
+    CROSS JOIN LATERAL {schema}.xid_ranges(known.mark, 'wake') span
+    CROSS JOIN LATERAL (
+      SELECT 1
+      FROM {schema}.wake wake
+      WHERE wake.xid BETWEEN span.first_xid AND span.last_xid
+      ORDER BY wake.xid
+      LIMIT 1) wake) AS wakes,
 
   EXISTS (
     SELECT 1
-    FROM unnest($1::text[]) asked (kind)
+    FROM known
+    CROSS JOIN unnest($1::text[]) asked (kind)
+    CROSS JOIN LATERAL {schema}.time_ranges(known.mark, 'scheduled', asked.kind) span
     CROSS JOIN LATERAL (
       SELECT 1
       FROM {schema}.live job
       WHERE job.state = {state.scheduled}
         AND job.kind = asked.kind
-        AND job.visible_at >= coalesce(now() - make_interval(secs => $3::float8), '-infinity')
-        AND job.visible_at <= now()
-      ORDER BY job.kind, job.visible_at
+        AND (job.visible_at, job.id) >= (span.first_at, span.first_id)
+        AND job.visible_at <= least(span.last_at, now())
+      ORDER BY job.visible_at, job.id
       LIMIT 1) overdue)
   OR EXISTS (
     SELECT 1
     FROM unnest($1::text[]) asked (kind),
-      (SELECT $2::text, coalesce(now() - make_interval(secs => $3::float8), '-infinity'))
-        reader (name, since)
+      (SELECT $2::text, timestamptz '-infinity') reader (name, since)
     CROSS JOIN LATERAL (
       SELECT 1
       {untried}
       ORDER BY untried.kind, untried.unreadable_at
       LIMIT 1) job) AS due,
 
-  EXISTS (
-    SELECT 1
-    FROM {schema}.live run
-    WHERE run.state = {state.claimed}
-      AND run.claim_expires_at < now()
-      AND run.claim_expires_at >= coalesce(now() - make_interval(secs => $3::float8), '-infinity')
-      AND run.claimed_by <> $2::text) AS stale,
+  leases.stale,
 
   (SELECT min(extract(epoch FROM upcoming.visible_at) - extract(epoch FROM now()))::float8
    FROM unnest($1::text[]) asked (kind)
@@ -62,19 +66,17 @@ SELECT (SELECT wake.job_id FROM {schema}.wake wake ORDER BY wake.job_id LIMIT 1)
      WHERE job.state = {state.scheduled}
        AND job.kind = asked.kind
        AND job.visible_at > now()
+       -- Trap: a wait that has ended early leaves an entry at its timeout, which no mark can pass
+       -- yet. Without the horizon, this reads all that an old snapshot keeps of those.
+       AND job.visible_at <= now() + make_interval(secs => $3::float8)
      ORDER BY job.kind, job.visible_at
      LIMIT 1) upcoming) AS next_due,
 
-  (SELECT (extract(epoch FROM run.claim_expires_at) - extract(epoch FROM now()))::float8
-   FROM {schema}.live run
-   WHERE run.state = {state.claimed}
-     AND run.claim_expires_at >= now()
-     -- Trap: the index keeps the entries of jobs that are done, until vacuum removes them or an old
-     -- snapshot ends. Their leases would end minutes from now. Without the horizon, this reads them
-     -- all (100,000: 170 ms).
-     AND run.claim_expires_at <= now() + make_interval(secs => $4::float8)
-     AND run.claimed_by <> $2::text
-   ORDER BY run.claim_expires_at
-   LIMIT 1) AS next_expiry,
-
+  -- The times are subtracted as numbers, because one may be 'infinity'.
+  (extract(epoch FROM leases.next_end) - extract(epoch FROM now()))::float8 AS next_expiry,
   now() AS at
+FROM (
+  SELECT bool_or(run.claim_expires_at < now()) IS TRUE AS stale,
+    min(run.claim_expires_at) FILTER (WHERE run.claim_expires_at >= now()) AS next_end
+  FROM {running}
+  WHERE run.claimed_by <> $2::text) leases

@@ -2,9 +2,11 @@
 -- The worker finds claims whose reply was lost.
 --   $1 worker text  $2 ids bigint[]  $3 runs int[] (the runs that it knows)
 -- Rows: id, run_count, completed.  Locks: none.
--- Index: live_lease, all of it, so the cost grows with the claims of all workers; finished_pkey, journal_run.
+-- Index: live_running, so the cost grows with the claims of all workers; finished_pkey, journal_run.
 WITH known AS MATERIALIZED (SELECT * FROM unnest($2::bigint[], $3::int[]) r (id, run_count))
-SELECT l.id, l.run_count, false AS completed FROM {schema}.live l WHERE l.state = {state.claimed} AND l.claimed_by = $1::text
+SELECT run.id, run.run_count, false AS completed
+FROM {running}
+WHERE run.claimed_by = $1::text
 UNION ALL
 SELECT r.id, r.run_count, true FROM known r
 WHERE EXISTS (

@@ -1,9 +1,8 @@
 //! Decides when to scan for lost claims, and when to recover them.
 //!
 //! A claim is lost when its worker stopped renewing the lease. Then any other worker takes the job back.
-//! 1. Poll when the next lease of another worker expires. Scan if a poll or a claim has seen an expired one.
-//! 2. Scan at most once a second, and usually back to the previous scan only
-//!    (`src/worker/claim/scanning/look_back.rs`).
+//! 1. Poll when the next lease of another worker expires. Scan if a poll has seen an expired one.
+//! 2. Scan at most once a second.
 //! 3. Recover nothing for a while after an outage (`grace.rs`), nor while our own renewals fail.
 //! 4. After a failure, recover half as many claims at once. So one bad row doesn't stop the others from being recovered.
 
@@ -18,7 +17,6 @@ use crate::connection::fault::{Fault, FaultKind};
 use crate::job::info::JobStatus;
 use crate::job::lost_claim::{self, ClaimRecovery, PASS};
 use crate::time::seconds;
-use crate::worker::claim::scanning::look_back::LookBack;
 use crate::worker::prelude::*;
 use crate::worker::quarantine::Quarantine;
 use crate::worker::recovery::queries::{Recover, Recovered, Stale};
@@ -40,7 +38,6 @@ pub(crate) struct Recovery {
     next_expiry: Timer,
     interval: Timer,
     grace: Grace,
-    look_back: LookBack,
     /// They were found, and are not recovered yet.
     found: Vec<ClaimRecovery>,
     /// How many of them one statement recovers.
@@ -77,9 +74,7 @@ impl Duty for Recovery {
         } else if self.wanted && !self.renewals_fail && !self.interval.is_running(cx.now) {
             self.wanted = false;
             self.interval.set(cx.after(INTERVAL));
-            cx.out.notice(Notice::LeasesScanned);
-            let (worker, look_back) = (cx.rules.worker.clone(), self.look_back.start(cx.now));
-            Some(Call::new(Stale { worker, look_back, most: PASS }, Self::scanned))
+            Some(Call::new(Stale { worker: cx.rules.worker.clone(), most: PASS }, Self::scanned))
         } else {
             None
         }
@@ -92,10 +87,8 @@ impl Duty for Recovery {
 
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match *notice {
-            Notice::LeaseExpired => self.wanted = true,
             Notice::RenewalsFail(fail) => self.renewals_fail = fail,
             Notice::Outage(outage) => self.grace.extend(cx, outage),
-            Notice::Rescan => self.look_back.search_everything(),
             Notice::Polled(work) => {
                 self.wanted |= work.stale;
                 // A claim made after this reply can't expire before the shortest lease has passed.
@@ -108,7 +101,7 @@ impl Duty for Recovery {
 
     fn tick(&mut self, cx: &WorkerContext) {
         if self.next_expiry.take(cx.now) {
-            cx.out.notice(Notice::PollWanted);
+            cx.out.notice(Notice::LeaseMayEnd);
         }
         if self.quarantine.release(cx) {
             self.rescan();
@@ -122,15 +115,14 @@ impl Duty for Recovery {
 
 impl Recovery {
     pub(crate) fn new() -> Self {
-        let (next_expiry, interval, grace, look_back, found, quarantine) = Default::default();
+        let (next_expiry, interval, grace, found, quarantine) = Default::default();
         let size = BatchSize::of_jobs(MOST);
-        Self { wanted: false, renewals_fail: false, next_expiry, interval, grace, look_back, found, size, quarantine }
+        Self { wanted: false, renewals_fail: false, next_expiry, interval, grace, found, size, quarantine }
     }
 
-    /// Some were not recovered, however long ago their leases expired.
+    /// Some were not recovered.
     fn rescan(&mut self) {
         self.wanted = true;
-        self.look_back.search_everything();
     }
 
     /// Decides what happens to the jobs whose claims were lost.

@@ -3,12 +3,10 @@
 use std::time::Duration;
 
 use super::server::new_job;
-use super::world::{Behaviour, World, begins_at_cursor, config, kind, ms};
-use crate::events::observer::Event;
+use super::world::{Behaviour, World, config, kind, ms};
 use crate::handler::report::RunEnd;
 use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
-use crate::worker::drain::Drain;
 use crate::worker::kinds::KindRule;
 use crate::worker::settings::Config;
 use crate::worker::{ConnectionId, Input};
@@ -301,21 +299,6 @@ fn a_job_that_comes_during_a_claim_for_two_names_starts_at_once() {
     }
 }
 
-#[test]
-fn a_single_slow_search_does_not_put_off_the_next_one() {
-    let mut world = World::new(1);
-    world.add(config(4), vec![limited(Limits::none().per_lane(2))]);
-    world.run_until(S(1));
-    world.server.full_look = 8.0;
-    world.enqueue_in("x", 1);
-    assert!(world.run_while(S(2), |world| world.server.claims.is_empty()));
-    world.server.full_look = 0.0;
-    world.refuses = begins_at_cursor;
-    world.at(S(3), |world| world.enqueue_in("y", 1));
-    world.run_until(S(5));
-    assert!(world.all_finished());
-}
-
 fn with_two_names() -> World {
     let mut world = World::new(1);
     world.add(config(4), vec![KindRule { cap: Some(2), formerly: &["former"], ..limited(Limits::none().per_lane(1)) }]);
@@ -330,17 +313,6 @@ fn sent_in_a_minute(world: &mut World) -> usize {
 }
 
 #[test]
-fn slow_searches_under_several_names_let_an_idle_worker_rest() {
-    let usual = sent_in_a_minute(&mut with_two_names());
-    for reply_after in [0, 15, 50] {
-        let mut world = with_two_names();
-        (world.server.full_look, world.full_searches_take) = (0.002, ms(reply_after));
-        let sent = sent_in_a_minute(&mut world);
-        assert!(sent <= usual, "{sent} statements instead of {usual}, with replies after {reply_after} ms");
-    }
-}
-
-#[test]
 fn a_lock_under_one_of_several_names_is_tried_about_once_a_second() {
     for name in ["a", "former"] {
         let mut world = with_two_names();
@@ -351,18 +323,6 @@ fn a_lock_under_one_of_several_names_is_tried_about_once_a_second() {
         world.server.locked.clear();
         assert!(world.run_while(S(72), |world| !world.all_finished()), "{name}");
     }
-}
-
-#[test]
-fn each_claim_of_a_drain_is_a_full_search() {
-    let mut world = World::new(1);
-    (world.server.full_look, world.refuses) = (1.0, begins_at_cursor);
-    world.enqueue_in("x", 20);
-    let node =
-        world.add(Config { drain: Some(Drain::default()), ..config(1) }, vec![limited(Limits::none().per_lane(2))]);
-    world.run_until(S(600));
-    assert!(world.all_finished());
-    assert_eq!(world.nodes[node].events(|event| matches!(event, Event::StatementFailed { .. })), 0);
 }
 
 #[test]

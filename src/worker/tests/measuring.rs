@@ -193,7 +193,7 @@ impl Server {
 
     fn claim(&mut self, claim: &Claim) -> ClaimReply {
         let jobs = self.jobs(usize::try_from(claim.want).unwrap());
-        ClaimReply { looked: jobs.len() as u64, jobs, looked_for: Some(0.0005), ..ClaimReply::default() }
+        ClaimReply { looked: jobs.len() as u64, jobs, ..ClaimReply::default() }
     }
 
     fn jobs(&mut self, count: usize) -> Vec<ClaimedJob> {

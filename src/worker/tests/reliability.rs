@@ -494,20 +494,6 @@ fn a_worker_that_does_not_drain_keeps_no_list_of_its_runs() {
 }
 
 #[test]
-fn a_busy_worker_looks_for_lost_claims_once_a_second_and_not_far_back() {
-    let mut world = World::new(1);
-    world.behave(|_, _| Behaviour::takes(ms(100)));
-    world.enqueue_many("a", 2_100);
-    // Otherwise polls would make the checks without a bound.
-    world.add(Config { poll_max: S(1_000), ..config(2) }, vec![kind("a")]);
-    world.run_until(S(100));
-    let glances = &world.server.glances;
-    assert!((90..=101).contains(&glances.len()), "{} in 100 s", glances.len());
-    let far = glances.iter().filter(|(_, look_back)| *look_back > 12.0).count();
-    assert!((3..=4).contains(&far), "{far} without bound in 100 s: at first, and every 30 s");
-}
-
-#[test]
 fn a_busy_worker_soon_recovers_the_jobs_of_a_dead_one() {
     for seed in 0..5 {
         let mut world = World::new(seed);

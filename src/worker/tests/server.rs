@@ -7,6 +7,7 @@ mod keyed;
 pub(crate) mod lanes;
 mod lingering;
 mod live;
+pub(crate) mod marks;
 pub(crate) mod schedules;
 mod settling;
 pub(crate) mod snapshot;
@@ -33,6 +34,7 @@ use crate::sql::notify::{Listen, Notify, ShowInterest};
 use crate::sql::statement::{AnyStatement, Reply};
 use crate::text::Json;
 use crate::worker::promotion::queries::{Promote, Promoted};
+use crate::worker::queries::advance_mark::AdvanceMark;
 use crate::worker::queries::claim::Round;
 use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
 use crate::worker::queries::next_work::{NextWork, WorkAhead};
@@ -172,10 +174,7 @@ pub(crate) struct Server {
     pub(crate) rounds: Vec<Round>,
     /// The jobs that the next claim finds in the outbox.
     pub(crate) relayed: Vec<i64>,
-    /// How many seconds a claim needs that starts at the first row.
-    pub(crate) full_look: f64,
-    /// How many seconds a claim needs that starts at the last known row.
-    pub(crate) bounded_look: f64,
+    pub(crate) marks: marks::Marks,
     /// Live rows that other transactions have locked. A handler that completes its job in a transaction does this.
     pub(crate) locked: BTreeSet<i64>,
     /// Live rows that the server can't return, for example because of a damaged page.
@@ -186,8 +185,6 @@ pub(crate) struct Server {
     /// How many old jobs another program keeps.
     pub(crate) foreign_history: u32,
     swept_until: Option<f64>,
-    /// When claims looked for lost claims, and how many seconds back.
-    pub(crate) glances: Vec<(Duration, f64)>,
     /// Jobs that have paused for a signal.
     pub(crate) waiting: BTreeSet<i64>,
     /// Jobs whose signals were sent.
@@ -323,6 +320,8 @@ impl Server {
                 settled: settle.as_ref().map(|settle| self.settle(settle)).unwrap_or_default(),
                 claim: claim.as_ref().map(|claim| self.claim(claim)),
             })
+        } else if let Some(mark) = statement.get::<AdvanceMark>() {
+            Reply::new::<AdvanceMark>(self.advance_mark(mark))
         } else if let Some(stale) = statement.get::<Stale>() {
             Reply::new::<Stale>(self.stale(stale))
         } else if let Some(recover) = statement.get::<Recover>() {
@@ -509,17 +508,17 @@ impl Server {
         let loose = || self.live.loose().map(|(_, row)| row);
         let expiry = |row: &Row| match &row.state {
             State::Claimed { by, expires } if *by != *asked.worker && *expires >= self.now => {
-                Some(seconds_to(*expires, self.now)).filter(|seconds| *seconds <= asked.horizon)
+                Some(seconds_to(*expires, self.now))
             }
             _ => None,
         };
         let is_scheduled = |id| self.live.get(id).is_some_and(|row| row.state == State::Scheduled);
         WorkAhead {
             wakes: self.waiting.intersection(&self.signalled).any(is_scheduled),
-            due: loose().any(|row| asked.kinds.contains(&row.kind) && self.is_due(row, asked.look_back))
-                || !self.untried(&asked.kinds, &asked.worker, asked.look_back).is_empty(),
-            stale: self.any_stale(&asked.worker, asked.look_back),
-            next_due: self.next_due(&asked.kinds),
+            due: loose().any(|row| asked.kinds.contains(&row.kind) && self.is_due(row, f64::INFINITY))
+                || !self.untried(&asked.kinds, &asked.worker, f64::INFINITY).is_empty(),
+            stale: self.any_stale(&asked.worker),
+            next_due: self.next_due(&asked.kinds).filter(|seconds| *seconds <= asked.horizon),
             next_expiry: loose().filter_map(expiry).min_by(f64::total_cmp),
             at: self.clock(),
         }

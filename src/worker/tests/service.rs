@@ -5,7 +5,6 @@ use std::time::Duration;
 use super::server::new_job;
 use super::world::{Behaviour, World, config, kind, ms};
 use crate::events::observer::Event;
-use crate::handler::report::RunEnd;
 use crate::job::batch::Batch;
 use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
@@ -129,11 +128,10 @@ fn a_delayed_plain_job_needs_no_search() {
 }
 
 #[test]
-fn beside_a_dump_single_jobs_need_few_full_searches_and_an_old_job_still_starts_soon() {
+fn single_jobs_need_few_searches_and_an_old_job_still_starts_soon() {
     for kind in ["a", "limited"] {
         let mut world = service(1, 16);
-        (world.server.full_look, world.server.bounded_look) = (0.005, 0.0001);
-        let searches = |world: &World| world.nodes[0].full_scans;
+        let searches = |world: &World| world.nodes[0].searches.len();
         let before = searches(&world);
         for _ in 0..60 {
             world.commit_job(kind);
@@ -163,33 +161,6 @@ fn a_slow_moment_splits_no_batch_whose_rest_would_linger_again() {
 
 fn lingering() -> KindRule {
     KindRule { batch: Some(Batch::up_to(100).linger(ms(2_000))), ..kind("lingers") }
-}
-
-#[test]
-fn beside_a_dump_retries_and_batches_cause_no_full_scans() {
-    let mut world = World::new(1);
-    (world.server.full_look, world.server.bounded_look) = (0.005, 0.0001);
-    world.behave(|_, id| match (id.job % 20, id.run) {
-        (0, 1) => {
-            Behaviour { end: RunEnd::Failed { message: "no".into(), permanent: false }, ..Behaviour::takes(ms(50)) }
-        }
-        _ => Behaviour::takes(ms(50)),
-    });
-    for _ in 0..4 {
-        let limited = KindRule { limits: Limits::none().in_all(40), ..kind("limited") };
-        let backoff = crate::job::backoff::Backoff::new(ms(1_000), ms(1_000));
-        world.add(config(16), [kind("a"), limited, lingering()].map(|rule| KindRule { backoff, ..rule }).into());
-    }
-    let scans = |world: &World| world.nodes.iter().map(|node| node.full_scans).sum::<usize>();
-    world.run_until(ms(1_000));
-    let before = scans(&world);
-    for name in ["a", "limited", "lingers"].repeat(400) {
-        world.commit_job(name);
-        world.run_until(world.time + ms(20));
-    }
-    world.run_until(ms(29_900));
-    assert!(world.entries("retried") == 60 && world.entries("completed") > 1_190);
-    assert!(scans(&world) <= before + 8, "only for the first batch of each worker: {}", scans(&world) - before);
 }
 
 #[test]

@@ -6,7 +6,6 @@ use test_support::dice::Dice;
 
 use super::server::new_job;
 use super::world::{Behaviour, World, config, kind, ms};
-use crate::events::observer::Event;
 use crate::job::batch::Batch;
 use crate::job::filter::Cleanup;
 use crate::job::limits::Limits;
@@ -14,7 +13,7 @@ use crate::job::submit::NewJob;
 use crate::job::task::Priority;
 use crate::worker::drain::Drain;
 use crate::worker::kinds::KindRule;
-use crate::worker::queries::exchange::SettleAndClaim;
+use crate::worker::queries::advance_mark::AdvanceMark;
 use crate::worker::settings::Config;
 
 const S: fn(u64) -> Duration = Duration::from_secs;
@@ -27,7 +26,8 @@ const HELD: Duration = Duration::from_secs(1_000);
 fn held(seed: u64) -> World {
     let mut world = World::new(seed);
     world.set_server_clock(HELD);
-    (world.server.full_look, world.server.bounded_look, world.full_searches_take) = (0.4, 0.0001, SEARCH);
+    world.full_searches_take = SEARCH;
+    (world.server.marks.earlier_jobs, world.server.marks.time_for_job) = (20_000_000, Duration::from_micros(2));
     world.behave(|_, _| Behaviour::takes(ms(1)));
     world
 }
@@ -61,9 +61,62 @@ fn waits(world: &World, since: Duration) -> [Duration; 2] {
     [false, true].map(|is_old| longest(is_old).unwrap_or_default())
 }
 
-fn full_searches(world: &World, since: Duration) -> usize {
+fn searches(world: &World, since: Duration) -> usize {
     let statements = world.nodes.iter().flat_map(|node| &node.statements);
     statements.filter(|(at, name)| *at > since && matches!(*name, "claim" | "exchange")).count()
+}
+
+#[test]
+fn a_new_worker_stores_a_mark_before_it_searches() {
+    let mut world = held(1);
+    world.enqueue_many("a", 1);
+    world.add(config(4), vec![kind("a")]);
+    world.run_until(ms(100));
+    assert!(world.all_finished(), "{:?}", world.nodes[0].statements);
+}
+
+#[test]
+fn jobs_start_during_a_survey_and_other_duties_go_on() {
+    let mut world = busy(Config { poll_max: S(1_000), ..config(16) });
+    world.server.marks.survey_steps = 15_000;
+    world.run_until(S(40));
+    assert_eq!(world.server.marks.steps_left, 0);
+    assert!(waits(&world, ms(100))[0] < ms(5), "{:?}", waits(&world, ms(100)));
+    assert_eq!(world.server.late_heartbeats, 0);
+}
+
+#[test]
+fn a_fleet_stores_a_mark_for_each_few_hundred_jobs_and_rests_without_jobs() {
+    let mut world = held(1);
+    world.behave(|_, _| Behaviour::takes(ms(100)));
+    (0..4).for_each(|_| _ = world.add(Config { poll_max: S(1_000), ..config(8) }, vec![kind("a")]));
+    world.enqueue_many("a", 10_000);
+    let marks = |world: &World| world.nodes.iter().map(|node| node.sent("advance_mark")).sum::<usize>();
+    world.run_until(S(50));
+    let for_jobs = marks(&world);
+    assert!(world.all_finished() && (20..=28).contains(&for_jobs), "{for_jobs}");
+    world.run_until(S(350));
+    assert!((16..=24).contains(&(marks(&world) - for_jobs)), "one each minute: {}", marks(&world) - for_jobs);
+}
+
+#[test]
+fn a_mark_that_keeps_failing_stops_no_job() {
+    let mut world = World::new(1);
+    world.refuses = |statement| statement.is::<AdvanceMark>();
+    world.add(config(4), vec![kind("a")]);
+    world.enqueue_many("a", 1_000);
+    world.run_until(S(20));
+    assert!(world.all_finished() && world.nodes[0].sent("advance_mark") < 20);
+}
+
+#[test]
+fn the_mark_begins_anew_after_the_servers_clock_was_set() {
+    let mut world = busy(config(16));
+    world.at(S(10), |world| world.set_server_clock(HELD - S(100)));
+    world.run_until(S(9));
+    assert_eq!(world.server.marks.restarts, 0);
+    world.run_until(S(11));
+    assert_eq!(world.server.marks.restarts, 1);
 }
 
 #[test]
@@ -77,31 +130,7 @@ fn announced_jobs_of_any_age_need_no_search() {
     }
     world.run_until(S(40));
     assert!(waits(&world, S(8)).iter().all(|wait| *wait < ms(5)), "{:?}", waits(&world, S(8)));
-    assert_eq!(full_searches(&world, S(8)), 0);
-}
-
-#[test]
-fn an_old_backlog_is_claimed_from_the_beginning() {
-    let mut world = busy(Config { poll_max: S(1_000), ..config(4) });
-    come_back(&mut world, S(15), S(500), 300);
-    world.at(S(15), |world| world.announce("a", Duration::ZERO));
-    world.run_until(S(40));
-    let [_, old] = waits(&world, S(8));
-    assert!(old < 14 * SEARCH, "{old:?}");
-    assert!((1..=7).contains(&full_searches(&world, S(8))));
-}
-
-#[test]
-fn few_polls_look_back_without_a_bound_and_those_find_what_is_long_overdue() {
-    let mut world = busy(Config { poll_max: S(2), ..config(16) });
-    world.at(S(10), |world| {
-        let id = world.server.enqueue("a", Priority::Normal, S(1));
-        world.server.live.get_mut(&id).unwrap().visible -= S(500);
-    });
-    world.run_until(S(10) + 250 * SEARCH);
-    assert!(world.all_finished());
-    let is_slow = |pair: &&[(Duration, &str)]| pair[0].1 == "next_work" && pair[1].0 - pair[0].0 >= SEARCH;
-    assert!(world.nodes[0].statements.windows(2).filter(is_slow).count() <= 5);
+    assert_eq!(searches(&world, S(8)), 0);
 }
 
 #[test]
@@ -131,18 +160,6 @@ fn new_jobs_do_not_overtake_a_backlog() {
 }
 
 #[test]
-fn the_order_of_a_drain_does_not_depend_on_how_long_searches_take() {
-    let mut world = held(1);
-    world.behave(|_, _| Behaviour::takes(ms(100)));
-    world.enqueue_many("a", 100);
-    world.add(Config { drain: Some(Drain::default()), ..config(1) }, vec![kind("a")]);
-    come_back(&mut world, S(3), S(100), 1);
-    world.run_until(S(90));
-    let [_, old] = waits(&world, Duration::ZERO);
-    assert!(old > Duration::ZERO && old < 2 * SEARCH, "{old:?}");
-}
-
-#[test]
 fn the_quotas_of_priorities_are_the_same_in_each_drain() {
     let order = |seed| {
         let mut world = World::new(seed);
@@ -157,23 +174,7 @@ fn the_quotas_of_priorities_are_the_same_in_each_drain() {
 }
 
 #[test]
-fn claims_step_over_the_deleted_rows_of_kinds_and_priorities_that_have_no_jobs() {
-    let mut world = held(1);
-    world.enqueue_many("b", 1);
-    world.add(config(16), vec![kind("a"), kind("b")]);
-    (0..300).for_each(|nth| world.at(ms(50 * nth), |world| world.enqueue_many("b", 1)));
-    world.run_until(S(8));
-    world.refuses = |statement| {
-        let bounds = statement.get::<SettleAndClaim>().and_then(|it| it.claim.as_ref()?.bounds.as_ref());
-        bounds.is_some_and(|bounds| bounds.created_at.len() > 3 && bounds.created_at[..3].contains(&None))
-    };
-    world.run_until(S(20));
-    assert_eq!(world.nodes[0].events(|event| matches!(event, Event::StatementFailed { .. })), 0);
-    assert!(world.all_finished() && world.nodes[0].sent("claim_from") > 100);
-}
-
-#[test]
-fn a_new_worker_finds_lanes_soon_and_then_makes_few_slow_polls() {
+fn a_new_worker_finds_lanes_soon() {
     let mut world = held(1);
     world.add(Config { poll_max: S(1_000), ..config(16) }, vec![kind("a")]);
     for nth in 0..400 {
@@ -194,16 +195,7 @@ fn a_new_worker_finds_lanes_soon_and_then_makes_few_slow_polls() {
     let in_lanes = world.server.finished.values().map(|(row, _)| row).filter(|row| row.lane.is_some());
     let mut waits = Vec::from_iter(in_lanes.map(|row| row.claimed - row.visible));
     waits.sort();
-    assert!(waits[300] < ms(50) && waits[399] < 10 * SEARCH, "{:?}, {:?}", waits[300], waits[399]);
-}
-
-#[test]
-fn delayed_jobs_cause_few_scans_without_a_bound() {
-    let mut world = busy(Config { poll_max: S(1_000), ..config(16) });
-    (0..100).for_each(|nth| world.at(ms(200 * nth), |world| _ = world.enqueue("a", Priority::Normal, S(2))));
-    world.run_until(S(40));
-    let [new, _] = waits(&world, S(8));
-    assert!(new < ms(50), "{new:?}");
+    assert!(waits[399] < ms(50), "{:?}", waits[399]);
 }
 
 #[test]
@@ -216,7 +208,7 @@ fn jobs_behind_many_locked_rows_start() {
     world.run_until(S(45));
     assert_eq!(world.server.live.len(), 40);
     world.server.locked.clear();
-    world.run_until(S(45) + 12 * SEARCH);
+    world.run_until(S(47));
     assert!(world.all_finished());
 }
 
@@ -226,7 +218,7 @@ fn a_worker_that_hears_nothing_finds_new_jobs_with_each_poll() {
     world.at(S(10), |world| world.faults.notification_lost = 1_000);
     world.run_until(S(40));
     let [new, _] = waits(&world, S(8));
-    assert!(new > ms(100) && new < ms(600) + SEARCH, "{new:?}");
+    assert!(new > ms(100) && new < ms(600), "{new:?}");
 }
 
 #[test]
@@ -237,7 +229,7 @@ fn a_worker_rests_while_a_job_waits_for_the_cap_of_its_kind() {
     (0..100).for_each(|nth| world.at(ms(100 * nth), |world| world.enqueue_many("a", 1)));
     world.at(S(8), |world| world.enqueue_many("b", 2));
     world.run_until(S(100));
-    assert_eq!((full_searches(&world, S(30)), world.server.live.len()), (0, 2));
+    assert_eq!((searches(&world, S(30)), world.server.live.len()), (0, 2));
 }
 
 #[test]

@@ -31,7 +31,6 @@ use crate::handler::report::RunEnd;
 use crate::job::backoff::{Backoff, mix};
 use crate::job::id::RunId;
 use crate::job::limits::Limits;
-use crate::job::lost_claim::UNBOUNDED;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
 use crate::schema::check::CheckVersion;
@@ -59,7 +58,6 @@ use crate::worker::{ConnectionId, Input, Output, Rules};
 
 use tokio_postgres::error::SqlState;
 
-use super::server::claiming::is_full_scan;
 use super::server::{Server, State, new_job};
 use audit::Audit;
 use handlers::Handler;
@@ -84,11 +82,6 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The time between two attempts to get a lock.
 const LOOK: Duration = Duration::from_millis(10);
-
-/// True for a claim through lanes that is no full search.
-pub(super) fn begins_at_cursor(statement: &AnyStatement) -> bool {
-    claim_of(statement).is_some_and(|claim| claim.round.is_some() && !is_full_scan(claim))
-}
 
 pub(super) fn claim_of(statement: &AnyStatement) -> Option<&Claim> {
     statement.get::<SettleAndClaim>()?.claim.as_ref()
@@ -183,7 +176,6 @@ pub(super) struct Node {
     pub(super) statements: Vec<(Duration, &'static str)>,
     /// For each search: how many names it has, and whether it goes through lanes.
     pub(super) searches: Vec<(usize, bool)>,
-    pub(super) full_scans: usize,
     pub(super) events: Vec<Event>,
     pub(super) cancels: Vec<(Duration, RunId, CancelReason)>,
     /// The states of the shutdown: when each began, and how many futures and threads were running.
@@ -210,7 +202,8 @@ impl Node {
 
     /// How many statements it has sent, without those that come once in a while, whatever happens.
     pub(super) fn sent_for_jobs(&self) -> usize {
-        let others = ["cleanup_once", "add_throughput", "wake", "check_setup", "relay", "take_turns", "peers"];
+        let others =
+            ["advance_mark", "cleanup_once", "add_throughput", "wake", "check_setup", "relay", "take_turns", "peers"];
         self.statements.len() - others.into_iter().map(|name| self.sent(name)).sum::<usize>()
     }
 }
@@ -229,9 +222,9 @@ pub(super) struct World {
     pub(super) hung: bool,
     /// The table is locked, so statements that write are refused after the lock's timeout.
     pub(super) locked: bool,
-    /// The statements with this name run into the obstacle.
-    /// How long it takes until a poll or a claim from the first row has its reply.
+    /// How long a cleanup takes that begins at the oldest job.
     pub(super) full_searches_take: Duration,
+    /// The statements with this name run into the obstacle.
     pub(super) obstacle: Option<(&'static str, Obstacle)>,
     /// The way of new connections.
     pub(super) route: Route,
@@ -370,7 +363,6 @@ impl World {
             wake_at: None,
             statements: Vec::new(),
             searches: Vec::new(),
-            full_scans: 0,
             events: Vec::new(),
             cancels: Vec::new(),
             states: Vec::new(),
@@ -656,7 +648,6 @@ impl World {
             }
             Some(claim) => {
                 self.nodes[node].searches.push((claim.kinds.len(), claim.round.is_some()));
-                self.nodes[node].full_scans += usize::from(is_full_scan(claim));
             }
             None => {}
         }
@@ -704,10 +695,10 @@ impl World {
 
     /// How long the statement steps over deleted rows.
     fn search_time(&self, statement: &AnyStatement) -> Duration {
-        let is_unbounded = statement.get::<NextWork>().is_some_and(|poll| poll.look_back >= UNBOUNDED)
-            || statement.get::<Promote>().is_some_and(|scan| scan.look_back >= UNBOUNDED)
-            || statement.get::<Sweep>().is_some_and(|batch| batch.from.is_infinite());
-        if is_unbounded || claim_of(statement).is_some_and(is_full_scan) {
+        let is_search = claim_of(statement).is_some_and(|claim| claim.by_id.is_none());
+        if is_search || statement.is::<NextWork>() || statement.is::<Promote>() {
+            self.server.time_for_dead_rows()
+        } else if statement.get::<Sweep>().is_some_and(|batch| batch.from.is_infinite()) {
             self.full_searches_take
         } else {
             Duration::ZERO

@@ -39,8 +39,7 @@ fn from(cursor: Option<String>, want: i32) -> Claim {
 fn round_after(cursor: Option<String>, kinds: &[&'static str]) -> Round {
     let mut known = LaneCursor::default();
     known.read(kinds, &cursor.unwrap_or_default());
-    let unbounded = Vec::from_iter(kinds.iter().map(|kind| (*kind, None)));
-    Round { cursor: Some(known.write(&unbounded, |_| true)), ..Round::default() }
+    Round { cursor: Some(known.write(kinds)), ..Round::default() }
 }
 
 /// A claim by ID of a worker that knows of no waiting job in the kind "a".

@@ -100,12 +100,9 @@ fn claimed(reply: &ClaimReply) -> Vec<Line> {
         );
         line(text, [since_1970(job.created_at), since_1970(job.visible_at)])
     };
-    let ClaimReply { malformed, looked, stale, looked_for, left, .. } = reply;
+    let ClaimReply { malformed, looked, left, .. } = reply;
     let left = Vec::from_iter(left.iter().map(|job| (job.id, job.reason)));
-    let rest = format!(
-        "looked at {looked}, stale: {stale}, timed: {}, malformed: {malformed:?}, left: {left:?}",
-        looked_for.is_some()
-    );
+    let rest = format!("looked at {looked}, malformed: {malformed:?}, left: {left:?}");
     reply.jobs.iter().enumerate().map(one).chain([plain(rest)]).collect()
 }
 

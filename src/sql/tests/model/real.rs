@@ -74,12 +74,6 @@ impl Real {
         (lines, clock[0].times[0])
     }
 
-    /// When each of these jobs was enqueued, as it is stored.
-    pub(super) fn created(&mut self, ids: &[i64]) -> HashMap<i64, SystemTime> {
-        let sql = self.db.render("SELECT id, created_at FROM {schema}.jobs WHERE id = ANY ($1)");
-        self.db.client.query(&sql, &[&ids]).unwrap().iter().map(|row| (row.get(0), row.get(1))).collect()
-    }
-
     /// So many seconds pass for all that is stored.
     pub(super) fn pass(&mut self, seconds: u64) {
         let earlier = |column: &str| format!("{column} = {column} - interval '{seconds} s'");
@@ -96,6 +90,8 @@ impl Real {
             earlier("expires_at"),
             earlier("task_at")
         ));
+        // The model has no marks, because they must not change any result.
+        self.db.run("SELECT {schema}.advance_mark('{a,b}', true, false)");
     }
 
     pub(super) fn set_needs(&mut self, kind: &str, needs: i32) {

@@ -53,12 +53,10 @@ pub(super) enum Step {
     NextWork {
         worker: u8,
         kinds: u8,
-        look_back: u64,
         horizon: u64,
     },
     Stale {
         worker: u8,
-        look_back: u64,
         most: u8,
     },
     /// Claims of whomever, as they are or with a wrong claimant; those that have run out are recovered.
@@ -199,10 +197,7 @@ pub(super) struct Claim {
     pub(super) spare: u8,
     #[serde(default)]
     pub(super) past: u8,
-    pub(super) look_back: u64,
     pub(super) skip: Vec<u8>,
-    /// From the positions of these jobs on: three per kind, and `None` from the beginning.
-    pub(super) from: Option<Vec<Option<u8>>>,
     #[serde(default)]
     pub(super) past_locked: bool,
     #[serde(default)]
@@ -269,7 +264,7 @@ impl Author {
                 Step::Promote { kinds: self.kinds(), look_back: self.look_back(), most: self.dice.pick(&[1, 2, 100]) }
             }
             34..=35 => self.poll(worker),
-            36 => Step::Stale { worker, look_back: self.look_back(), most: self.dice.pick(&[1, 100, 100]) },
+            36 => Step::Stale { worker, most: self.dice.pick(&[1, 100, 100]) },
             37..=38 => Step::Recover(self.some(4, Self::recovery)),
             39..=40 => self.cancel(),
             41..=42 => self.requeue(),
@@ -367,23 +362,16 @@ impl Author {
             want: self.dice.pick(&[1, 2, 3, 8]),
             spare: self.dice.pick(&[0, 1, 4]),
             past: 0,
-            look_back: self.look_back(),
             skip: self.few(),
-            from: None,
             past_locked: false,
             passes_busy: false,
         };
         let claim = Claim { passes_busy: (claim.want + claim.spare) % 2 == 1, ..claim };
         match self.dice.roll(4) {
-            0 => Claim { from: Some(self.positions()), ..claim },
             1 => Claim { past_locked: true, ..claim },
             2 => Claim { past: 2, ..claim },
             _ => claim,
         }
-    }
-
-    fn positions(&mut self) -> Vec<Option<u8>> {
-        (0..6).map(|_| self.dice.one_in(2).then(|| self.dice.small(ANY))).collect()
     }
 
     fn run(&mut self) -> Run {
@@ -414,7 +402,7 @@ impl Author {
     fn poll(&mut self, worker: u8) -> Step {
         let kinds = self.kinds();
         let horizon = if self.dice.one_in(3) { UNIT * self.dice.roll(3) } else { ALWAYS };
-        Step::NextWork { worker, kinds, look_back: self.look_back(), horizon }
+        Step::NextWork { worker, kinds, horizon }
     }
 
     fn recovery(&mut self) -> Recovery {

@@ -1,6 +1,6 @@
 //! Performs a script on the model and on a server, and compares after every step.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::job::journal::JournalEvent;
@@ -102,8 +102,9 @@ impl Stage<'_> {
                 }
                 .into(),
             ),
-            Step::Stale { worker: number, look_back, most } => self
-                .both(&Stale { worker: worker(*number), look_back: seconds(*look_back), most: (*most).into() }.into()),
+            Step::Stale { worker: number, most } => {
+                self.both(&Stale { worker: worker(*number), most: (*most).into() }.into())
+            }
             Step::Recover(rows) => self.recover(rows),
             Step::KindNeeds { kind, more } => {
                 let (kind, needs) = (KINDS[usize::from(*kind)], KNOWN_NEEDS + i32::from(*more));
@@ -286,17 +287,8 @@ impl Stage<'_> {
         if settle.is_none() && it.claim.is_none() {
             return Ok(());
         }
-        let bound_ids: Vec<i64> =
-            it.claim.iter().flat_map(|claim| claim.from.iter().flatten().flatten()).map(|nth| self.job(*nth)).collect();
-        let in_model = |id: &i64| self.model.live.get(id).or_else(|| Some(&self.model.finished.get(id)?.0));
-        let of_model: HashMap<i64, SystemTime> =
-            bound_ids.iter().filter_map(|id| Some((*id, SystemTime::UNIX_EPOCH + in_model(id)?.created))).collect();
-        let of_server = self.real.created(&bound_ids);
-        let statement = |created: &HashMap<i64, SystemTime>| {
-            let claim = it.claim.as_ref().map(|claim| self.claim(it.worker, claim, created));
-            SettleAndClaim { settle: settle.clone(), claim }.into()
-        };
-        self.ask(&statement(&of_model), &statement(&of_server)).map(drop)
+        let claim = it.claim.as_ref().map(|claim| self.claim(it.worker, claim));
+        self.both(&SettleAndClaim { settle, claim }.into())
     }
 
     fn settle(&self, it: &script::Exchange) -> Option<Settle> {
@@ -321,16 +313,8 @@ impl Stage<'_> {
         (!rows.is_empty()).then(|| Settle { worker: worker(it.worker), rows, discard: it.discard, brief })
     }
 
-    fn claim(&self, number: u8, it: &script::Claim, created: &HashMap<i64, SystemTime>) -> Claim {
+    fn claim(&self, number: u8, it: &script::Claim) -> Claim {
         let kinds = kinds(it.kinds);
-        let bounds = it.from.as_ref().map(|from| {
-            let position = |nth: &Option<u8>| {
-                let id = nth.map(|nth| self.job(nth));
-                (id.and_then(|id| created.get(&id).copied()), id.unwrap_or_default())
-            };
-            let (created_at, ids) = from.iter().take(3 * kinds.len()).map(position).unzip();
-            Bounds { created_at, ids }
-        });
         let claim = Claim {
             worker: worker(number),
             leases: kinds.iter().map(|_| seconds(it.lease)).collect(),
@@ -339,17 +323,15 @@ impl Stage<'_> {
             want: it.want.into(),
             spare: it.spare.into(),
             past: it.past.into(),
-            look_back: seconds(it.look_back),
             skip: self.jobs(&it.skip),
             round: None,
             finds_lanes: true,
-            past_locked: it.past_locked && bounds.is_none(),
+            past_locked: it.past_locked,
             passes_busy: it.passes_busy,
             sharers: Vec::new(),
             suspect: true,
             by_id: None,
             purpose: if it.passes_busy && it.want % 2 == 0 { Purpose::Ahead } else { Purpose::Probe },
-            bounds,
             kinds,
         };
         let ids = self.model.live.keys().copied().filter(|id| id % 3 > 0).collect();
@@ -391,13 +373,9 @@ impl Stage<'_> {
                 let runs = self.runs(*worker, runs.iter().copied());
                 OwnClaims { worker: self::worker(*worker), runs }.into()
             }
-            Step::NextWork { worker, kinds: bits, look_back, horizon } => NextWork {
-                kinds: kinds(*bits),
-                worker: self::worker(*worker),
-                look_back: seconds(*look_back),
-                horizon: seconds(*horizon),
+            Step::NextWork { worker, kinds: bits, horizon } => {
+                NextWork { kinds: kinds(*bits), worker: self::worker(*worker), horizon: seconds(*horizon) }.into()
             }
-            .into(),
             other => panic!("{other:?}"),
         }
     }

@@ -10,7 +10,7 @@
 //! one of them gets the whole batch.
 //!
 //! While the worker knows the IDs of all waiting jobs, a question reads only those rows. Otherwise
-//! it has to search the index, which is slow beside an old snapshot.
+//! it has to search the index.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -19,14 +19,10 @@ use crate::job::batch::Batch;
 use crate::job::claimed::ClaimedJob;
 use crate::worker::Rules;
 use crate::worker::capacity::Capacity;
-use crate::worker::claim::scanning::scans::PAUSE_FACTOR;
 use crate::worker::claim::{Claimer, LastSearch, Searched};
 use crate::worker::prelude::*;
 use crate::worker::queries::batch_due::BatchDue;
 use crate::worker::time_slices::LONG_TIME_SLICE;
-
-/// The longest pause after a slow question. That may be the fault of a lock.
-const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 
 pub(in crate::worker::claim) struct Lingering {
     kinds: BTreeMap<usize, Linger>,
@@ -153,7 +149,7 @@ impl Claimer {
         };
         linger.has_asked = true;
         linger.asked.set(cx.after(LONG_TIME_SLICE.min(linger.batch.linger)));
-        let (announced, _) = self.readiness.take_all(kind);
+        let announced = self.readiness.take_all(kind);
         // The answer will list the waiting jobs. Until then, `known` only tells if that list is
         // still complete.
         let known = linger.known.replace(Vec::new());
@@ -170,7 +166,6 @@ impl Claimer {
         &mut self,
         cx: &WorkerContext,
         kind: usize,
-        sent: &BatchDue,
         reply: Replied<'_, BatchDue>,
     ) -> Handled {
         let Some(linger) = self.lingering.kinds.get_mut(&kind) else { return Ok(()) };
@@ -187,14 +182,6 @@ impl Claimer {
         if linger.known.is_some() {
             linger.known = next.ready;
         }
-        // Questions that search the index get a tenth of the time, as full scans do. But the pause
-        // is no longer than a second or the linger.
-        if sent.ids.is_none() {
-            let pause = next.took.saturating_mul(PAUSE_FACTOR).min(LONGEST_PAUSE).min(linger.batch.linger);
-            linger.asked.set(linger.asked.after(cx.now).max(Some(cx.after(pause))));
-        }
-
-        self.scans.lower(kind, next.oldest);
         match next.due_in {
             Some(Duration::ZERO) => self.readiness.search_at(kind, cx.now),
             // The kind is still left out then, so that leads to another question.

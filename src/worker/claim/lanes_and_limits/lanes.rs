@@ -3,8 +3,8 @@
 //! The server decides which lanes are served (`migrations/functions/lanes/claim.sql`), but keeps
 //! nothing for a worker. Three things would go wrong without the state here:
 //!
-//! * Beside an old snapshot, each search would step over all deleted rows again. The *cursor* says
-//!   where the last one has ended.
+//! * The jobs without a lane, and the lanes with old jobs, would lose their positions in the round.
+//!   The *cursor* keeps them.
 //! * In an import, each claim would read the heads of all queues, which are 60 for 20 kinds, only
 //!   to find the same backlog. The server's *fast path* skips that read for up to 100 ms. The
 //!   worker forbids it when it hears of other work.
@@ -13,12 +13,11 @@
 
 use std::time::Duration;
 
-use crate::worker::claim::Searched;
 use crate::worker::claim::other_workers::contention::RETRY_LOCKED;
 use crate::worker::prelude::*;
 use crate::worker::queries::claim::{Claim, Round};
 use crate::worker::queries::claim_reply::{ClaimReply, LanesReply};
-use crate::worker::queries::lane_cursor::{JobBounds, LaneCursor};
+use crate::worker::queries::lane_cursor::LaneCursor;
 
 /// The first time until lanes are tried again that other transactions had locked.
 const RETRY: Duration = Duration::from_millis(2);
@@ -46,7 +45,7 @@ pub(in crate::worker::claim) struct Lanes {
 
 impl Lanes {
     /// Lets this claim go through lanes.
-    pub(in crate::worker::claim) fn apply(&mut self, cx: &WorkerContext, claim: &mut Claim, kinds: &[Searched]) {
+    pub(in crate::worker::claim) fn apply(&mut self, cx: &WorkerContext, claim: &mut Claim) {
         let mut lingers = Vec::new();
         for rule in &cx.rules.kinds {
             if let Some(batch) = rule.lingering_batch() {
@@ -55,7 +54,7 @@ impl Lanes {
         }
         claim.spare = self.spare;
         claim.round = Some(Round {
-            cursor: Some(self.cursor_for(cx, kinds)),
+            cursor: Some(self.cursor.write(&claim.kinds)),
             fast_path_lasts: self.take_fast_path_time(cx),
             boost: None,
             lingers,
@@ -73,23 +72,6 @@ impl Lanes {
         }
     }
 
-    fn cursor_for(&self, cx: &WorkerContext, kinds: &[Searched]) -> String {
-        let mut bounds: Vec<(&str, Option<JobBounds>)> = Vec::new();
-        for searched in kinds {
-            // The cursor bounds jobs only by time. A plain search also has their IDs.
-            let times = searched.reach.starts().map(|starts| starts.map(|start| Some(start?.0)));
-            bounds.extend(cx.rules.names_of(searched.kind).map(|name| (name, times)));
-        }
-        // An old snapshot keeps a row of `lane_change` for each job. It is enough that one worker
-        // steps over all those of a name.
-        let rereads = |name: &str| match cx.rules.kind_index(name) {
-            Some(kind) => cx.ranks.of_kind(kind).owns_name(name),
-            // The name of the shared lanes belongs to no kind.
-            None => cx.ranks.in_fleet.owns_name(name),
-        };
-        self.cursor.write(&bounds, rereads)
-    }
-
     pub(in crate::worker::claim) fn searched(&mut self, sent: &Claim, reply: &ClaimReply, seen: &LanesReply) {
         self.cursor.read(&sent.kinds, seen.cursor.as_deref().unwrap_or_default());
 
@@ -104,30 +86,6 @@ impl Lanes {
             None => Some(RETRY),
             Some(last) => Some((2 * last).min(RETRY_LOCKED)),
         };
-    }
-
-    /// From where a claim by ID has to read `lane_change`, for each of these names.
-    pub(in crate::worker::claim) fn first_changes(&self, names: &[&str]) -> Vec<Option<i64>> {
-        names.iter().map(|name| self.cursor.first_change(name)).collect()
-    }
-
-    /// The cursor has transaction IDs. After a failover or a move, the server may give out lower
-    /// ones.
-    pub(in crate::worker::claim) fn forget_cursor(&mut self) {
-        self.cursor = LaneCursor::default();
-    }
-
-    /// Where the last search has seen the first jobs of this kind, under any of its names.
-    pub(in crate::worker::claim) fn job_bounds(&self, cx: &WorkerContext, kind: usize) -> JobBounds {
-        let mut of_names = cx.rules.names_of(kind).map(|name| self.cursor.job_bounds(name));
-        let mut earliest = of_names.next().unwrap_or_default();
-        for bounds in of_names {
-            for (earliest, bound) in earliest.iter_mut().zip(bounds) {
-                // `None` means from the beginning, and is less than any time.
-                *earliest = bound.min(*earliest);
-            }
-        }
-        earliest
     }
 }
 

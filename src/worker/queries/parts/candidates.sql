@@ -9,29 +9,26 @@
 --   $5 priority_floor int   0 any priority, 1 Normal or lower, 2 Low only
 --   $6 want int             free slots
 --   $7 spare int            how many more rows to read, because other workers may take some first
---   $9 skip bigint[]        jobs to leave alone, such as those whose earlier run still goes on here
---   $10 suspect bool        whether to take a job that may have crashed its last two workers
---   $11 past int            how many of the first rows to leave to another claim of this worker
---   $12 finds_lanes bool    first find out if the claim has to go through lanes. False on the
+--   $8 skip bigint[]        jobs to leave alone, such as those whose earlier run still goes on here
+--   $9 suspect bool         whether to take a job that may have crashed its last two workers
+--   $10 past int            how many of the first rows to leave to another claim of this worker
+--   $11 finds_lanes bool    first find out if the claim has to go through lanes. False on the
 --                           second connection, which only claims once the first has done so
+
+known AS MATERIALIZED (SELECT {schema}.current_mark() AS mark),
 
 -- A plain search knows neither lanes nor limits, and their jobs may be more urgent. So it takes
 -- nothing if it finds a kind that has them, and the worker sends a claim through lanes instead.
--- `began` is for the stopwatch in parts/seen.sql.
 lane_check AS MATERIALIZED (
-  SELECT clock_timestamp() AS began,
+  SELECT
     ARRAY(
-      (SELECT job.kind
-       FROM {schema}.live job
-       WHERE $12::bool  -- finds_lanes
-         AND job.state = {state.ready_in_lane}
-         AND job.kind = ANY ($3::text[])
-         AND job.lane > ''
-       LIMIT 1)
+      SELECT unnest({schema}.kinds_with_work_in_lanes(known.mark, $3::text[]))
+      FROM known
+      WHERE $11::bool  -- finds_lanes
       UNION ALL
       SELECT own.kind
       FROM {schema}.kind_state own
-      WHERE $12::bool
+      WHERE $11::bool
         AND own.kind = ANY ($3::text[])
         -- A greater number is for a newer release, and parts/kinds.sql leaves such a kind out.
         AND own.needs = {needs.limits}) AS kinds),
@@ -48,4 +45,4 @@ candidates AS MATERIALIZED (
     ELSE $6::int + $7::int  -- want + spare
   END
   -- The first `past` rows are for another claim.
-  OFFSET $11::int)
+  OFFSET $10::int)

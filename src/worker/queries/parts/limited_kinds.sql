@@ -42,6 +42,6 @@ CASE
       AND {schema}.has_limit_in_all($3::text[])
   THEN {schema}.waiting_kinds(
     -- kinds, capacities, priority_floor, want, spare, skip, suspect
-    ($3::text[], $4::int[], $5::int, $6::int, $7::int, $9::bigint[], $10::bool),
+    ($3::text[], $4::int[], $5::int, $6::int, $7::int, $8::bigint[], $9::bool),
     claim.reached)
 END AS waiting_kinds

@@ -4,7 +4,7 @@
 -- The new `run_count` tells the result of this run from that of an earlier one.
 --   $1 worker text       unique for each start of a worker
 --   $2 leases float8[]   seconds, one per kind
---   $16 is_ahead bool    the jobs are fetched ahead, as migrations/functions/fetch_ahead.sql says
+--   $13 is_ahead bool    the jobs are fetched ahead, as migrations/functions/fetch_ahead.sql says
 UPDATE {schema}.live job
 SET state = {state.claimed},
   claimed_by = $1::text,
@@ -14,7 +14,7 @@ SET state = {state.claimed},
     + make_interval(secs => ($2::float8[])[array_position($3::text[], job.kind)]),
   -- A count that was written by hand must not overflow, and so fail the whole claim.
   run_count = least(job.run_count, 2147483646) + 1,
-  ahead_run = CASE WHEN $16::bool THEN least(job.run_count, 2147483646) + 1 END
+  ahead_run = CASE WHEN $13::bool THEN least(job.run_count, 2147483646) + 1 END
 -- ARRAY(...) makes the step inside run once, and the server asks for the table's size once, not for
 -- each row. Trap: a ctid may only be used inside the statement that read it.
 WHERE job.ctid = ANY (ARRAY(
@@ -25,7 +25,7 @@ RETURNING job.id, job.run_count, job.kind, job.priority,
   job.batch_limit,
   job.failure_count,
   CASE
-    WHEN NOT $16::bool OR job.carry IS NULL OR {schema}.is_within_budget(job.id, job.carry)
+    WHEN NOT $13::bool OR job.carry IS NULL OR {schema}.is_within_budget(job.id, job.carry)
       THEN job.carry
   END AS carry,
   job.trace, job.lane, job.parent,
@@ -33,7 +33,7 @@ RETURNING job.id, job.run_count, job.kind, job.priority,
   job.start_by IS NOT NULL OR job.losses > 0 AS needs_record,
   -- A large payload is in a table of its own.
   CASE
-    WHEN NOT $16::bool OR job.payload IS NOT NULL AND job.carry IS NULL
+    WHEN NOT $13::bool OR job.payload IS NOT NULL AND job.carry IS NULL
       OR {schema}.is_within_budget(job.id, job.carry)
     THEN coalesce(
       job.payload, (SELECT large.body FROM {schema}.payload large WHERE large.job_id = job.id))

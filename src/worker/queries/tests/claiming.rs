@@ -4,22 +4,6 @@ use crate::job::submit::NewJob;
 use crate::sql::tests::*;
 use crate::worker::queries::claim::CLAIM;
 
-#[test]
-fn a_bounded_claim_begins_at_its_keys() {
-    let mut db = Db::new();
-    let all: Vec<i64> = (0..4).map(|_| db.enqueue_one("a")).collect();
-    db.run("UPDATE {schema}.live SET created_at = '2020-01-01' WHERE kind = 'a'");
-    let at = SystemTime::UNIX_EPOCH + std::time::Duration::from_secs(1_577_836_800);
-    let other = db.enqueue_one("b");
-    let from = |at: Option<SystemTime>, id| {
-        let none = || vec![None, at, None, None, None, None];
-        Claim { bounds: Some(Bounds { created_at: none(), ids: vec![0, id, 0, 0, 0, 0] }), ..claim(ME) }
-    };
-    assert_eq!(ids(&db.claim(from(Some(at), all[2]))), [all[2], all[3], other]);
-    assert_eq!(ids(&db.claim(from(Some(at + std::time::Duration::from_micros(1)), 0))), [0; 0]);
-    assert_eq!(ids(&db.claim(from(None, 0))), [all[0], all[1]]);
-}
-
 const MANY: [&str; 12] = ["k0", "k1", "k2", "k3", "k4", "k5", "k6", "k7", "k8", "k9", "k10", "k11"];
 
 /// Of more kinds than rows that are looked at, or of as many: `spare` decides.
@@ -177,15 +161,6 @@ fn a_claim_in_a_backlog_takes_rows_whose_locks_have_ended() {
 }
 
 #[test]
-fn a_claim_says_how_long_it_looked() {
-    let mut db = Db::new();
-    assert!(db.claim(claim(ME)).looked_for.is_some(), "also without a job");
-    db.enqueue_one("a");
-    let seconds = db.claim(claim(ME)).looked_for.unwrap();
-    assert!((0.0..10.0).contains(&seconds), "{seconds}");
-}
-
-#[test]
 fn jobs_are_claimed_by_priority_then_age_then_number() {
     let mut db = Db::new();
     let of = |priority, kind: &str| NewJob { priority, ..job(kind) };
@@ -298,22 +273,6 @@ fn each_claim_gets_the_lease_of_its_kind() {
 }
 
 #[test]
-fn a_claim_tells_of_leases_of_others_that_ran_out() {
-    let mut db = Db::new();
-    db.claimed_one(OTHER);
-    db.enqueue_one("a");
-    assert!(!db.claim(claim(ME)).stale, "none has run out");
-    db.expire();
-    db.enqueue_one("a");
-    assert!(db.claim(claim(ME)).stale);
-    db.enqueue_one("a");
-    assert!(!db.claim(Claim { look_back: 1.0, ..claim(ME) }).stale, "it ran out longer ago than was asked");
-    db.run(&format!("DELETE FROM {{schema}}.live WHERE claimed_by = '{OTHER}'"));
-    db.enqueue_one("a");
-    assert!(!db.claim(claim(ME)).stale, "our own do not count");
-}
-
-#[test]
 fn a_row_without_its_payload_is_malformed_and_its_neighbours_are_not() {
     let mut db = Db::new();
     let broken = db.enqueue(vec![NewJob { payload: json(&large()), ..job("a") }])[0];
@@ -333,7 +292,7 @@ fn a_row_without_its_payload_is_malformed_and_its_neighbours_are_not() {
 #[test]
 fn an_empty_claim_says_nothing() {
     let reply = Db::new().claim(claim(ME));
-    assert!(reply.jobs.is_empty() && reply.malformed.is_empty() && reply.looked == 0 && !reply.stale);
+    assert!(reply.jobs.is_empty() && reply.malformed.is_empty() && reply.looked == 0);
 }
 
 fn large() -> String {

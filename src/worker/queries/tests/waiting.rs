@@ -9,13 +9,8 @@ fn promote(db: &mut Db, look_back: f64, most: i32) -> (u64, bool, Option<f64>) {
     (jobs.len() as u64, more_due, next_due)
 }
 
-fn poll(db: &mut Db, look_back: f64) -> WorkAhead {
-    poll_to(db, look_back, 1_000.0)
-}
-
-fn poll_to(db: &mut Db, look_back: f64, horizon: f64) -> WorkAhead {
-    let poll = NextWork { look_back, horizon, ..poll_of(&["a", "b"], ME) };
-    db.ask(poll)
+fn poll(db: &mut Db) -> WorkAhead {
+    db.ask(poll_of(&["a", "b"], ME))
 }
 
 /// Scheduled jobs that have come due some seconds ago.
@@ -55,40 +50,30 @@ fn what_is_left_due_is_told_at_the_limit_and_when_locked() {
 }
 
 #[test]
-fn a_bounded_promotion_leaves_what_came_due_before_its_look_back() {
-    let mut db = Db::new();
-    due(&mut db, 1, 50);
-    assert_eq!(promote(&mut db, 10.0, 10), (0, false, None));
-    assert!(!poll(&mut db, 10.0).due);
-    assert!(poll(&mut db, ALWAYS).due);
-    assert_eq!(promote(&mut db, 100.0, 10), (1, false, None));
-}
-
-#[test]
 fn a_poll_of_an_empty_queue_finds_nothing() {
     let mut db = Db::new();
-    assert!(poll(&mut db, ALWAYS).is_empty());
+    assert!(poll(&mut db).is_empty());
     db.enqueue_one("foreign");
-    assert!(poll(&mut db, ALWAYS).is_empty());
+    assert!(poll(&mut db).is_empty());
 }
 
 #[test]
 fn a_poll_tells_what_is_there_and_when_more_will_be() {
     let mut db = Db::new();
     db.claimed_one(ME);
-    assert_eq!(poll(&mut db, ALWAYS).next_expiry, None, "our own leases are not waited for");
+    assert_eq!(poll(&mut db).next_expiry, None, "our own leases are not waited for");
     db.claimed_one(OTHER);
     db.enqueue(vec![NewJob { delay: 200.0, ..job("b") }]);
-    let seen = poll(&mut db, ALWAYS);
+    let seen = poll(&mut db);
     assert!(!seen.due && !seen.stale, "{seen:?}");
     assert!(seen.next_due.is_some_and(about(200.0)) && seen.next_expiry.is_some_and(about(60.0)), "{seen:?}");
-    assert_eq!(poll_to(&mut db, ALWAYS, 30.0).next_expiry, None, "the next poll comes before");
+    let soon = db.ask(NextWork { horizon: 30.0, ..poll_of(&["a", "b"], ME) });
+    assert_eq!(soon.next_due, None, "the next poll comes before");
     db.expire();
     db.enqueue_one("b");
     due(&mut db, 1, 5);
-    let seen = poll(&mut db, ALWAYS);
+    let seen = poll(&mut db);
     assert!(seen.due && seen.stale && seen.next_expiry.is_none(), "{seen:?}");
-    assert!(!poll(&mut db, 1.0).stale);
 }
 
 #[test]
@@ -97,9 +82,9 @@ fn a_job_parked_for_ever_disturbs_nobody() {
     db.enqueue(vec![NewJob { delay: 10.0, ..job("a") }]);
     db.run("UPDATE {schema}.live SET visible_at = 'infinity'");
     assert_eq!(promote(&mut db, ALWAYS, 10), (0, false, None));
-    assert_eq!(poll(&mut db, ALWAYS).next_due, None);
+    assert_eq!(poll(&mut db).next_due, None);
     db.enqueue(vec![NewJob { delay: 100.0, ..job("a") }]);
-    assert!(poll(&mut db, ALWAYS).next_due.is_some_and(about(100.0)));
+    assert!(poll(&mut db).next_due.is_some_and(about(100.0)));
 }
 
 #[test]
@@ -110,7 +95,7 @@ fn answers_tell_the_servers_time() {
     let asked = [
         CheckVersion.into(),
         poll_of(&["a"], ME).into(),
-        Stale { worker: ME.into(), look_back: ALWAYS, most: 1 }.into(),
+        Stale { worker: ME.into(), most: 1 }.into(),
         Renew { worker: ME.into(), rows: vec![(run, 60.0)] }.into(),
     ];
     for statement in asked {

@@ -19,8 +19,6 @@ use crate::time;
 #[derive(Clone, Debug)]
 pub(crate) struct Stale {
     pub(crate) worker: Arc<str>,
-    /// Seconds.
-    pub(crate) look_back: f64,
     pub(crate) most: i32,
 }
 
@@ -29,7 +27,7 @@ impl Operation for Stale {
     const TEXT: Text = sql!("stale");
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(look_back(self.look_back)), param(self.most), param(&*self.worker)]
+        vec![param(self.most), param(&*self.worker)]
     }
 
     /// Leaves out a row that cannot be read, so that the others are recovered.

@@ -1,7 +1,6 @@
 -- stale: find claims of other workers whose lease has run out. The caller decides what happens to them: recover.sql.
---   $1 look_back float8   seconds: how far behind now() an expiry may lie (time since the previous pass + 10; NULL: without bound)
---   $2 most int           rows per pass
---   $3 worker text        this worker, whose own claims are left alone
+--   $1 most int      rows per pass
+--   $2 worker text   this worker, whose own claims are left alone
 -- Rows: id, run_count, kind, failure_count (before this failure), claimed_by, at (now); the longest expired first.
 --   resets   only failures in a row count for its kind, and the lost run has stored a step. Then
 --     failure_count is 0
@@ -12,17 +11,21 @@
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits. Locked rows do not count, so they hide no
 --   other claims. It finds those that only signals or steps hold, so that recover.sql can make
 --   their senders give way.
--- Index: live_lease, policy_pkey; journal_step for such kinds.
+-- Index: live_running, then TIDs; policy_pkey; journal_step for such kinds.
 SELECT s.id, s.run_count, s.kind, f.failure_count, s.claimed_by, now() AS at, r.resets,
   s.losses >= {losses.of_suspect} AS was_suspect, p.in_a_row,
   p.attempts, p.delays[least(greatest(f.failure_count, 0), cardinality(p.delays) - 1) + 1] AS delay, p.least_delay, p.jitter
 FROM (
   SELECT s.id, s.run_count, s.kind, s.failure_count, s.claimed_by, s.losses
   FROM {schema}.live s
-  WHERE s.state = {state.claimed} AND s.claim_expires_at < now()
-    AND s.claim_expires_at >= coalesce(now() - make_interval(secs => $1::float8), '-infinity') AND s.claimed_by <> $3::text
+  WHERE s.ctid = ANY (ARRAY(
+      SELECT run.ctid
+      FROM {running}
+      WHERE run.claim_expires_at < now() AND run.claimed_by <> $2::text))
+    -- Its worker may have renewed or ended it meanwhile.
+    AND s.state {hint.no_index} = {state.claimed} AND s.claim_expires_at < now()
   ORDER BY s.claim_expires_at
-  LIMIT $2::int
+  LIMIT $1::int
   FOR NO KEY UPDATE OF s SKIP LOCKED) s
 LEFT JOIN LATERAL (SELECT * FROM {schema}.policy p WHERE p.kind = s.kind OFFSET 0) p ON true
 CROSS JOIN LATERAL (

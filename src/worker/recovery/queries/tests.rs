@@ -5,8 +5,8 @@ use crate::job::journal::JournalEvent;
 use crate::job::lost_claim::{ClaimRecovery, LostClaim};
 use crate::sql::tests::*;
 
-fn stale(db: &mut Db, look_back: f64) -> Vec<LostClaim> {
-    db.ask(Stale { worker: ME.into(), look_back, most: 10 })
+fn stale(db: &mut Db) -> Vec<LostClaim> {
+    db.ask(Stale { worker: ME.into(), most: 10 })
 }
 
 fn recover(db: &mut Db, rows: Vec<ClaimRecovery>) -> Vec<Recovered> {
@@ -18,16 +18,15 @@ fn decided(id: RunId) -> ClaimRecovery {
 }
 
 #[test]
-fn only_claims_of_others_that_ran_out_within_the_look_back_are_stale() {
+fn only_claims_of_others_that_ran_out_are_stale() {
     let mut db = Db::new();
     let run = db.claimed_one(OTHER);
-    assert_eq!(stale(&mut db, ALWAYS), [], "its lease has not run out");
+    assert_eq!(stale(&mut db), [], "its lease has not run out");
     db.claimed_one(ME);
     db.expire();
-    let found = stale(&mut db, ALWAYS);
+    let found = stale(&mut db);
     let [LostClaim { id, kind, failure_count: 0, claimed_by, .. }] = &found[..] else { panic!("{found:?}") };
     assert_eq!((*id, kind.as_str(), claimed_by.as_str()), (run, "a", OTHER));
-    assert_eq!(stale(&mut db, 1.0), [], "it ran out longer ago");
 }
 
 #[test]
@@ -36,9 +35,9 @@ fn the_claims_that_ran_out_first_are_found_first() {
     let mut db = Db::new();
     let runs: Vec<RunId> = (0..3).map(|_| db.claimed_one(OTHER)).collect();
     db.run("UPDATE {schema}.live SET claim_expires_at = now() - make_interval(mins => id::int)");
-    let found: Vec<RunId> = stale(&mut db, ALWAYS).into_iter().map(|row| row.id).collect();
+    let found: Vec<RunId> = stale(&mut db).into_iter().map(|row| row.id).collect();
     assert_eq!(found, [runs[2], runs[1], runs[0]]);
-    let one = db.ask(Stale { worker: ME.into(), look_back: ALWAYS, most: 1 });
+    let one = db.ask(Stale { worker: ME.into(), most: 1 });
     assert!(matches!(one, rows if rows.len() == 1 && rows[0].id == runs[2]));
 }
 
@@ -145,6 +144,6 @@ fn expired_claims_that_another_transaction_holds_hide_no_others() {
     let mut open = second.transaction().unwrap();
     let held = format!("SELECT 1 FROM {{schema}}.live WHERE id < {} FOR UPDATE", runs[10].job);
     open.batch_execute(&db.render(&held)).unwrap();
-    let found: Vec<RunId> = stale(&mut db, ALWAYS).into_iter().map(|row| row.id).collect();
+    let found: Vec<RunId> = stale(&mut db).into_iter().map(|row| row.id).collect();
     assert_eq!(found, runs[10..]);
 }

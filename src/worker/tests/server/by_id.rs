@@ -1,7 +1,5 @@
 //! Claims by ID, like the SQL function `claim_named`.
 
-use std::time::SystemTime;
-
 use super::{Flaw, Row, Server, State};
 use crate::worker::queries::claim::{ById, Claim};
 use crate::worker::queries::claim_reply::{LeftAs, LeftJob};
@@ -49,7 +47,6 @@ impl Server {
                 Some(reason) => left.push(LeftJob {
                     id,
                     kind: row.kind.to_owned(),
-                    created_at: Some(SystemTime::UNIX_EPOCH + row.created),
                     reason,
                     is_untold: is_kept && self.relayed.contains(&id),
                 }),

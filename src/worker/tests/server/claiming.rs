@@ -16,30 +16,11 @@ use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::queries::next_ready::NextReady;
 use crate::worker::recovery::queries::{Recover, Recovered, Stale};
 
-use super::lanes::job_bounds;
-use super::{Entry, Flaw, Row, Server, State, json, seconds_to};
-
-/// Returns true if a claim with bounds skips this row.
-fn is_behind(claim: &Claim, kind: &str, id: i64, row: &Row) -> bool {
-    let Some(bounds) = &claim.bounds else { return false };
-    let nth = claim.kinds.iter().position(|it| *it == kind).unwrap();
-    let index = 3 * nth + usize::from(row.priority.code().unsigned_abs());
-    bounds.created_at[index].is_some_and(|at| (SystemTime::UNIX_EPOCH + row.created, id) < (at, bounds.ids[index]))
-}
-
-/// Returns true if the claim reads some kind from the beginning.
-pub(crate) fn is_full_scan(claim: &Claim) -> bool {
-    match (&claim.round, &claim.bounds) {
-        (Some(_), _) => claim.kinds.iter().any(|kind| job_bounds(claim, kind) == [None; 3]),
-        (None, Some(bounds)) => bounds.created_at.chunks(3).any(|of_kind| of_kind == [None; 3]),
-        (None, None) => claim.by_id.is_none(),
-    }
-}
+use super::{Entry, Flaw, Row, Server, State, json};
 
 /// The jobs that a claim takes.
 struct Chosen {
     looked: u64,
-    oldest: Option<SystemTime>,
     jobs: Vec<i64>,
     lanes: Option<LanesReply>,
 }
@@ -48,22 +29,17 @@ impl Server {
     pub(super) fn claim(&mut self, claim: &Claim) -> ClaimReply {
         self.rounds.extend(claim.round.clone());
         self.live.queue_ready();
-        let mut reply = ClaimReply { stale: self.any_stale(&claim.worker, claim.look_back), ..ClaimReply::default() };
-        if claim.look_back > 0.0 {
-            self.glances.push((self.now, claim.look_back));
-        }
+        let mut reply = ClaimReply::default();
         if let Some(by_id) = &claim.by_id {
             reply.left = self.choose_by_id(claim, by_id).1;
         } else if claim.round.is_none() {
-            reply.at = Some(self.clock());
-            reply.looked_for = Some(if is_full_scan(claim) { self.full_look } else { self.bounded_look });
             let lane_kinds = claim.kinds.iter().filter(|kind| claim.finds_lanes && self.has_lanes(&[kind]));
             reply.lane_kinds = lane_kinds.map(ToString::to_string).collect();
             if !reply.lane_kinds.is_empty() {
                 return reply;
             }
         }
-        let Chosen { looked, oldest, jobs, lanes } = self.choose(claim);
+        let Chosen { looked, jobs, lanes } = self.choose(claim);
         let jobs: Vec<_> = jobs.into_iter().map(|id| self.take(id, &claim.worker, claim)).collect();
         let lanes = lanes.map(|lanes| {
             let wakes = self.store_turns(claim);
@@ -72,7 +48,7 @@ impl Server {
             let waiting = Some(waiting.map(ToString::to_string).collect());
             LanesReply { free_in: used_up.chain(lanes.free_in).reduce(f64::min), waiting, wakes, ..lanes }
         });
-        ClaimReply { jobs, looked, oldest, lanes, ..reply }
+        ClaimReply { jobs, looked, lanes, ..reply }
     }
 
     /// The server refuses this statement if it cannot return one of the rows.
@@ -99,11 +75,11 @@ impl Server {
 
     fn choose(&self, claim: &Claim) -> Chosen {
         if let Some(by_id) = &claim.by_id {
-            return Chosen { oldest: None, looked: 0, jobs: self.choose_by_id(claim, by_id).0, lanes: None };
+            return Chosen { looked: 0, jobs: self.choose_by_id(claim, by_id).0, lanes: None };
         }
         if let Some(round) = &claim.round {
             let (jobs, lanes) = self.choose_in_lanes(claim, round);
-            return Chosen { oldest: None, looked: u64::try_from(jobs.len()).unwrap(), jobs, lanes: Some(lanes) };
+            return Chosen { looked: u64::try_from(jobs.len()).unwrap(), jobs, lanes: Some(lanes) };
         }
         let (spare, past) = if claim.locks_at_once() { (0, 0) } else { (claim.spare, claim.past) };
         let depth = claim.want + spare + past;
@@ -116,14 +92,13 @@ impl Server {
         seen.truncate(usize::try_from(depth).unwrap());
         seen.drain(..seen.len().min(usize::try_from(past).unwrap()));
         let looked = u64::try_from(seen.len()).unwrap();
-        let oldest = seen.iter().map(|(_, age, _)| SystemTime::UNIX_EPOCH + *age).min();
         let mut jobs: Vec<i64> = seen.into_iter().map(|(_, _, id)| id).collect();
         let is_suspect = |id: &i64| self.live[id].losses > 1;
         let suspect = jobs.iter().copied().filter(is_suspect).min();
         jobs.retain(|id| Some(*id) == suspect || !is_suspect(id));
         jobs.retain(|id| !self.locked.contains(id));
         jobs.truncate(usize::try_from(claim.want).unwrap());
-        Chosen { looked, oldest, jobs, lanes: None }
+        Chosen { looked, jobs, lanes: None }
     }
 
     /// The first rows of a kind that the claim sees.
@@ -134,7 +109,6 @@ impl Server {
                 && i32::from(row.priority.code()) >= claim.priority_floor
                 && !claim.skip.contains(id)
                 && !self.needs_lanes(row)
-                && !is_behind(claim, kind, *id, row)
                 && !((claim.locks_at_once() || claim.passes_busy) && self.locked.contains(id))
                 && (claim.suspect || row.losses < 2)
         };
@@ -214,25 +188,22 @@ impl Server {
         }
     }
 
-    fn expired<'a>(&self, row: &'a Row, look_back: f64) -> Option<(Duration, &'a str)> {
+    fn expired<'a>(&self, row: &'a Row) -> Option<(Duration, &'a str)> {
         match &row.state {
-            State::Claimed { by, expires } if *expires < self.now && seconds_to(self.now, *expires) <= look_back => {
-                Some((*expires, by))
-            }
+            State::Claimed { by, expires } if *expires < self.now => Some((*expires, by)),
             _ => None,
         }
     }
 
-    pub(super) fn any_stale(&self, worker: &str, look_back: f64) -> bool {
-        look_back > 0.0
-            && self.live.loose().filter_map(|(_, row)| self.expired(row, look_back)).any(|(_, by)| by != worker)
+    pub(super) fn any_stale(&self, worker: &str) -> bool {
+        self.live.loose().filter_map(|(_, row)| self.expired(row)).any(|(_, by)| by != worker)
     }
 
     pub(super) fn stale(&self, stale: &Stale) -> Vec<LostClaim> {
         let mut rows: Vec<_> = self
             .live
             .loose()
-            .filter_map(|(id, row)| Some((*id, row, self.expired(row, stale.look_back)?)))
+            .filter_map(|(id, row)| Some((*id, row, self.expired(row)?)))
             .filter(|(id, _, (_, by))| **by != *stale.worker && !self.locked.contains(id))
             .collect();
         rows.sort_by_key(|(id, _, (expires, _))| (*expires, *id));
@@ -255,7 +226,7 @@ impl Server {
 
     fn recover_one(&mut self, it: &ClaimRecovery) -> Option<Recovered> {
         let row = self.live.get(&it.id.job).filter(|_| !self.locked.contains(&it.id.job))?;
-        let (_, by) = self.expired(row, f64::INFINITY)?;
+        let (_, by) = self.expired(row)?;
         if row.run_count != it.id.run || by != it.claimed_by {
             return None;
         }

@@ -8,9 +8,7 @@ use crate::job::task::Priority;
 use crate::worker::queries::any_startable::AnyStartable;
 use crate::worker::queries::claim::{Claim, Purpose, Round};
 use crate::worker::queries::claim_reply::LanesReply;
-use crate::worker::queries::lane_cursor::{JobBounds, LaneCursor};
 
-use super::claiming::is_full_scan;
 use super::{Row, Server, State};
 
 /// The ready jobs of a lane, the oldest first.
@@ -26,13 +24,6 @@ pub(crate) struct LanesModel {
     next_start: BTreeMap<LaneKey, Duration>,
     /// By kind: the lane that has had the last turn.
     reached: BTreeMap<String, String>,
-}
-
-/// Where a claim through lanes begins to read the jobs of this kind that have no lane.
-pub(super) fn job_bounds(claim: &Claim, kind: &str) -> JobBounds {
-    let mut cursor = LaneCursor::default();
-    cursor.read(&claim.kinds, claim.round.as_ref().and_then(|it| it.cursor.as_deref()).unwrap_or_default());
-    cursor.job_bounds(kind)
 }
 
 fn is_laneless(row: &Row) -> bool {
@@ -151,7 +142,7 @@ impl Server {
 
     fn sees_limited_job(&self, claim: &Claim) -> bool {
         let limited_kinds = claim.kinds.iter().filter(|kind| self.has_limits(kind));
-        let mut jobs = limited_kinds.flat_map(|kind| self.behind_cursor(claim, kind, claim.priority_floor));
+        let mut jobs = limited_kinds.flat_map(|kind| self.ready(kind, claim.priority_floor, &claim.skip));
         jobs.any(|(_, row)| self.capacity(row.kind, row.lane.as_deref().unwrap_or_default(), &mut Vec::new()) > 0)
     }
 
@@ -222,11 +213,8 @@ impl Server {
         let busy = found.len() < want && self.locked.iter().any(is_asked_for);
         found.truncate(want);
         let free_in = free_at.into_iter().min().map(|at| at.saturating_sub(self.now).as_secs_f64());
-        let is_slow = self.full_look > 0.001;
-        let cursor = is_slow.then(|| self.cursor_after(claim));
         let jobs = found.into_iter().map(|(_, _, (_, _, id))| id).collect();
-        let took = is_slow.then(|| if is_full_scan(claim) { self.full_look } else { self.bounded_look });
-        (jobs, LanesReply { free_in, more, busy, served, cursor, took, ..self.limited_kinds(claim) })
+        (jobs, LanesReply { free_in, more, busy, served, ..self.limited_kinds(claim) })
     }
 
     /// Like `parts/limited_kinds.sql`.
@@ -248,40 +236,11 @@ impl Server {
         limits.any(|(_, it)| it.ordered || it.rate_per_lane.is_some() || it.rate_in_all.is_some())
     }
 
-    /// Like `advance_cursor`, for the jobs without a lane.
-    fn cursor_after(&self, claim: &Claim) -> String {
-        let mut bounds = Vec::new();
-        for kind in &claim.kinds {
-            let mut firsts = [self.now.saturating_sub(Duration::from_millis(50)); 3];
-            for (_, row) in self.behind_cursor(claim, kind, 0).filter(|(_, row)| is_laneless(row)) {
-                let first = &mut firsts[usize::from(row.priority.code().unsigned_abs())];
-                *first = row.created.min(*first);
-            }
-            // A float may lie a little above its time. The server rounds it to microseconds, but the model does not.
-            bounds
-                .extend(firsts.map(|first| first.saturating_sub(Duration::from_nanos(500)).as_secs_f64().to_string()));
-        }
-        format!("(,,,\"{{{}}}\",,,,)", bounds.join(","))
-    }
-
-    fn behind_cursor<'a>(
-        &'a self,
-        claim: &'a Claim,
-        kind: &'a str,
-        priority_floor: i32,
-    ) -> impl Iterator<Item = (i64, &'a Row)> {
-        let bounds = job_bounds(claim, kind);
-        self.ready(kind, priority_floor, &claim.skip).filter(move |(_, row)| {
-            !is_laneless(row)
-                || bounds[usize::from(row.priority.code().unsigned_abs())] <= Some(std::time::UNIX_EPOCH + row.created)
-        })
-    }
-
     fn ready_in_lanes<'a>(&'a self, claim: &'a Claim, kind: &'a str) -> [BTreeMap<&'a str, Ready>; 3] {
         let mut tiers: [BTreeMap<&str, Ready>; 3] = Default::default();
         let is_free = |id: &i64, row: &Row| !self.locked.contains(id) && (claim.suspect || row.losses < 2);
         let is_ordered = self.is_ordered(kind);
-        for (id, row) in self.behind_cursor(claim, kind, claim.priority_floor).filter(|(id, row)| is_free(id, row)) {
+        for (id, row) in self.ready(kind, claim.priority_floor, &claim.skip).filter(|(id, row)| is_free(id, row)) {
             if is_ordered && !is_laneless(row) && !self.is_first_in_lane(id, row, &[]) {
                 continue;
             }

@@ -1,7 +1,5 @@
 //! When a batch is due, like the SQL function `batch_due`, but without lanes and rates.
 
-use std::time::{Duration, UNIX_EPOCH};
-
 use super::{Row, Server};
 use crate::worker::queries::batch_due::{BatchDue, NextBatch};
 
@@ -10,11 +8,8 @@ impl Server {
         let in_all = self.lanes.limits.get(&(asked.names[0].to_owned(), String::new())).and_then(|it| it.in_all);
         let enough = in_all.map_or(asked.size, |most| asked.size.min(most as usize));
         let ready = asked.names.iter().flat_map(|name| self.ready(name, 0, &[]));
-        let age = |row: &Row| Some(UNIX_EPOCH + row.created);
         let ready = ready.filter(|(id, _)| asked.ids.as_ref().is_none_or(|ids| ids.contains(id)));
         let (ids, mut rows): (Vec<i64>, Vec<&Row>) = ready.unzip();
-        let oldest = rows.iter().map(|row| age(row)).fold(Some(self.clock()), Option::min);
-        let took = Duration::from_secs_f64(if asked.ids.is_none() { self.full_look } else { self.bounded_look });
         let are_too_many = asked.ids.is_none() && ids.len() >= enough || ids.len() / 2 > asked.size;
         rows.truncate(enough);
         let due = |row: &&Row| match row.start_by {
@@ -27,8 +22,6 @@ impl Server {
             has_rate: false,
             needs_shared_lane: false,
             ready: (!are_too_many).then_some(ids),
-            oldest,
-            took,
         }
     }
 }

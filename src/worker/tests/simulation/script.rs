@@ -35,7 +35,7 @@ pub(super) enum Action {
     },
     /// The story of this seed in `prompt.rs`, which has workers of its own.
     WithoutFaults(u64),
-    /// From now on the server says that a full search takes this long, until all jobs are done.
+    /// From now on a search takes so many microseconds for each job since the last mark, until all jobs are done.
     OldSnapshot(u64),
     /// A task with a dedup key. It takes the time `after` to decide about the pending job.
     Merge {
@@ -322,7 +322,7 @@ pub(super) fn plain_script(seed: u64) -> Vec<Step> {
     steps.extend(trials(&mut Dice::scrambled(!seed)));
     let mut dice = Dice::scrambled(seed.rotate_left(16));
     if dice.one_in(4) {
-        steps.push(Step { at: dice.roll(3_000), action: Action::OldSnapshot(dice.pick(&[1, 10, 80, 300])) });
+        steps.push(Step { at: dice.roll(3_000), action: Action::OldSnapshot(dice.pick(&[1, 10, 30])) });
     }
     steps.extend(lost_commits(&mut Dice::scrambled(seed.rotate_left(48))));
     steps.sort_by_key(|step| step.at);

@@ -108,7 +108,7 @@ fn perform_step(world: &mut World, cast: &Rc<RefCell<Cast>>, action: Action) {
         }
     };
     match action {
-        Action::OldSnapshot(search) => world.server.full_look = ms(search).as_secs_f64(),
+        Action::OldSnapshot(micros) => world.server.marks.time_for_job = Duration::from_micros(micros),
         Action::Start(worker) => {
             let node = start(world, &worker);
             if world.is_outage() {
@@ -461,7 +461,7 @@ fn settle(world: &mut World) {
     }
     let settled = world.all_finished();
     assert!(settled, "everything settles when nothing goes wrong: {:?} are left", world.server.live);
-    world.server.full_look = 0.0;
+    world.server.marks.time_for_job = Duration::ZERO;
     // First a worker may finish what it began after the last fault.
     world.run_until(world.time + IDLE.0);
     let before: Vec<usize> = world.nodes.iter().map(|node| node.statements.len()).collect();

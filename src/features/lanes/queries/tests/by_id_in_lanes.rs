@@ -17,7 +17,7 @@ fn under(limits: &Limits) -> Db {
 
 /// As beside an old snapshot.
 fn bounded(job: i64) -> Claim {
-    Claim { by_id: Some(ById { ids: vec![job], first_changes: vec![Some(0); 2], ..ById::default() }), ..claim(ME) }
+    Claim { by_id: Some(ById { ids: vec![job], ..ById::default() }), ..claim(ME) }
 }
 
 impl Db {

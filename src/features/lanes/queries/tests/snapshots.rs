@@ -41,7 +41,7 @@ impl Dump {
         let db = &mut self.db;
         let mut buffers = 0;
         for nth in 0..claims {
-            let claim = Some(Claim { look_back: 0.0, leases: vec![3_600.0], ..from(self.cursor.take(), 2) });
+            let claim = Some(Claim { leases: vec![3_600.0], ..from(self.cursor.take(), 2) });
             db.run("BEGIN");
             buffers -= db.value::<i64>(FETCHED);
             let reply = ask_inside(&mut db.client, &db.texts, &SettleAndClaim { settle: None, claim });
@@ -146,7 +146,7 @@ fn a_question_for_a_lingering_batch_reads_no_dead_rows_once_its_jobs_are_known()
     let search = BatchDue { names: vec!["a"], size: 100, linger: 3_600 * SECOND, ids: None };
     let (of_search, found) = dump.buffers(&search);
     let (by_id, again) = dump.buffers(&BatchDue { ids: found.ready, ..search });
-    assert_eq!((again.ready, again.oldest), (Some(jobs), found.oldest));
+    assert_eq!(again.ready, Some(jobs));
     assert!(again.due_in > Some(3_000 * SECOND) && again.due_in <= found.due_in);
     assert!(by_id < 30 && of_search > 300, "{by_id} buffers by ID, and {of_search} in a search");
 }
@@ -239,11 +239,10 @@ fn the_buffers_of_claims_by_id_stay_flat_in_a_lane() {
     for lane in ["x", "/shared"] {
         let mut buffers = Vec::new();
         for _ in 0..200 {
-            let first_changes = vec![Some(dump.db.value("SELECT txid_current()"))];
             // Each row has a page nearly to itself, as among the jobs of many lanes.
             dump.leave_dead_rows(50, 0, "NULL");
-            let by_id = ById { ids: dump.db.enqueue(vec![in_lane(lane)]), first_changes, ..ById::default() };
-            let claim = Claim { by_id: Some(by_id), look_back: 0.0, ..claim(ME) };
+            let by_id = ById { ids: dump.db.enqueue(vec![in_lane(lane)]), ..ById::default() };
+            let claim = Claim { by_id: Some(by_id), ..claim(ME) };
             buffers.push(dump.buffers(&SettleAndClaim { settle: None, claim: Some(claim.clone()) }).0);
             let run = dump.db.claim(claim).jobs[0].id;
             dump.db.ask(brief(vec![bare(run, JournalEvent::Completed)], false));

@@ -58,7 +58,7 @@ fn one_slot_goes_to_a_free_lane_and_no_claim_reads_the_blocked_ones() {
         }
         let free = db.enqueue(vec![in_lane("free")]);
         for expected in [free, Vec::new()] {
-            let (reply, reads) = db.reads(Claim { want: 1, look_back: 0.0, ..in_lanes(ME) });
+            let (reply, reads) = db.reads(Claim { want: 1, ..in_lanes(ME) });
             assert!(ids(&reply) == expected && reads < 40, "{block:?}: {reads} reads for {reply:?}");
             assert!(reply.lanes.is_some_and(|it| !it.more && !it.busy), "{block:?}");
         }
@@ -193,7 +193,7 @@ fn a_claim_from_its_cursor_reads_no_history_beside_an_old_snapshot() {
         let mut cursor = first_cursor();
         for nth in 0..100 {
             db.enqueue(vec![in_lane("x")]);
-            let (reply, reads) = db.reads(Claim { look_back: 0.0, ..from(cursor, 1) });
+            let (reply, reads) = db.reads(Claim { ..from(cursor, 1) });
             assert!(reads < 50, "{name}: {reads} reads for job {nth}");
             db.ended(reply.jobs[0].id, JournalEvent::Completed, 0.0);
             cursor = reply.lanes.unwrap().cursor;

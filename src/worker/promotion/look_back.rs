@@ -33,6 +33,7 @@ pub(crate) struct LookBack {
 
 impl LookBack {
     /// A search without a limit was made at this time, and took so long.
+    #[expect(dead_code, reason = "it goes")]
     pub(crate) fn after_unbounded(at: Instant, took: Duration) -> Self {
         Self { searched_at: Some(at), unbounded_at: Some(at), unbounded_next: false, unbounded_takes: took }
     }

@@ -1,0 +1,13 @@
+-- advance_mark: store where the living entries of the indexes are now.
+--
+-- Beside an old snapshot, a search steps over the entry of each job that has ended since the last
+-- mark. migrations/functions/marks/advance.sql stores the next one.
+--
+--   $1 kinds text[]    all names of the worker's kinds
+--   $2 rereads bool    also read each index from its beginning, if that is quick
+--   $3 restarts bool   the stored mark may be wrong or useless
+-- Rows: one: goes_on bool   the mark is incomplete, so the next call should follow at once
+-- Locks: an advisory one. It waits for that only if the mark lacks one of the kinds.
+-- Index: mark_pkey, late_key_pkey; for each kind and priority, one range of live_ready, turn_due and
+--   lane_change_pkey; live_scheduled, live_running, wake_order. A survey reads pages of the tables.
+SELECT {schema}.advance_mark($1::text[], $2::bool, $3::bool) AS goes_on
