@@ -23,7 +23,7 @@ BEGIN
      FROM jsonb_object_keys(known.older) part,
        substring(part FROM '^(?:change|turn) . (.*)$') older (kind)
      WHERE older.kind = ANY (kinds))
-    UNION ALL
+    UNION
     (SELECT change.kind
      FROM xid_ranges(known, 'recent') span
      CROSS JOIN LATERAL (
@@ -32,7 +32,7 @@ BEGIN
        WHERE change.kind = ANY (kinds) AND change.priority = ANY ('{0,1,2}')
          AND change.xid BETWEEN span.first_xid AND span.last_xid
        LIMIT 1) change)
-    UNION ALL
+    UNION
     (SELECT own.kind
      FROM time_ranges(known, 'recent') span
      CROSS JOIN LATERAL (
@@ -41,7 +41,7 @@ BEGIN
        WHERE own.kind = ANY (kinds) AND own.priority = ANY ('{0,1,2}')
          AND own.due BETWEEN span.first_at AND span.last_at
        LIMIT 1) own)
-    UNION ALL
+    UNION
     -- A shared lane has more capacity, for which any kind may wait.
     (SELECT own.kind
      FROM xid_ranges(known, 'change') span

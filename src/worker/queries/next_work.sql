@@ -20,8 +20,7 @@
 -- Index: live_scheduled (two probes per kind), live_running, wake_order (one probe),
 --   live_unreadable (one probe per kind).
 WITH known AS MATERIALIZED (SELECT {schema}.current_mark() AS mark)
-SELECT
-  EXISTS (
+SELECT EXISTS (
     SELECT 1
     FROM known
     CROSS JOIN LATERAL {schema}.xid_ranges(known.mark, 'wake') span

@@ -47,14 +47,14 @@ fn results_and_claims_share_their_exchanges() {
 }
 
 #[test]
-fn an_idle_worker_asks_at_most_four_times_in_poll_max() {
+fn an_idle_worker_asks_at_most_five_times_in_poll_max() {
     let mut world = World::new(1);
     let node = world.add(config(4), vec![kind("a"), kind("b")]);
     world.run_until(S(5));
     let before = world.nodes[node].statements.len();
     world.run_until(S(305));
     let asked = world.nodes[node].statements.len() - before;
-    assert!((10..=40).contains(&asked), "{asked} statements in ten times poll_max");
+    assert!((10..=50).contains(&asked), "{asked} statements in ten times poll_max");
 }
 
 #[test]

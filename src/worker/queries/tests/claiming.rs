@@ -94,7 +94,7 @@ fn among_many_kinds_few_are_looked_through() {
     let mut read = |spare: i32| {
         let explain = format!(
             "EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF) \
-             EXECUTE claim('w', '{{60}}', '{{{}}}', array_fill(9, '{{12}}'), 0, 8, {spare}, 1, '{{}}', true, 0, true, '{{}}', '{{}}', false, false)",
+             EXECUTE claim('w', '{{60}}', '{{{}}}', array_fill(9, '{{12}}'), 0, 8, {spare}, '{{}}', true, 0, true, false, false)",
             MANY.join(",")
         );
         let mut trial = db.client.transaction().unwrap();
@@ -129,7 +129,7 @@ fn a_claim_in_a_backlog_locks_no_row_that_was_claimed_after_its_snapshot() {
         slow.batch_execute(&format!("PREPARE it AS {sql}; BEGIN")).unwrap();
         db.run(&format!("SELECT pg_advisory_lock({key})"));
         let execute = format!(
-            "EXECUTE it('w', '{{60,60}}', '{kinds}', '{{9,9}}', 0, 2, 0, 1, '{{}}', true, 0, true, '{{}}', '{{}}', true, false)"
+            "EXECUTE it('w', '{{60,60}}', '{kinds}', '{{9,9}}', 0, 2, 0, '{{}}', true, 0, true, true, false)"
         );
         let claimed = std::thread::scope(|scope| {
             let claiming = scope.spawn(|| slow.query(&execute, &[]).unwrap());
