@@ -147,12 +147,13 @@ BEGIN
     RETURN true;
   END IF;
 
-  -- The wait is over if no child is unfinished.
+  -- The wait is over if no child is unfinished. Children mostly end in the order of their IDs, so a
+  -- scan from the last one meets none of the entries that an old snapshot keeps of the others.
   PERFORM
   FROM live child, {hint.in_index_order}
   WHERE child.parent BETWEEN job AND job
     AND child.id BETWEEN child_ids.first AND child_ids.last
-  ORDER BY child.parent, child.id
+  ORDER BY child.parent DESC, child.id DESC
   LIMIT 1;
   IF NOT FOUND OR NOT wait ? 'or_dead' THEN
     RETURN NOT FOUND;
@@ -237,8 +238,9 @@ BEGIN
 END
 $venturi_resume_jobs$;
 
--- Does what the rows of `wake` ask for. It takes the rows of these jobs and, with `after`, those of
--- the next page of jobs behind that ID. The rows of the result, by answer:
+-- Does what the rows of `wake` ask for. It takes the rows of these jobs and, with `after`, the next
+-- page of those that later transactions than that one have written. The rows of the result, by
+-- answer:
 --   may_start         the job may start. If `job` is NULL, any job of `kind` may
 --   ask_again         ask for the job again. `kind` is empty if a child of the job was cancelled
 --   cancel_requested  the job's run was asked to end
@@ -254,20 +256,31 @@ AS $venturi_wake_jobs$
 #variable_conflict use_column
 DECLARE
   page   CONSTANT int := 1000;
-  swept  bigint[];
+  known  CONSTANT mark := current_mark();
+  oldest CONSTANT bigint := (SELECT min(span.first_xid) FROM xid_ranges(known, 'wake') span);
+  swept  record;
   wanted record;
 BEGIN
   IF after IS NOT NULL THEN
-    swept := ARRAY(
-      SELECT noted.job_id
-      FROM wake noted, {hint.in_index_order}
-      WHERE noted.job_id > after
-      ORDER BY noted.job_id
-      LIMIT page);
+    -- With the lock, this call deletes each row that it reads. So the next page can begin with the
+    -- last transaction of this one, which may have further rows.
+    SELECT array_agg(noted.job_id) AS ids, max(noted.xid) - 1 AS after
+    INTO swept
+    FROM (
+      SELECT noted.*
+      FROM xid_ranges(known, 'wake') span
+      CROSS JOIN LATERAL (
+        SELECT noted.job_id, noted.xid
+        FROM wake noted, {hint.in_index_order}
+        WHERE noted.xid > after AND noted.xid BETWEEN span.first_xid AND span.last_xid
+        ORDER BY noted.xid
+        LIMIT page
+        FOR UPDATE OF noted SKIP LOCKED) noted
+      LIMIT page) noted;
     RETURN QUERY
-    SELECT swept[page], {wake.next_page}, NULL::text
-    WHERE cardinality(swept) = page;
-    ids := ARRAY(SELECT DISTINCT unnest(ids || swept));
+    SELECT swept.after, {wake.next_page}, NULL::text
+    WHERE cardinality(swept.ids) = page;
+    ids := ARRAY(SELECT DISTINCT unnest(ids || swept.ids));
   END IF;
 
   -- Delete the rows of these jobs, and carry out the cancels among them.
@@ -280,7 +293,9 @@ BEGIN
         CROSS JOIN LATERAL (
           SELECT noted.ctid
           FROM wake noted
-          WHERE noted.job_id = given.id
+          -- A parent has had a row for each of its children. The bound steps over those, but over
+          -- no cancel, which should not wait for a survey. No row stays long, so one bound will do.
+          WHERE noted.job_id = given.id AND (noted.cancels, noted.xid) >= (false, oldest)
           FOR UPDATE SKIP LOCKED) locked))
       RETURNING target.*)
     SELECT gone.cancelled_by, array_agg(gone.job_id) AS ids

@@ -30,7 +30,7 @@ pub(crate) struct Wakes {
     pause: Timer,
     retry: Retry,
     deadline: Timer,
-    /// The id behind which to go through the table.
+    /// The transaction behind which to go through the table.
     sweep: Option<i64>,
     /// Deleted jobs whose children are to be deleted.
     deleted: Vec<i64>,

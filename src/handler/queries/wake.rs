@@ -11,7 +11,7 @@ const WAKE_BRIEFLY: Text = sql!("wake_briefly").waiting_briefly();
 #[derive(Clone, Debug)]
 pub(crate) struct Wake {
     pub(crate) jobs: Vec<i64>,
-    /// Also for the next jobs in that table, behind this id.
+    /// Also for the next jobs in that table, which later transactions than this one have noted.
     pub(crate) after: Option<i64>,
     /// Wait for locked rows, instead of skipping them.
     pub(crate) waits: bool,
@@ -29,7 +29,7 @@ pub(crate) struct Woken {
     pub(crate) has_progressed: bool,
     /// Running jobs that were asked to end.
     pub(crate) cancelled: Vec<i64>,
-    /// The table has more jobs behind this one.
+    /// The table may have more jobs, and this is the `after` for them.
     pub(crate) next: Option<i64>,
 }
 
