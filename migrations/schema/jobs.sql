@@ -141,6 +141,13 @@ CREATE INDEX live_ready ON {schema}.live (kind, priority, created_at, id)
 CREATE INDEX live_scheduled ON {schema}.live (kind, visible_at, id)
   WHERE state = 1;
 
+-- The same jobs, so that other priorities and lanes get past many that fall due together. See
+-- functions/due_together.sql. The arithmetic keeps the plans of other statements off this index,
+-- and those of that file off the primary key.
+CREATE INDEX live_due_groups ON {schema}.live
+  (kind, priority, visible_at, hashtextextended(coalesce(lane, ''), 0), (id + 0))
+  WHERE state - 1 = 0;
+
 -- The running jobs, among which workers look for expired leases. The end of the lease would be a
 -- bad key: each renewal would add an entry, and those of ended jobs would lie ahead of any mark.
 CREATE INDEX live_running ON {schema}.live ((coalesce(claimed_at, '-infinity')), id)

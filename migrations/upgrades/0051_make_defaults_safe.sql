@@ -489,6 +489,12 @@ ALTER INDEX {schema}.schedule_due RENAME TO schedule_due_50;
 CREATE INDEX schedule_due ON {schema}.schedule (coalesce(next_at, '-infinity'))
   WHERE num_nonnulls(paused_at) = 0;
 
+-- Jobs that fall due together.
+
+CREATE INDEX live_due_groups ON {schema}.live
+  (kind, priority, visible_at, hashtextextended(coalesce(lane, ''), 0), (id + 0))
+  WHERE state - 1 = 0;
+
 -- Marks. Workers of schema 50 read all of `live_running` where they have used `live_lease`.
 
 DROP INDEX {schema}.live_lease;

@@ -9,6 +9,7 @@ mod declared;
 mod deployed_schedules;
 mod derive;
 mod doctor;
+mod due_together;
 mod follow_ups;
 mod frozen_workers;
 mod functions;

@@ -57,6 +57,11 @@ BEGIN
       ignored := note_late_key(
         part_of_index('scheduled', NEW.kind, 0), key_of(NEW.visible_at, NEW.id));
     END IF;
+    -- The trigger leaves out such a job only if it is due within seconds, and any worker takes it.
+    IF NEW.unreadable_until = NEW.visible_at AND NEW.unreadable_at IS NOT NULL THEN
+      ignored := note_late_key(
+        part_of_index('unreadable', NEW.kind, 0), key_of(NEW.unreadable_at, 0));
+    END IF;
   ELSE
     ignored := note_late_key(part_of_index('running', '', 0), key_of(NEW.claimed_at, NEW.id));
   END IF;

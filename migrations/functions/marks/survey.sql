@@ -68,6 +68,11 @@ BEGIN
       WHERE job.ctid >= first AND job.ctid < behind
         AND job.state {hint.no_index} <> {state.ready_in_lane}
       UNION ALL
+      SELECT part_of_index('unreadable', job.kind, 0), key_of(job.unreadable_at, 0), -6
+      FROM live job
+      WHERE job.ctid >= first AND job.ctid < behind
+        AND (job.unreadable_until = job.visible_at) IS TRUE
+      UNION ALL
       SELECT part_of_index('turn', own.kind, own.priority), key_of(own.due, 0), -6
       FROM turn own
       WHERE own.ctid >= first AND own.ctid < behind AND num_nulls(own.due) = 0

@@ -41,6 +41,14 @@ BEGIN
         AND (job.visible_at, job.id) <= (span.last_at, span.last_id)
       ORDER BY job.visible_at, job.id
       LIMIT most);
+  WHEN 'unreadable' THEN
+    RETURN ARRAY(
+      SELECT key_of(job.unreadable_at, 0)
+      FROM live job
+      WHERE job.unreadable_until = job.visible_at AND job.kind = kind
+        AND job.unreadable_at BETWEEN span.first_at AND span.last_at
+      ORDER BY job.unreadable_at
+      LIMIT most);
   WHEN 'running' THEN
     RETURN ARRAY(
       SELECT key_of(run.claimed_at, run.id)
@@ -168,7 +176,8 @@ BEGIN
           unnest(known.kinds) kind,
           generate_series(0, 2) priority
         UNION ALL
-        SELECT 'scheduled', unnest(known.kinds), 0
+        SELECT index, kind, 0
+        FROM unnest('{scheduled,unreadable}'::text[]) index, unnest(known.kinds) kind
         UNION ALL
         SELECT unnest('{running,wake,change}'::text[]), '', 0) own
       CROSS JOIN LATERAL (SELECT part_of_index(own.index, own.kind, own.priority)) named (name)

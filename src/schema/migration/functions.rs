@@ -25,6 +25,7 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/enqueue/key_rules.sql"),
     include_str!("../../../migrations/functions/enqueue/replacing.sql"),
     include_str!("../../../migrations/functions/giving_way.sql"),
+    include_str!("../../../migrations/functions/due_together.sql"),
     include_str!("../../../migrations/functions/silence.sql"),
     include_str!("../../../migrations/functions/completion.sql"),
     include_str!("../../../migrations/functions/schedules.sql"),

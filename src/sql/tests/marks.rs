@@ -120,7 +120,7 @@ fn a_retry_in_an_import_is_found_without_the_rest_of_that_import() {
     night.db.run(&format!("UPDATE {{schema}}.live SET state = 1 WHERE id = {retry}"));
     night.db.run(&format!("DELETE FROM {{schema}}.live WHERE id NOT IN ({retry}, {last})"));
     night.mark_all();
-    night.db.ask(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10, ..Promote::default() });
+    night.db.ask(Promote { kinds: vec!["a"], most: 10, ..Promote::default() });
     for _ in 0..2 {
         // The server ends a scan only at another time, so it still reads the import's pages of the index.
         let (found, buffers) = night.try_claim();

@@ -206,7 +206,7 @@ fn a_worker_needs_no_more_than_it_is_granted() {
     db.ask(Listen);
     db.ask(AdvanceMark { kinds: vec!["a", "b"], rereads: true, restarts: false });
     db.ask(poll_of(&["a", "b"], ME));
-    db.ask(Promote { kinds: vec!["a", "b"], look_back: ALWAYS, most: 10, ..Promote::default() });
+    db.ask(Promote { kinds: vec!["a", "b"], most: 10, ..Promote::default() });
     let runs: Vec<RunId> = db.claim(claim(ME)).jobs.iter().map(|job| job.id).collect();
     assert_eq!(runs.len(), ids.len());
     db.ask(OwnClaims { worker: ME.into(), runs: runs.clone() });

@@ -121,7 +121,7 @@ pub(crate) fn samples() -> Vec<AnyStatement> {
         AdvanceMark { kinds: vec!["a", "b"], rereads: false, restarts: false }.into(),
         Stale { worker: worker.clone(), most: 1 }.into(),
         Recover { rows: vec![recovery] }.into(),
-        Promote { kinds: vec!["a"], look_back: 1.0, most: 1, ..Promote::default() }.into(),
+        Promote { kinds: vec!["a"], horizon: 30.0, most: 1, most_beside: 1, ..Promote::default() }.into(),
         poll_of(&["a"], ME).into(),
         Renew { worker: worker.clone(), rows: vec![(id, 60.0)] }.into(),
         OwnClaims { worker, runs: vec![id] }.into(),

@@ -90,7 +90,7 @@ impl<'a> Worker<'a> {
             #[expect(clippy::disallowed_methods, reason = "the test runs in real time")]
             let began = std::time::Instant::now();
             self.recover();
-            self.ask(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10, ..Promote::default() });
+            self.ask(Promote { kinds: vec!["a"], most: 10, ..Promote::default() });
             self.renew();
             self.exchange();
             self.settle_again();

@@ -3,7 +3,8 @@
 //! 1. Scan when the next job is due. Notifications and earlier replies tell us when that is. Each
 //!    worker has its time slices, so only one of them scans at that very time.
 //! 2. While this worker has enough to do, scan at most twice a second. Each scan may notify other workers.
-//! 3. Usually look back only to the previous scan (`src/worker/claim/scanning/look_back.rs`).
+//! 3. If more jobs are due than one scan takes, take some of each priority and lane, too
+//!    (`migrations/functions/due_together.sql`).
 //! 4. Claim the promoted jobs, or tell the others. Their own scans find nothing, so they make no claim.
 //! 5. A job may wait for an earlier run with its dedup key. Scan again when that run ends here, and
 //!    each second in case it ends elsewhere.
@@ -15,19 +16,20 @@ pub(crate) mod queries;
 
 use std::time::{Duration, Instant};
 
-use crate::job::lost_claim::{PASS, UNBOUNDED};
+use crate::job::lost_claim::PASS;
 use crate::time::seconds;
 use crate::worker::claim::other_workers::contention::RETRY_LOCKED;
 use crate::worker::prelude::*;
-use crate::worker::promotion::queries::{Promote, Waiting};
+use crate::worker::promotion::queries::Promote;
 use crate::worker::time_slices::LONG_TIME_SLICE;
 use look_back::{LookBack, SLOW};
 
 /// The shortest time between two scans of a busy worker.
 const BUSY_INTERVAL: Duration = Duration::from_millis(500);
 
-/// A scan that promotes more jobs than this may be slow without any deleted rows.
-const FEW: usize = 100;
+/// A job that another worker could not read may be committed so long after it was left. A poll
+/// finds those that take longer.
+const COMMIT_MARGIN: Duration = Duration::from_secs(10);
 
 /// The most jobs of one scan that other workers could not read.
 const MAX_UNTRIED: usize = 200;
@@ -42,9 +44,11 @@ pub(crate) struct Promotion {
     /// There may be jobs that are ready already.
     has_backlog: bool,
     interval: Timer,
-    look_back: LookBack,
-    /// As the last scan has found.
-    waiting: Option<Waiting>,
+    /// This worker has tried all jobs that others had left by then. They may be many, and wait for
+    /// an hour, so its scans don't read them again.
+    tried_until: Option<Instant>,
+    /// The jobs for which due ones wait, as the last scan has found.
+    earlier: Vec<i64>,
     /// The jobs that it has claimed from a backlog since its last scan. It never has a free slot
     /// then, and this says how many jobs it starts anyway.
     claimed: usize,
@@ -61,21 +65,19 @@ impl Duty for Promotion {
         self.is_caught_up = true;
         self.due_since_query.stop();
         self.interval.set(cx.after(BUSY_INTERVAL));
-        let sent_at = cx.now;
-        let overdue = self.waiting.as_ref().map_or(0.0, |waiting| waiting.overdue);
-        let look_back = self.look_back.start(cx.now) + overdue;
+        let since_tried = self.tried_until.replace(cx.now).map(|at| cx.now.saturating_duration_since(at));
         let starts_soon = cx.usable_slots().saturating_add(std::mem::take(&mut self.claimed));
         let promote = Promote {
             kinds: cx.rules.names(),
-            look_back,
+            // Each poll says what is due before the next one.
+            horizon: cx.rules.config.poll_max.as_secs_f64(),
             most: PASS,
+            most_beside: PASS,
             worker: cx.rules.worker.clone(),
             most_untried: i32::try_from(starts_soon.min(MAX_UNTRIED)).unwrap_or(0),
+            untried_within: since_tried.map(|time| (time + COMMIT_MARGIN).as_secs_f64()),
         };
-        Some(
-            Call::new(promote, move |it: &mut Self, cx, sent, reply| it.promoted(cx, sent_at, sent, reply))
-                .delaying_stop(),
-        )
+        Some(Call::new(promote, Self::promoted).delaying_stop())
     }
 
     fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
@@ -95,12 +97,8 @@ impl Duty for Promotion {
                 let own_slice = in_own_slice(cx, at);
                 self.next_due.set_sooner(own_slice);
                 self.due_since_query.set_sooner(own_slice);
-                // After a long transaction, the job may be far overdue. If full scans are slow, a later one finds it.
-                if at <= cx.now && self.look_back.unbounded_takes <= SLOW {
-                    self.look_back.search_everything();
-                }
             }
-            Notice::Stored(ref result) if self.waits_for(result.settlement.id.job) => self.is_caught_up = false,
+            Notice::Stored(ref result) if self.earlier.contains(&result.settlement.id.job) => self.is_caught_up = false,
             Notice::PollSent => self.due_since_query.stop(),
             Notice::Polled(work) => {
                 self.learn(cx, work.next_due);
@@ -123,14 +121,10 @@ impl Duty for Promotion {
 }
 
 impl Promotion {
-    fn waits_for(&self, job: i64) -> bool {
-        self.waiting.as_ref().is_some_and(|waiting| waiting.earlier.contains(&job))
-    }
-
     /// We may have missed some, however long ago they were due.
     fn rescan(&mut self) {
         self.is_caught_up = false;
-        self.look_back.search_everything();
+        self.tried_until = None;
     }
 
     /// After a lost reply, jobs of any kind may be ready.
@@ -143,28 +137,21 @@ impl Promotion {
 
     fn learn(&mut self, cx: &WorkerContext, next_due: Option<f64>) {
         self.next_due = self.due_since_query;
-        if self.waiting.is_some() {
+        if !self.earlier.is_empty() {
             self.next_due.set_sooner(cx.after(RETRY_LOCKED));
         }
         self.next_due.set_sooner(next_due.map(|due| in_own_slice(cx, cx.after(seconds(due)))));
     }
 
-    fn promoted(
-        &mut self,
-        cx: &WorkerContext,
-        sent_at: Instant,
-        sent: &Promote,
-        reply: Replied<'_, Promote>,
-    ) -> Handled {
+    fn promoted(&mut self, cx: &WorkerContext, _: &Promote, reply: Replied<'_, Promote>) -> Handled {
         let reply = reply.inspect_err(|_| self.failed(cx))?;
-        if sent.look_back >= UNBOUNDED && reply.jobs.len() <= FEW {
-            self.look_back.unbounded_takes = cx.on_server(Self::CONNECTION, sent_at);
-        }
-        self.waiting.clone_from(&reply.waiting);
+        self.earlier = reply.earlier;
         self.learn(cx, reply.next_due);
-        if reply.more_due {
-            self.look_back.search_everything();
+        if reply.more_due || reply.more_untried {
             self.next_due.set_sooner(if reply.jobs.is_empty() { cx.after(RETRY_LOCKED) } else { cx.now });
+        }
+        if reply.more_untried {
+            self.tried_until = None;
         }
         let (untried, due): (Vec<_>, Vec<_>) = reply.jobs.into_iter().partition(|(job, _)| reply.untried.contains(job));
         cx.made_ready(&due);

@@ -48,7 +48,9 @@ SELECT EXISTS (
   OR EXISTS (
     SELECT 1
     FROM unnest($1::text[]) asked (kind),
-      (SELECT $2::text, timestamptz '-infinity') reader (name, since)
+      (SELECT $2::text) reader (name),
+      known,
+      {schema}.time_ranges(known.mark, 'unreadable', asked.kind) span
     CROSS JOIN LATERAL (
       SELECT 1
       {untried}

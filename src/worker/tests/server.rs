@@ -445,8 +445,7 @@ impl Server {
         let most = usize::try_from(promote.most).unwrap();
         let mut jobs = Vec::new();
         for kind in &promote.kinds {
-            let mut due: Vec<(Duration, i64)> =
-                self.due(kind, promote.look_back).filter(|(_, id)| !self.locked.contains(id)).collect();
+            let mut due: Vec<(Duration, i64)> = self.due(kind).filter(|(_, id)| !self.locked.contains(id)).collect();
             due.sort_unstable();
             for (_, id) in due.into_iter().take(most) {
                 let version = self.next_version();
@@ -455,7 +454,8 @@ impl Server {
                 jobs.push((id, kind.to_string()));
             }
         }
-        let mut untried = self.untried(&promote.kinds, &promote.worker, promote.look_back);
+        let within = promote.untried_within.unwrap_or(f64::INFINITY);
+        let mut untried = self.untried(&promote.kinds, &promote.worker, within);
         untried.retain(|id| !self.locked.contains(id));
         untried.truncate(usize::try_from(promote.most_untried).unwrap());
         for &id in &untried {
@@ -464,14 +464,14 @@ impl Server {
             (row.state, row.version, row.visible) = (State::Ready, version, row.undecoded.as_ref().unwrap().since);
             jobs.push((id, row.kind.to_owned()));
         }
-        let more_due = promote.kinds.iter().any(|kind| self.due(kind, promote.look_back).next().is_some())
-            || !self.untried(&promote.kinds, &promote.worker, promote.look_back).is_empty();
+        let more_due = promote.kinds.iter().any(|kind| self.due(kind).next().is_some());
         Reply::new::<Promote>(Promoted {
             jobs,
             untried,
-            waiting: None,
+            earlier: Vec::new(),
             more_due,
-            next_due: self.next_due(&promote.kinds),
+            more_untried: !self.untried(&promote.kinds, &promote.worker, within).is_empty(),
+            next_due: self.next_due(&promote.kinds).filter(|seconds| *seconds <= promote.horizon),
         })
     }
 
@@ -486,8 +486,8 @@ impl Server {
     }
 
     /// The due jobs of a kind that a search finds which looks back this many seconds.
-    fn due<'a>(&'a self, kind: &'a str, look_back: f64) -> impl Iterator<Item = (Duration, i64)> + use<'a> {
-        let of_kind = self.live.loose().filter(move |(_, row)| row.kind == kind && self.is_due(row, look_back));
+    fn due<'a>(&'a self, kind: &'a str) -> impl Iterator<Item = (Duration, i64)> + use<'a> {
+        let of_kind = self.live.loose().filter(move |(_, row)| row.kind == kind && self.is_due(row, f64::INFINITY));
         of_kind.map(|(id, row)| (row.visible, *id))
     }
 

@@ -96,7 +96,7 @@ impl Stage<'_> {
             Step::Promote { kinds: bits, look_back, most } => self.both(
                 &Promote {
                     kinds: kinds(*bits),
-                    look_back: seconds(*look_back),
+                    horizon: seconds(*look_back),
                     most: (*most).into(),
                     ..Promote::default()
                 }

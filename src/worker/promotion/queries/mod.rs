@@ -7,13 +7,17 @@ use crate::sql::prelude::*;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Promote {
     pub(crate) kinds: Vec<&'static str>,
-    /// Seconds.
-    pub(crate) look_back: f64,
-    /// Rows per kind.
+    /// Seconds. Jobs that are due later are not read.
+    pub(crate) horizon: f64,
+    /// Rows per kind, in the order of their due times.
     pub(crate) most: i32,
+    /// If a kind has more, it also takes about so many of each priority from all lanes.
+    pub(crate) most_beside: i32,
     pub(crate) worker: Arc<str>,
     /// How many jobs it takes that other workers could not read.
     pub(crate) most_untried: i32,
+    /// It only reads those that were left within so many seconds. `None`: all.
+    pub(crate) untried_within: Option<f64>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -22,18 +26,12 @@ pub(crate) struct Promoted {
     pub(crate) jobs: Vec<(i64, String)>,
     /// Those of them that other workers could not read.
     pub(crate) untried: Vec<i64>,
-    pub(crate) waiting: Option<Waiting>,
+    /// The jobs for which due ones with their dedup keys wait.
+    pub(crate) earlier: Vec<i64>,
     pub(crate) more_due: bool,
+    pub(crate) more_untried: bool,
     /// Seconds from now.
     pub(crate) next_due: Option<f64>,
-}
-
-/// Due jobs that wait for earlier ones with their dedup keys.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Waiting {
-    pub(crate) earlier: Vec<i64>,
-    /// For how many seconds the first waiting job has been due.
-    pub(crate) overdue: f64,
 }
 
 impl Operation for Promote {
@@ -44,21 +42,23 @@ impl Operation for Promote {
     fn params(&self) -> Vec<Param<'_>> {
         vec![
             param(&self.kinds),
-            param(look_back(self.look_back)),
+            param(seconds(self.horizon)),
             param(self.most),
+            param(self.most_beside),
             param(&*self.worker),
             param(self.most_untried),
+            param(self.untried_within.map(seconds)),
         ]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         let row = only(rows)?;
-        let earlier = get(row, "earlier")?;
         Ok(Promoted {
             jobs: std::iter::zip(get::<Vec<i64>>(row, "ids")?, get::<Vec<String>>(row, "kinds")?).collect(),
             untried: get(row, "untried")?,
-            waiting: get::<Option<f64>>(row, "overdue")?.map(|overdue| Waiting { earlier, overdue }),
-            more_due: get(row, "more_due")? || get(row, "more_untried")?,
+            earlier: get(row, "earlier")?,
+            more_due: get(row, "more_due")?,
+            more_untried: get(row, "more_untried")?,
             next_due: wait(row, "next_due")?,
         })
     }

@@ -1,47 +1,107 @@
 -- promote: make scheduled jobs ready when they are due, and say when the next one is due.
---   $1 kinds text[]  $2 look_back float8 seconds (as stale.sql)  $3 most int  rows per kind and pass
---   $4 worker text  $5 most_untried int   it also takes so many jobs before their time that other
---                      workers could not read, and this one has not tried
+--   $1 kinds text[]
+--   $2 horizon float8         seconds: jobs that are due later are not read
+--   $3 most int               for each kind, it takes so many jobs in the order of their due times
+--   $4 most_beside int        if that is not enough, also about so many of each priority from all
+--                             lanes: see migrations/functions/due_together.sql
+--   $5 worker text
+--   $6 most_untried int       it also takes so many jobs before their time that other workers could
+--                             not read, and this one has not tried,
+--   $7 untried_within float8  if they were left within so many seconds. NULL: at any time
 -- Rows: one:
---   ids bigint[], kinds text[]   the jobs that are ready now
+--   ids bigint[], kinds text[]  the jobs that are ready now
 --   untried bigint[]   those of them that other workers could not read
 --   earlier bigint[]   the earlier jobs for which due ones with their dedup keys wait
---   overdue float8     for how many seconds the first of those waiting jobs has been due
---   more_due bool      a due job is left: above the limit (ask again at once), or locked by another transaction (within 1 s)
---   more_untried bool  the same for such a job
---   next_due float8    seconds from now until the next one is due (NULL: none)
--- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits. Locked rows do not count, so they hide no later ones.
--- Index: live_scheduled (three probes per kind), live_unreadable (two), live_pkey.
--- Trap: the times are subtracted as numbers, because a visible_at of 'infinity' must not fail the statement for all jobs.
-WITH reader AS (
-  SELECT $4::text AS name,
-    coalesce(now() - make_interval(secs => $2::float8), '-infinity') AS since),
+--   more_due bool      a due job is left: above the limit (ask again at once), or locked by another
+--                      transaction (within 1 s)
+--   more_untried bool  the same for a job that this worker has not tried
+--   next_due float8    seconds from now until the next one is due. NULL: none within the horizon
+-- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits. Locked rows do not count, so they hide no
+--   later ones.
+-- Index: live_scheduled (for each kind one probe, and two for each range of the mark),
+--   live_unreadable (two for each range), live_pkey; behind a crowd also live_due_groups.
+WITH current AS MATERIALIZED (SELECT {schema}.current_mark() AS known),
+due_spans AS MATERIALIZED (
+  SELECT asked.kind, span.*
+  FROM current, unnest($1::text[]) asked (kind),
+    {schema}.time_ranges(current.known, 'scheduled', asked.kind) span),
+unreadable_spans AS MATERIALIZED (
+  SELECT asked.kind, span.first_at, span.last_at
+  FROM current, unnest($1::text[]) asked (kind),
+    {schema}.time_ranges(current.known, 'unreadable', asked.kind) span
+  WHERE $7::float8 IS NULL
+  UNION ALL
+  SELECT unnest($1::text[]), now() - make_interval(secs => $7::float8), 'infinity'
+  WHERE $7::float8 IS NOT NULL),
+
 -- Such a job has been due since the first worker has left it.
 offered AS MATERIALIZED (
   SELECT job.*
-  FROM reader, unnest($1::text[]) asked (kind)
+  FROM (SELECT $5::text) reader (name), unreadable_spans span
+  CROSS JOIN LATERAL (SELECT span.kind) asked
   CROSS JOIN LATERAL (
-    SELECT untried.id, untried.unreadable_since AS visible_at, untried.replaces_earlier
+    SELECT untried.id, untried.replaces_earlier
     {untried}
     ORDER BY untried.kind, untried.unreadable_at
-    LIMIT $5::int
+    LIMIT $6::int
     FOR NO KEY UPDATE OF untried SKIP LOCKED) job
-  LIMIT $5::int),
-due AS MATERIALIZED (
-  SELECT d.*
-  FROM unnest($1::text[]) k (kind)
+  LIMIT $6::int),
+
+in_turn AS MATERIALIZED (
+  SELECT asked.kind, job.*
+  FROM unnest($1::text[]) asked (kind)
   CROSS JOIN LATERAL (
-    SELECT s.id, s.visible_at, s.replaces_earlier FROM {schema}.live s
-    WHERE s.state = {state.scheduled} AND s.kind = k.kind
-      AND s.visible_at >= coalesce(now() - make_interval(secs => $2::float8), '-infinity') AND s.visible_at <= now()
-      AND (s.xmax = 0 OR NOT {schema}.may_be_held(s.id, s.dedup_key) OR {schema}.lock_or_want(s.id))
-    ORDER BY s.kind, s.visible_at
-    LIMIT $3::int
-    FOR NO KEY UPDATE OF s SKIP LOCKED) d),
+    SELECT job.*
+    FROM due_spans span
+    CROSS JOIN LATERAL (
+      SELECT job.id, job.visible_at, job.replaces_earlier
+      FROM {schema}.live job
+      WHERE job.state = {state.scheduled}
+        AND job.kind = span.kind
+        AND (job.visible_at, job.id) >= (span.first_at, span.first_id)
+        AND (job.visible_at, job.id) <= (span.last_at, span.last_id)
+        AND job.visible_at <= now()
+        AND (job.xmax = 0
+          OR NOT {schema}.may_be_held(job.id, job.dedup_key)
+          OR {schema}.lock_or_want(job.id))
+      ORDER BY job.kind, job.visible_at, job.id
+      LIMIT $3::int
+      FOR NO KEY UPDATE OF job SKIP LOCKED) job
+    WHERE span.kind = asked.kind
+    LIMIT $3::int) job),
+
+-- The last of those jobs in each kind that may have more.
+crowded AS (
+  SELECT in_turn.kind, max(in_turn.visible_at) AS visible_at,
+    (array_agg(in_turn.id ORDER BY in_turn.visible_at DESC, in_turn.id DESC))[1] AS id
+  FROM in_turn
+  GROUP BY in_turn.kind
+  HAVING count(*) = $3::int),
+beside AS MATERIALIZED (
+  SELECT job.*
+  FROM current, crowded,
+    {schema}.due_beside_crowd(current.known, crowded.kind, crowded.visible_at, crowded.id, $4::int)
+      chosen (id)
+  CROSS JOIN LATERAL (
+    SELECT job.id, job.replaces_earlier
+    FROM {schema}.live job
+    WHERE job.id = chosen.id
+      -- Another transaction may have changed it meanwhile. IS TRUE hides this from the indexes.
+      AND (job.state = {state.scheduled} AND job.visible_at <= now()) IS TRUE
+      AND (job.xmax = 0
+        OR NOT {schema}.may_be_held(job.id, job.dedup_key)
+        OR {schema}.lock_or_want(job.id))
+    FOR NO KEY UPDATE OF job SKIP LOCKED) job),
+
 -- migrations/functions/enqueue/replacing.sql says why such a job may have to wait.
 decided AS MATERIALIZED (
-  SELECT due.id, due.visible_at, key.obstacle, key.replaced
-  FROM (SELECT * FROM due UNION ALL SELECT * FROM offered) due
+  SELECT due.id, key.obstacle, key.replaced
+  FROM (
+    SELECT id, replaces_earlier FROM in_turn
+    UNION ALL
+    SELECT id, replaces_earlier FROM beside
+    UNION ALL
+    SELECT id, replaces_earlier FROM offered) due
   LEFT JOIN LATERAL (
     SELECT * FROM {schema}.take_over_key(due.id)
     WHERE due.replaces_earlier
@@ -58,28 +118,46 @@ promoted AS (
       WHERE d.obstacle IS NULL AND d.id NOT IN (SELECT unnest(later.replaced) FROM decided later)))
     AND j.state + 0 = {state.scheduled}
   RETURNING j.id, j.kind)
+
 SELECT ARRAY(SELECT p.id FROM promoted p) AS ids, ARRAY(SELECT p.kind FROM promoted p) AS kinds,
-       ARRAY(SELECT id FROM offered) AS untried,
-       ARRAY(SELECT d.obstacle FROM decided d WHERE d.obstacle <> d.id) AS earlier,
-       (SELECT extract(epoch FROM now()) - extract(epoch FROM min(d.visible_at))
-        FROM decided d WHERE d.obstacle <> d.id)::float8 AS overdue,
-       EXISTS (
-         SELECT 1 FROM unnest($1::text[]) k (kind)
-         CROSS JOIN LATERAL (
-           SELECT 1 FROM {schema}.live m
-           WHERE m.state = {state.scheduled} AND m.kind = k.kind
-             AND m.visible_at >= coalesce(now() - make_interval(secs => $2::float8), '-infinity') AND m.visible_at <= now()
-             AND m.id NOT IN (SELECT d.id FROM decided d WHERE d.obstacle IS DISTINCT FROM d.id)
-           ORDER BY m.kind, m.visible_at LIMIT 1) m) AS more_due,
-       EXISTS (
-         SELECT 1 FROM reader, unnest($1::text[]) asked (kind)
-         CROSS JOIN LATERAL (
-           SELECT 1
-           {untried}
-             AND untried.id NOT IN (SELECT id FROM offered)
-           ORDER BY untried.kind, untried.unreadable_at
-           LIMIT 1) job) AS more_untried,
-       (SELECT min(extract(epoch FROM n.visible_at) - extract(epoch FROM now()))::float8 FROM unnest($1::text[]) k (kind)
-        CROSS JOIN LATERAL (
-          SELECT s.visible_at FROM {schema}.live s WHERE s.state = {state.scheduled} AND s.kind = k.kind AND s.visible_at > now()
-          ORDER BY s.kind, s.visible_at LIMIT 1) n) AS next_due
+  ARRAY(SELECT id FROM offered) AS untried,
+  ARRAY(SELECT d.obstacle FROM decided d WHERE d.obstacle <> d.id) AS earlier,
+
+  EXISTS (
+    SELECT 1
+    FROM due_spans span
+    CROSS JOIN LATERAL (
+      SELECT 1
+      FROM {schema}.live job
+      WHERE job.state = {state.scheduled}
+        AND job.kind = span.kind
+        AND (job.visible_at, job.id) >= (span.first_at, span.first_id)
+        AND (job.visible_at, job.id) <= (span.last_at, span.last_id)
+        AND job.visible_at <= now()
+        AND job.id NOT IN (SELECT d.id FROM decided d WHERE d.obstacle IS DISTINCT FROM d.id)
+      ORDER BY job.kind, job.visible_at, job.id
+      LIMIT 1) job) AS more_due,
+
+  EXISTS (
+    SELECT 1
+    FROM (SELECT $5::text) reader (name), unreadable_spans span
+    CROSS JOIN LATERAL (SELECT span.kind) asked
+    CROSS JOIN LATERAL (
+      SELECT 1
+      {untried}
+        AND untried.id NOT IN (SELECT id FROM offered)
+      ORDER BY untried.kind, untried.unreadable_at
+      LIMIT 1) job) AS more_untried,
+
+  (SELECT min(extract(epoch FROM upcoming.visible_at) - extract(epoch FROM now()))::float8
+   FROM unnest($1::text[]) asked (kind)
+   CROSS JOIN LATERAL (
+     SELECT job.visible_at
+     FROM {schema}.live job
+     WHERE job.state = {state.scheduled}
+       AND job.kind = asked.kind
+       AND job.visible_at > now()
+       -- No mark helps here. Each wait that has ended early leaves a dead entry at its timeout.
+       AND job.visible_at <= now() + make_interval(secs => $2::float8)
+     ORDER BY job.kind, job.visible_at
+     LIMIT 1) upcoming) AS next_due

@@ -15,7 +15,7 @@ fn an_ordered_lane_runs_its_jobs_by_age_and_a_retry_keeps_its_position() {
     assert!(db.start().is_empty(), "the first job waits for its next try");
     assert_eq!(db.waits_for(all[1]), Some(WaitsFor::EarlierJob));
     db.run("UPDATE {schema}.live SET visible_at = now() WHERE state = 1 AND run_count > 0");
-    db.ask(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10, ..Promote::default() });
+    db.ask(Promote { kinds: vec!["a"], most: 10, ..Promote::default() });
     let again = db.start();
     assert_eq!(numbers(&again), [all[0]]);
     db.ended(again[0], JournalEvent::Completed, 0.0);
@@ -45,7 +45,7 @@ fn a_due_retry_of_an_ordered_lane_waits_for_what_it_would_after_its_promotion() 
         db.run("UPDATE {schema}.live SET visible_at = now() WHERE state = 1");
         db.run(change);
         assert_eq!([db.waits_for(all[0]), db.waits_for(all[1])], expected.map(Some), "{change}");
-        db.ask(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10, ..Promote::default() });
+        db.ask(Promote { kinds: vec!["a"], most: 10, ..Promote::default() });
         assert_eq!([db.waits_for(all[0]), db.waits_for(all[1])], expected.map(Some), "promoted: {change}");
     }
 }
@@ -60,7 +60,7 @@ fn due_delayed_jobs_of_an_ordered_lane_wait_for_what_they_would_after_their_prom
     for is_promoted in [false, true] {
         let reasons: Vec<_> = all.iter().map(|id| db.waits_for(*id).unwrap()).collect();
         assert_eq!(reasons, expected, "promoted: {is_promoted}");
-        db.ask(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10, ..Promote::default() });
+        db.ask(Promote { kinds: vec!["a"], most: 10, ..Promote::default() });
     }
 }
 
@@ -82,7 +82,7 @@ fn the_first_job_of_an_ordered_lane_does_not_wait_for_the_retry_of_a_later_one()
 
         db.run(&format!("UPDATE {{schema}}.live SET visible_at = now() WHERE id = {}", all[0]));
         assert_eq!(db.waits_for(all[0]), Some(WaitsFor::FreeWorker), "{has_failed}");
-        db.ask(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 10, ..Promote::default() });
+        db.ask(Promote { kinds: vec!["a"], most: 10, ..Promote::default() });
         assert_eq!(db.waits_for(all[0]), Some(WaitsFor::FreeWorker), "{has_failed}");
         let first = db.start();
         assert_eq!(numbers(&first), [all[0]]);
@@ -134,7 +134,7 @@ fn overdue_but_one(nth: usize) -> (Db, Vec<i64>) {
 fn delayed_jobs_with_one_due_time_keep_their_order_whichever_are_promoted_first() {
     let (mut db, all) = overdue_but_one(1_100);
     assert_eq!(db.start(), []);
-    db.ask(Promote { kinds: vec!["a"], look_back: ALWAYS, most: 2_000, ..Promote::default() });
+    db.ask(Promote { kinds: vec!["a"], most: 2_000, ..Promote::default() });
     assert_eq!(numbers(&db.start()), [all[0]]);
 }
 
