@@ -29,9 +29,11 @@ CREATE INDEX live_lanes ON {schema}.live (kind, priority, lane, created_at, id)
   WHERE state = -1;
 
 -- Jobs that have begun. Limits count the running ones, and those that wait for their next try hold
--- up an ordered lane. With the time, a count steps over ended runs that an old snapshot keeps.
+-- up an ordered lane. The time is the one for which the mark has ranges, so a scan can step over
+-- the entries that an old snapshot keeps. Statements write it as `begun_key`.
 -- A claim gives a job without a lane the empty one if its kind has limits, so that it is counted.
-CREATE INDEX live_begun ON {schema}.live (kind, state, lane, claimed_at)
+CREATE INDEX live_begun ON {schema}.live (
+  kind, state, lane, (CASE WHEN state = 1 THEN visible_at ELSE claimed_at END))
   WHERE lane IS NOT NULL AND state > 0 AND (run_count > 0 OR keeps_place);
 
 -- Counts the running jobs of a shared lane, in all kinds. The range has the names with a slash.
@@ -167,7 +169,8 @@ CREATE TABLE {schema}.lane_change (
   -- The age of the oldest ready job that has come or gone. NULL: the lane may have more capacity.
   since    timestamptz,
   priority smallint    NOT NULL,
-  -- True: it stands for all lanes behind this one, as after new limits for the whole kind.
+  -- True: it stands for all lanes behind this one. But if `since` is 'infinity', it stands for new
+  -- rules: those of this lane, or of all lanes if that is empty.
   sweeps   boolean     NOT NULL,
   -- Empty: all kinds that share the lane.
   kind     text        COLLATE "C" NOT NULL,
@@ -227,8 +230,12 @@ CREATE INDEX turn_due ON {schema}.turn (kind, priority, due) WITH (deduplicate_i
   WHERE due IS NOT NULL;
 
 -- The lanes that wait for a claim that may take a suspect.
-CREATE INDEX turn_passed ON {schema}.turn (kind, priority, passed_at)
+CREATE INDEX turn_passed ON {schema}.turn (kind, checked_at)
   WHERE passed_at IS NOT NULL;
+
+-- The lanes whose jobs wait for capacity.
+CREATE INDEX turn_blocked ON {schema}.turn (kind, checked_at)
+  WHERE due IS NULL AND since IS NOT NULL;
 
 -- For retention.
 CREATE INDEX turn_idle ON {schema}.turn (checked_at)

@@ -74,5 +74,6 @@ CREATE TRIGGER late_job AFTER INSERT OR UPDATE ON {schema}.live
 
 CREATE TRIGGER late_turn AFTER INSERT OR UPDATE ON {schema}.turn
   FOR EACH ROW
-  WHEN (NEW.due NOT BETWEEN clock_timestamp() - interval '0.5 s' AND now() + interval '10 s')
+  WHEN (coalesce(NEW.due, CASE WHEN NEW.since IS NOT NULL THEN NEW.checked_at END)
+    NOT BETWEEN clock_timestamp() - interval '0.5 s' AND now() + interval '10 s')
   EXECUTE FUNCTION {schema}.late_turn();

@@ -127,14 +127,15 @@ CREATE TYPE {schema}.claim_favour AS (
   passed_at timestamptz
 );
 
--- Where the next claim of the worker can begin to read. Times are seconds since 1970. All arrays
--- but `open` have one element for each queue.
+-- What a worker passes from one claim to the next, so that queues and lanes get their shares. Times
+-- are seconds since 1970. The arrays have one element for each queue.
 CREATE TYPE {schema}.claim_cursor AS (
-  changes   bigint[],            -- all changes of earlier transactions are gone,
-  open      bigint[],            -- except for those of these transactions
+  -- These four are always NULL. Released workers read and write the fields by their positions.
+  changes   bigint[],
+  open      bigint[],
   turns     double precision[],
-  jobs      double precision[],  -- the jobs without a lane
-  laneless  double precision[],  -- when those were last served
+  jobs      double precision[],
+  laneless  double precision[],  -- when the jobs without a lane were last served
   old_ages  double precision[],  -- the age of the oldest lane, if it waits behind younger ones
   old_turns double precision[],  -- its turn
   unpaid    int                  -- the turns read to find those, less what slots have paid since
@@ -181,7 +182,7 @@ CREATE TYPE {schema}.lane_visit AS (
   since         timestamptz,
   running_since timestamptz,
   first_at      timestamptz,  -- in an ordered lane, the only job that may start
-  first_id      bigint,
+  first_id      bigint,       -- without `first_at`: no job of the age `since` has a lower ID
   queue_index   int,          -- NULL: the worker does not have the kind
   permits       int,
   starts        int,          -- NULL: the lane has no rate

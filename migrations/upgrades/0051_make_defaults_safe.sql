@@ -555,8 +555,28 @@ CREATE TRIGGER late_job AFTER INSERT OR UPDATE ON {schema}.live
 
 CREATE TRIGGER late_turn AFTER INSERT OR UPDATE ON {schema}.turn
   FOR EACH ROW
-  WHEN (NEW.due NOT BETWEEN clock_timestamp() - interval '0.5 s' AND now() + interval '10 s')
+  WHEN (coalesce(NEW.due, CASE WHEN NEW.since IS NOT NULL THEN NEW.checked_at END)
+    NOT BETWEEN clock_timestamp() - interval '0.5 s' AND now() + interval '10 s')
   EXECUTE FUNCTION {schema}.late_turn();
+
+-- The indexes of lanes that are read with the mark
+
+DROP INDEX {schema}.live_begun;
+CREATE INDEX live_begun ON {schema}.live (
+  kind, state, lane, (CASE WHEN state = 1 THEN visible_at ELSE claimed_at END))
+  WHERE lane IS NOT NULL AND state > 0 AND (run_count > 0 OR keeps_place);
+
+DROP INDEX {schema}.turn_passed;
+CREATE INDEX turn_passed ON {schema}.turn (kind, checked_at)
+  WHERE passed_at IS NOT NULL;
+
+CREATE INDEX turn_blocked ON {schema}.turn (kind, checked_at)
+  WHERE due IS NULL AND since IS NOT NULL;
+
+-- It comes back with one more column.
+DROP FUNCTION IF EXISTS
+  {schema}.turns_of_lanes({schema}.held_lane[]),
+  {schema}.turns_of_lanes_on_node({schema}.held_lane[]);
 
 -- For workers of schema 50, until the next upgrade
 

@@ -54,6 +54,70 @@ DROP FUNCTION IF EXISTS
   {schema}.successor_key(bigint),
   {schema}.successor_key_on_node(bigint);
 
+-- The same for the functions of lanes that read without a mark.
+DROP FUNCTION IF EXISTS
+  {schema}.advance_cursor(
+    {schema}.claim_cursor, integer, {schema}.claim_queue[], txid_snapshot,
+    timestamp with time zone),
+  {schema}.advance_cursor_on_node(
+    {schema}.claim_cursor, integer, {schema}.claim_queue[], txid_snapshot,
+    timestamp with time zone),
+  {schema}.changed_lanes(text[], {schema}.claim_cursor),
+  {schema}.changed_lanes_on_node(text[], {schema}.claim_cursor),
+  {schema}.changes_behind(text, smallint, bigint, bigint[]),
+  {schema}.changes_behind_on_node(text, smallint, bigint, bigint[]),
+  {schema}.choose_named(bigint[], text[], integer[], integer, bigint[], text[], bigint[]),
+  {schema}.choose_named_on_node(bigint[], text[], integer[], integer, bigint[], text[], bigint[]),
+  {schema}.first_ready_jobs(text, integer, text, integer),
+  {schema}.first_ready_jobs_on_node(text, integer, text, integer),
+  {schema}.is_first_in_lane({schema}.named_job, bigint[], bigint),
+  {schema}.is_first_in_lane_on_node({schema}.named_job, bigint[], bigint),
+  {schema}.is_next_in_order(
+    {schema}.named_job, boolean, bigint, timestamp with time zone, timestamp with time zone),
+  {schema}.is_next_in_order_on_node(
+    {schema}.named_job, boolean, bigint, timestamp with time zone, timestamp with time zone),
+  {schema}.lingering_in_lane(
+    text, integer, text, text[], integer, double precision, timestamp with time zone),
+  {schema}.lingering_in_lane_on_node(
+    text, integer, text, text[], integer, double precision, timestamp with time zone),
+  {schema}.lingering_jobs(text, integer, text, integer, double precision),
+  {schema}.lingering_jobs_on_node(text, integer, text, integer, double precision),
+  {schema}.next_in_order(text[], text, boolean, timestamp with time zone),
+  {schema}.next_in_order_on_node(text[], text, boolean, timestamp with time zone),
+  {schema}.overdue_in_lane(
+    text[], text, timestamp with time zone, timestamp with time zone, integer),
+  {schema}.overdue_in_lane_on_node(
+    text[], text, timestamp with time zone, timestamp with time zone, integer),
+  {schema}.recall_passed_lanes({schema}.claim_cursor, {schema}.claim_request),
+  {schema}.recall_passed_lanes_on_node({schema}.claim_cursor, {schema}.claim_request),
+  {schema}.runs_in_lane(text[], text, timestamp with time zone),
+  {schema}.runs_in_lane_on_node(text[], text, timestamp with time zone),
+  {schema}.runs_in_own_lane(text, text, timestamp with time zone),
+  {schema}.runs_in_own_lane_on_node(text, text, timestamp with time zone),
+  {schema}.runs_in_shared_lane(text, timestamp with time zone),
+  {schema}.runs_in_shared_lane_on_node(text, timestamp with time zone),
+  {schema}.runs_under_names(text[], text, timestamp with time zone),
+  {schema}.runs_under_names_on_node(text[], text, timestamp with time zone),
+  {schema}.store_turns(
+    {schema}.lane_visit[], bigint[], bigint[], integer[], integer[], boolean,
+    timestamp with time zone),
+  {schema}.store_turns_on_node(
+    {schema}.lane_visit[], bigint[], bigint[], integer[], integer[], boolean,
+    timestamp with time zone),
+  {schema}.survey_queues({schema}.claim_request, {schema}.claim_cursor, timestamp with time zone),
+  {schema}.survey_queues_on_node(
+    {schema}.claim_request, {schema}.claim_cursor, timestamp with time zone),
+  {schema}.take_changes({schema}.claim_queue, integer),
+  {schema}.take_changes_on_node({schema}.claim_queue, integer),
+  {schema}.unlocked_visit(
+    {schema}.claim_queue, text, timestamp with time zone, timestamp with time zone),
+  {schema}.unlocked_visit_on_node(
+    {schema}.claim_queue, text, timestamp with time zone, timestamp with time zone),
+  {schema}.visit_lanes(
+    {schema}.held_lane[], text[], {schema}.claim_cursor, timestamp with time zone),
+  {schema}.visit_lanes_on_node(
+    {schema}.held_lane[], text[], {schema}.claim_cursor, timestamp with time zone);
+
 -- A column stays if something of the user's depends on it, such as a view with SELECT *.
 DO LANGUAGE plpgsql $venturi_columns$
 DECLARE

@@ -67,13 +67,15 @@ $venturi_lock_named$;
 -- Chooses and locks the announced jobs that may start, and counts them for their limits. The
 -- parameters are those of claim_named. A slot stays free for a job that needs a search, so that no
 -- less urgent one overtakes it.
+--   takes_lanes  false: claim no job in a lane
+-- Returns
 --   tids, at   the jobs to start, and when they do
 --   counted    those of them whose kinds have limits
 --   kept       the jobs of which no other worker has to hear
 --   left_jobs  the ready jobs that don't start, each with its entry in `reasons`
 CREATE OR REPLACE FUNCTION {schema}.choose_named(
   ids bigint[], kinds text[], room int[], want int, skip bigint[], unblocked text[],
-  first_changes bigint[],
+  takes_lanes boolean,
   OUT tids tid[], OUT at timestamptz, OUT counted bigint[], OUT kept bigint[],
   OUT left_jobs {schema}.named_job[], OUT reasons int[])
 LANGUAGE plpgsql VOLATILE
@@ -89,6 +91,7 @@ DECLARE
   held     held_kind[];
   lane     record;
   lacking  boolean[];  -- for each kind, `lacks_lanes` of enter_lane
+  is_tidy  boolean;
   in_lanes named_job[];
   rates    rate[];
   -- An assignment costs much less than PERFORM.
@@ -100,7 +103,7 @@ BEGIN
     own      := place_of_room(room, nth);
     has_slot := want > 0 AND room[own] > 0 AND job.id <> ALL (skip);
     left_as  := CASE
-      WHEN job.lane IS NOT NULL AND first_changes IS NULL THEN {left.needs_lanes}
+      WHEN job.lane IS NOT NULL AND NOT takes_lanes THEN {left.needs_lanes}
       WHEN has_slot AND NOT job.needs_search THEN NULL
       WHEN job.lane IS NOT NULL OR job.is_limited THEN {left.needs_lanes}
       ELSE {left.needs_search}
@@ -117,7 +120,8 @@ BEGIN
       held[nth] := kind;
     END IF;
     IF left_as IS NULL AND job.lane IS NOT NULL THEN
-      lane         := enter_lane(job, in_lanes, first_changes[nth], lacking[nth]);
+      is_tidy      := coalesce(is_tidy, has_few_dead_rows());
+      lane         := enter_lane(job, in_lanes, is_tidy, lacking[nth]);
       left_as      := lane.left_as;
       lacking[nth] := lane.lacks_lanes;
     END IF;
@@ -169,7 +173,7 @@ $venturi_choose_named$;
 --   is_beat        also empty the outbox, and take the jobs that it announces. The other workers
 --                  hear of those that this one has no slot for
 --   unblocked      the kinds with limits in which the worker knows of no waiting job
---   first_changes  for each kind, as is_first_in_lane takes it. NULL: claim no job in a lane
+--   first_changes  NULL: claim no job in a lane. Its elements are not used
 -- Rows:
 --   the first has only `outbox_state`, as take_notifications returns it
 --   each claimed job has the columns of src/worker/queries/claim.sql
@@ -201,7 +205,8 @@ BEGIN
   END IF;
   RETURN NEXT;
 
-  choice := choose_named(ids || relayed, kinds, room, want, skip, unblocked, first_changes);
+  choice := choose_named(
+    ids || relayed, kinds, room, want, skip, unblocked, takes_lanes => first_changes IS NOT NULL);
   IF NOT relayed <@ choice.kept THEN
     PERFORM send_notifications(taken.jobs, taken.notifications, choice.kept);
   END IF;

@@ -9,11 +9,12 @@
 
 -- Tries to lock the lane of a job, and finds out if the job may start.
 --   starting     the jobs in lanes that this claim has chosen so far
+--   is_tidy      few rows are dead
 --   lacks_lanes  some job of the kind lacks its lane. NULL: this claim has not looked yet
 --   left_as      why it may not, as in src/sql/code.rs
 --   rate         the rate of the lane
 CREATE OR REPLACE FUNCTION {schema}.enter_lane(
-  job {schema}.named_job, starting {schema}.named_job[], first_change bigint,
+  job {schema}.named_job, starting {schema}.named_job[], is_tidy boolean,
   INOUT lacks_lanes boolean, OUT left_as int, OUT rate {schema}.rate)
 LANGUAGE plpgsql VOLATILE
 AS $venturi_enter_lane$
@@ -38,12 +39,15 @@ BEGIN
       beside := beside || other.id;
     END IF;
   END LOOP;
-  checked     := check_lane(job, beside, first_change, clock_timestamp(), lacks_lanes);
+  checked     := check_lane(job, beside, is_tidy, clock_timestamp(), lacks_lanes);
   lacks_lanes := checked.lacks_lanes;
   left_as     := checked.left_as;
   rate        := checked.rate;
   IF left_as IS NULL AND lane_entries_read() - entries > checked.rows_read + most_ended THEN
     PERFORM store_bound(job, checked.running_since, checked.rules_hash);
+  END IF;
+  IF (checked.known).at > clock_timestamp() THEN
+    PERFORM replace_future_mark(checked.known);
   END IF;
 END
 $venturi_enter_lane$;
@@ -52,11 +56,13 @@ $venturi_enter_lane$;
 -- misses no job that changes its state meanwhile.
 --   beside                     the jobs that this claim starts in the same lane
 --   running_since, rules_hash  as a new turn would have them
---   rows_read                  how many current turns and running jobs it has read at most
+--   rows_read                  how many current turns and jobs it has read, in the usual case
+--   known                      the mark, if it has needed one
 CREATE OR REPLACE FUNCTION {schema}.check_lane(
-  job {schema}.named_job, beside bigint[], first_change bigint, at timestamptz,
+  job {schema}.named_job, beside bigint[], is_tidy boolean, at timestamptz,
   INOUT lacks_lanes boolean, OUT left_as int, OUT rate {schema}.rate,
-  OUT running_since timestamptz, OUT rules_hash bigint, OUT rows_read int)
+  OUT running_since timestamptz, OUT rules_hash bigint, OUT rows_read int,
+  OUT known {schema}.mark)
 LANGUAGE plpgsql STABLE
 AS $venturi_check_lane$
 DECLARE
@@ -64,6 +70,7 @@ DECLARE
   rule         record;
   own          record;
   claims       timestamptz[] := '{}';
+  run_times    tstzmultirange := '{[-infinity,infinity]}';
   has_capacity boolean;
   is_quiet     boolean := true;
   is_queued    boolean := false;
@@ -91,9 +98,23 @@ BEGIN
     END IF;
   END LOOP;
 
+  -- While few rows are dead, the mark would cost more than it saves. But not in a lane that is so
+  -- busy that it has a turn, nor in an ordered one, which also reads other jobs of its kind.
+  IF rule.ordered THEN
+    known := complete_mark();
+  ELSIF NOT is_tidy OR rows_read > 0 THEN
+    known := current_mark();
+  END IF;
+  IF NOT is_tidy AND known.pages_left IS NULL AND rule.most IS NOT NULL THEN
+    run_times := possible_times(known, 'running', '', 0);
+  END IF;
+  -- The job itself, and those beside it.
+  rows_read := rows_read + 1 + cardinality(beside);
+
   has_capacity := (rule.cools_until > at) IS NOT TRUE;
   IF has_capacity AND rule.most IS NOT NULL THEN
-    SELECT runs.claims INTO claims FROM runs_in_lane(names, job.lane, running_since) runs;
+    SELECT runs.claims INTO claims
+    FROM runs_in_lane(names, job.lane, running_since, run_times) runs;
     has_capacity := cardinality(claims) + cardinality(beside) < rule.most;
     rows_read    := rows_read + cardinality(claims);
   END IF;
@@ -102,19 +123,17 @@ BEGIN
       cardinality(beside) < (room_in_rate(names, job.lane, rate, job.created_at, at)).room;
   END IF;
 
-  -- A search finds out whether a job that lacks its lane is ahead. An old snapshot keeps the
-  -- entries of all delayed jobs of the kind, so this reads only the latest.
+  -- A search finds out whether a job that lacks its lane is ahead.
   IF rule.ordered AND has_capacity AND is_quiet AND lacks_lanes IS NULL THEN
     SELECT least(missing.created_at, missing.due_at) < 'infinity' INTO lacks_lanes
-    FROM first_missing_lanes(names, due_since => at - interval '1 s') missing;
+    FROM first_missing_lanes(known, names) missing;
   END IF;
 
   left_as := CASE
     WHEN NOT has_capacity AND is_queued THEN {left.queued_in_lane}
     WHEN NOT has_capacity OR NOT is_quiet OR lacks_lanes THEN {left.needs_lanes}
-    WHEN rule.ordered AND is_next_in_order(job, rule.stops, first_change, running_since, at)
-      THEN NULL
-    WHEN rule.ordered OR NOT is_first_in_lane(job, beside, first_change) THEN {left.needs_lanes}
+    WHEN rule.ordered AND is_next_in_order(known, job, rule.stops, running_since, at) THEN NULL
+    WHEN rule.ordered OR NOT is_first_in_lane(known, job, beside) THEN {left.needs_lanes}
   END;
   IF rule.most IS NOT NULL THEN
     running_since := least(claims[1], at);
@@ -123,22 +142,34 @@ END
 $venturi_check_lane$;
 
 -- True if a lane without an order has no more urgent ready job, and no older one of that priority.
---   first_change  the worker has this once deleted rows have made a search slow. No change of
---                 the kind has a lower xid. Like such a search, the check then reads only recent
---                 jobs, so it may overtake one that no claim has seen yet
+-- The turns of the lane cover no job. So each has a change, which says how far back to read.
+--   known  NULL: read the lane from its beginning
 CREATE OR REPLACE FUNCTION {schema}.is_first_in_lane(
-  job {schema}.named_job, beside bigint[], first_change bigint) RETURNS boolean
+  known {schema}.mark, job {schema}.named_job, beside bigint[]) RETURNS boolean
 LANGUAGE plpgsql STABLE
 AS $venturi_is_first_in_lane$
 DECLARE
-  since CONSTANT timestamptz :=
-    CASE WHEN first_change IS NULL THEN '-infinity' ELSE job.created_at - interval '1 s' END;
+  priorities smallint[] := ('{0,1,2}'::smallint[])[:job.priority + 1];
+  since      timestamptz := '-infinity';
 BEGIN
+  IF bounds_changes(known, ARRAY[job.kind]) THEN
+    SELECT array_agg(level.priority), min(change.since) INTO priorities, since
+    FROM (SELECT unnest(priorities)) level (priority),
+      xid_ranges(known, 'change', job.kind, level.priority) span,
+      LATERAL (
+        SELECT change.since
+        FROM lane_change change
+        WHERE change.kind = job.kind AND change.priority = level.priority
+          AND change.xid BETWEEN span.first_xid AND span.last_xid
+          AND change.lane = job.lane
+        {hint.keep_subquery}) change;
+  END IF;
+
   PERFORM
   FROM live other
   WHERE other.state = {state.ready_in_lane}
     AND other.kind = job.kind
-    AND other.priority = ANY (('{0,1,2}'::smallint[])[:job.priority + 1])
+    AND other.priority = ANY (priorities)
     AND other.lane = job.lane
     AND other.created_at >= since
     AND other.id <> ALL (beside)
@@ -153,47 +184,36 @@ $venturi_is_first_in_lane$;
 -- True if a job is the next of an ordered lane whose turns cover no job. Each ready job of such a
 -- lane has a change, so the changes say how far back to read.
 CREATE OR REPLACE FUNCTION {schema}.is_next_in_order(
-  job {schema}.named_job, stops boolean, first_change bigint, running_since timestamptz,
+  known {schema}.mark, job {schema}.named_job, stops boolean, running_since timestamptz,
   at timestamptz) RETURNS boolean
 LANGUAGE plpgsql STABLE
 AS $venturi_is_next_in_order$
 DECLARE
   names  CONSTANT text[] := ARRAY[job.kind];
-  oldest timestamptz := '-infinity';
+  oldest CONSTANT timestamptz := changed_since(known, names, job.lane);
 BEGIN
-  IF first_change IS NOT NULL THEN
-    SELECT coalesce(min(found.since), '-infinity') INTO oldest
-    FROM (
-      SELECT change.since
-      FROM lane_change change
-      WHERE change.kind = job.kind AND change.priority = ANY ('{0,1,2}')
-        AND change.xid >= first_change AND change.lane = job.lane
-      UNION ALL
-      SELECT '-infinity'
-      FROM lane_change change
-      WHERE change.kind = job.kind AND change.priority = ANY ('{0,1,2}')
-        AND change.xid >= first_change AND change.sweeps) found;
-  END IF;
   -- A delayed job may be due before its transaction commits, as in visit_lanes.
-  RETURN (next_in_order(names, job.lane, stops, oldest)).id IS NOT DISTINCT FROM job.id
-    AND (overdue_in_lane(names, job.lane, running_since - interval '10 s', at, most => 1)).id
+  RETURN (next_in_order(known, names, job.lane, stops, oldest)).id IS NOT DISTINCT FROM job.id
+    AND (overdue_in_lane(known, names, job.lane, running_since - interval '10 s', at, most => 1)).id
       IS NULL;
 END
 $venturi_is_next_in_order$;
 
--- How many entries of turns and of running jobs this session has read lately.
+-- How many entries of turns and of jobs in lanes this session has read lately.
 CREATE OR REPLACE FUNCTION {schema}.lane_entries_read() RETURNS bigint
 LANGUAGE plpgsql VOLATILE
 AS $venturi_lane_entries_read$
 BEGIN
   RETURN pg_stat_get_xact_tuples_returned('turn_pkey'::regclass)
+    + pg_stat_get_xact_tuples_returned('live_lanes'::regclass)
     + pg_stat_get_xact_tuples_returned('live_begun'::regclass)
     + pg_stat_get_xact_tuples_returned('live_shared'::regclass);
 END
 $venturi_lane_entries_read$;
 
 -- Gives a locked lane in which no job waits a turn without jobs. Its bound lets later counts step
--- over the runs that have ended, whose rows an old snapshot keeps.
+-- over the runs that have ended, whose rows an old snapshot keeps. And check_lane reads a lane that
+-- has a turn with the mark.
 CREATE OR REPLACE FUNCTION {schema}.store_bound(
   job {schema}.named_job, running_since timestamptz, rules_hash bigint) RETURNS void
 LANGUAGE plpgsql VOLATILE

@@ -177,6 +177,9 @@ DECLARE
   locked         tid[];
   served         text[] COLLATE "C";
   last_turn      timestamptz;
+  -- No running job of these lanes was claimed before `first_run`, or outside of `run_times`.
+  first_run      timestamptz;
+  run_times      tstzmultirange;
 BEGIN
   -- A vacated lane waits for capacity. Only the general claim brings it back into the round.
   IF vacated <> '{}' AND changes_that_matter(vacated) <> '{}' THEN
@@ -184,30 +187,26 @@ BEGIN
   END IF;
 
   -- Step 1. A lane that fails any condition drops out of `turns`, and the function then gives up.
-  SELECT rule.per_lane, chosen.* INTO most, turns, locked, last_turn
+  SELECT rule.per_lane, chosen.* INTO most, turns, locked, last_turn, first_run
   -- One row, even if the kind has no limits.
   FROM (SELECT) one
   LEFT JOIN limits_of(ARRAY[of_kind], of_lane => '') rule ON true,
   LATERAL (
-    SELECT array_agg(front.ctid), array_agg(oldest.ctid), max(front.due)
+    SELECT array_agg(front.tid), array_agg(oldest.ctid), max(front.due), min(front.running_since)
     FROM (
       SELECT *
       FROM (
-        SELECT own.ctid, own.xmax, own.lane, own.due, own.since, own.checked_at,
-          own.job_ids[1] AS id
-        FROM turn own
-        WHERE own.kind = of_kind
-          AND own.priority = of_priority
-          -- The bound is a floating-point number, so it gets a margin of a microsecond.
-          AND own.due BETWEEN to_timestamp(backlog.first_turn - 0.000001) AND queues_read_at
-        ORDER BY own.due
+        SELECT *
+        -- The bound is a floating-point number, so it gets a margin of a microsecond.
+        FROM due_turns(
+          of_kind, of_priority, to_timestamp(backlog.first_turn - 0.000001), queues_read_at)
         {hint.keep_subquery}) candidate
       WHERE lock_lane(of_kind, names => NULL, lane => candidate.lane)
       LIMIT jobs) front
     CROSS JOIN LATERAL (
       SELECT job.ctid
       FROM live job
-      WHERE job.id = front.id
+      WHERE job.id = front.first_id
         -- The turn's list is only a hint, so check that the job is still ready in this lane.
         -- IS TRUE hides the condition from other indexes, so the job is read by its ID.
         AND ((job.state, job.kind, job.priority, job.lane, job.created_at)
@@ -225,10 +224,10 @@ BEGIN
       AND front.checked_at < queues_read_at
       -- Other kinds count in a shared lane, too.
       AND NOT front.lane ^@ '/'
-      -- `xmax` is set if another claim has moved the turn since this snapshot, and has started its
+      -- `mover` is set if another claim has moved the turn since this snapshot, and has started its
       -- job. Trying that job would lock its running version until this transaction ends, and its
       -- worker could not store the result meanwhile.
-      AND front.xmax = 0
+      AND front.mover = 0
       -- The lane has no limits of its own, and does not cool down. Each NOT EXISTS is evaluated
       -- once, and usually saves the lookup for each lane.
       AND (NOT EXISTS (SELECT FROM limits other WHERE other.kind = of_kind AND other.lane > '')
@@ -246,6 +245,9 @@ BEGIN
   IF cardinality(turns) IS DISTINCT FROM jobs THEN
     RETURN;
   END IF;
+
+  -- The lanes are locked, so no run can begin in them that this does not see.
+  run_times := CASE WHEN most IS NOT NULL THEN times_to_read('running', since => first_run) END;
 
   -- Step 2. If another claim has stored a turn under newer limits than `most`, that turn has
   -- another TID, and is not updated. migrations/schema/lanes.sql describes the columns.
@@ -279,7 +281,7 @@ BEGIN
           SELECT listed.*, CASE WHEN most IS NOT NULL THEN runs.claims END AS claims
           FROM jobs_of_turn(
               of_kind, of_priority, own.lane, own.since, own.job_ids, own.job_ages) listed,
-            runs_in_own_lane(of_kind, own.lane, own.running_since) runs
+            runs_in_own_lane(of_kind, own.lane, own.running_since, run_times) runs
           {hint.keep_subquery}) counted)
     WHERE own.ctid = ANY (turns)
     RETURNING own.lane, own.misses)
@@ -319,19 +321,24 @@ BEGIN
 
   SELECT array_agg(oldest.id), array_agg(oldest.ctid) INTO ids, tids
   FROM (
-    SELECT job.id, job.ctid, job.losses
-    FROM live job
-    WHERE job.state = {state.ready}
-      AND job.kind = queue.kind
-      AND job.priority = queue.priority
-      AND job.created_at >= queue.first_job
-      AND coalesce(job.lane, '') = ''
-      AND job.id <> ALL (claim.skip)
-      -- Enqueues lock a job to merge tasks into it. Ask them to let it go (enqueue/wanted.sql).
-      AND (job.xmax = 0 OR NOT may_be_held(job.id, job.dedup_key) OR lock_or_want(job.id))
-    ORDER BY job.created_at, job.id
-    LIMIT claim.want
-    FOR NO KEY UPDATE SKIP LOCKED) oldest
+    SELECT job.*
+    FROM ready_ranges(queue.kind, queue.priority, since => queue.first_job) span
+    CROSS JOIN LATERAL (
+      SELECT job.id, job.ctid, job.losses
+      FROM live job
+      WHERE job.state = {state.ready}
+        AND job.kind = queue.kind
+        AND job.priority = queue.priority
+        AND (job.created_at, job.id) >= (span.first_at, span.first_id)
+        AND (job.created_at, job.id) <= (span.last_at, span.last_id)
+        AND coalesce(job.lane, '') = ''
+        AND job.id <> ALL (claim.skip)
+        -- Enqueues lock a job to merge tasks into it. Ask them to let it go (enqueue/wanted.sql).
+        AND (job.xmax = 0 OR NOT may_be_held(job.id, job.dedup_key) OR lock_or_want(job.id))
+      ORDER BY job.created_at, job.id
+      LIMIT claim.want
+      FOR NO KEY UPDATE SKIP LOCKED) job
+    LIMIT claim.want) oldest
   -- All or nothing. Only the general claim knows when a suspected poison job may start.
   HAVING count(*) = claim.want AND max(oldest.losses) < {losses.of_suspect};
 

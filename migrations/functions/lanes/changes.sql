@@ -21,7 +21,8 @@
 --   since   the `created_at` of the ready job that has come or gone, so that the claim knows from
 --           where to search the lane. NULL: no job has, but the lane may have more capacity
 --   at      the position in the round for a lane that joins it
---   sweeps  true: the change stands for all lanes whose names sort after `lane`
+--   sweeps  true: a claim replaces it with changes for the lanes that have ready jobs, as
+--           note_rules and note_new_rules say
 CREATE OR REPLACE FUNCTION {schema}.note_change(
   kind text, priority int, lane text, since timestamptz,
   at timestamptz DEFAULT clock_timestamp(), sweeps boolean DEFAULT false)
@@ -138,7 +139,7 @@ BEGIN
       AND NOT (TG_OP = 'INSERT' AND NEW.needs > {needs.nothing})
     THEN
       PERFORM mark_limited(names_of(coalesce(NEW.kind, OLD.kind))),
-        note_rules(coalesce(NEW.kind, OLD.kind), lane => '');
+        note_new_rules(coalesce(NEW.kind, OLD.kind), lane => '');
     END IF;
 
   ELSIF NOT NEW.declared
@@ -155,19 +156,37 @@ BEGIN
       AND NOT rule.declared
       AND rule.changed_at = OLD.changed_at
       AND rule.changed_at < now();
-    PERFORM note_rules(NEW.kind, NEW.lane);
+    PERFORM note_new_rules(NEW.kind, NEW.lane);
 
   ELSIF to_jsonb(OLD) - not_of_lanes IS DISTINCT FROM to_jsonb(NEW) - not_of_lanes THEN
-    -- An insert has no OLD, and a delete no NEW. note_rules is STRICT, and ignores their NULLs.
-    PERFORM note_rules(affected.kind, affected.lane)
+    -- An insert has no OLD, and a delete no NEW. The function is STRICT, and ignores their NULLs.
+    PERFORM note_new_rules(affected.kind, affected.lane)
     FROM (SELECT OLD.kind, OLD.lane UNION SELECT NEW.kind, NEW.lane) affected (kind, lane);
   END IF;
   RETURN NULL;
 END
 $venturi_rules_changed$;
 
--- Notes that anything may have changed in a lane, for each priority and each name of its kind.
---   lane  empty: all lanes of the kind. There may be millions, so this stores sweeps
+-- Notes that the rules of a lane have changed, for each priority and each name of its kind. No job
+-- has come, so these sweeps have 'infinity' as their `since`, and no claim reads older entries than
+-- the turns name.
+--   lane  empty: all lanes of the kind
+CREATE OR REPLACE FUNCTION {schema}.note_new_rules(kind text, lane text) RETURNS void
+LANGUAGE plpgsql VOLATILE STRICT
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_note_new_rules$
+#variable_conflict use_variable
+BEGIN
+  PERFORM note_change(name.kind, level.priority, lane, since => 'infinity', sweeps => true)
+  FROM unnest(names_of(kind)) name (kind),
+    generate_series(0, 2) level (priority);
+END
+$venturi_note_new_rules$;
+
+-- Notes that anything may have changed in a lane, also its jobs, for each priority and each name of
+-- its kind.
+--   lane  empty: all lanes of the kind. There may be millions, so this stores sweeps. They are
+--         walks, which find the lanes in `live_lanes`
 CREATE OR REPLACE FUNCTION {schema}.note_rules(kind text, lane text) RETURNS void
 LANGUAGE plpgsql VOLATILE STRICT
 SET search_path = pg_catalog, {schema}, pg_temp

@@ -117,9 +117,11 @@ BEGIN
             AND ready.kind = source.kind
             AND ready.priority = source.priority
             AND ready.lane = source.lane
+            AND (ready.created_at, ready.id)
+              >= (source.since, lowest_id(source.first_at, source.first_id))
             -- In an ordered lane, `first_at` and `first_id` allow only the job that is next.
-            AND ready.created_at BETWEEN source.since AND coalesce(source.first_at, 'infinity')
-            AND ready.id = coalesce(source.first_id, ready.id)
+            AND ready.created_at <= coalesce(source.first_at, 'infinity')
+            AND (source.first_at IS NULL OR ready.id = source.first_id)
             AND CASE
               WHEN (ready.visible_at = ready.unreadable_since) IS NOT TRUE
                 THEN ready.id <> ALL (claim.skip)
@@ -137,16 +139,17 @@ BEGIN
           LIMIT source.depth
           FOR NO KEY UPDATE SKIP LOCKED) in_lane
         UNION ALL
-        SELECT *
-        FROM (
+        SELECT in_none.*
+        FROM ready_ranges(source.kind, source.priority, source.since) span
+        CROSS JOIN LATERAL (
           SELECT ready.ctid, ready.id, ready.created_at, ready.losses, ready.start_by,
             false AS stops_lane
           FROM live ready
-          WHERE source.lane = ''
-            AND ready.state = {state.ready}
+          WHERE ready.state = {state.ready}
             AND ready.kind = source.kind
             AND ready.priority = source.priority
-            AND ready.created_at >= source.since
+            AND (ready.created_at, ready.id) >= (span.first_at, span.first_id)
+            AND (ready.created_at, ready.id) <= (span.last_at, span.last_id)
             AND coalesce(ready.lane, '') = ''
             AND ready.id <> ALL (claim.skip)
             AND ((ready.visible_at = ready.unreadable_since) IS NOT TRUE
@@ -158,6 +161,7 @@ BEGIN
           ORDER BY ready.created_at, ready.id
           LIMIT source.depth
           FOR NO KEY UPDATE SKIP LOCKED) in_none
+        WHERE source.lane = ''
         -- A job past its `start_by` uses no start of a rate, so `spare` lets a claim lock more.
         LIMIT least(source.depth, source.permits, source.starts::bigint + claim.spare)) locked
       WINDOW so_far AS (ROWS UNBOUNDED PRECEDING)

@@ -12,11 +12,11 @@
 --   turn    a row of `turn`: the entry of a lane in the round-robin of a queue
 --   visit   a turn that this claim checks, with the capacity of its lane
 --   offer   a job that this claim has locked, and may take
---   cursor  where the worker's next claim can begin to read the indexes
+--   cursor  what a worker passes from one claim to the next, for fair shares
 --
 -- Workers call claim_by_turns. The steps of a claim, most of them in choose_by_turns:
 --
---   1. Read the head of each queue.                         queues.sql, cursor.sql
+--   1. Read the head of each queue.                         queues.sql
 --   2. Lock the lanes that have changes.                    take_changes.sql
 --   3. If only one queue has work, try a fast path.         backlog.sql, short_round.sql
 --   4. Rank the queues, and lock the lanes at their front.  old_lanes.sql, queues.sql
@@ -37,7 +37,7 @@
 --   leases        seconds, one for each kind
 --   start         `reached` of the worker's last claim: its cursor, and perhaps two slashes and
 --                 the backlog that the fast path is serving
---   bounded       true: begin to read at that cursor
+--   bounded       true: the fast path may go on with that backlog
 --   vacated_*     the kinds and lanes of the jobs that this statement has ended without a change
 --   survey_lasts  for how many seconds after a read of all queues the fast path may go on
 --   favour        the less urgent jobs that get a priority boost in this claim
@@ -59,7 +59,7 @@ DECLARE
     WHEN vacated_lanes IS NULL THEN '{}'
     ELSE take_vacated_beside(backlog, vacated_kinds, vacated_lanes)
   END;
-  known   claim_cursor;
+  reached claim_cursor;
   choice  record;
   report  claim_row;
   tids    tid[];
@@ -81,15 +81,12 @@ BEGIN
     report.reached := split_part(start, '/', 1) || '//' || choice.backlog::text;
   ELSE
     ignored := set_config('venturi.reader', worker, true);  -- for unreadable.sql
-    known   := split_part(start, '/', 1)::claim_cursor;
-    -- After a move or a failover, the cursor may have the higher transaction IDs of another server.
-    IF NOT bounded OR txid_snapshot_xmax(txid_current_snapshot()) < ANY (known.changes) THEN
-      known := (
-        NULL, NULL, NULL, NULL,  -- no bounds for the scans: changes, open, turns, jobs
-        -- These only serve fairness between queues and lanes, so they can stay.
-        known.laneless, known.old_ages, known.old_turns, known.unpaid);
-    END IF;
-    choice         := choose_by_turns(claim, favour, vacated, reached => known);
+    reached := split_part(start, '/', 1)::claim_cursor;
+    reached := (
+      NULL, NULL, NULL, NULL,  -- changes, open, turns, jobs: only older workers fill these
+      reached.laneless, reached.old_ages, reached.old_turns, reached.unpaid);
+
+    choice         := choose_by_turns(claim, favour, vacated, reached);
     tids           := choice.tids;
     at             := choice.at;
     report.more    := choice.more;
@@ -151,7 +148,7 @@ $venturi_claim_by_turns$;
 --   limited  some of the kinds have limits
 --   served   the claim has met work in kinds with lanes or limits
 --   wakes    the kinds whose workers should hear of new turns. '*' stands for all kinds
---   took     seconds that the read of all queues took. NULL: it was fast, or was skipped
+--   took     0 if there is a `backlog`, and otherwise NULL
 --   backlog  where the next claim can go on, if all work is in the lanes of one queue
 -- Locks, until the end of the transaction: advisory ones on the kinds and lanes that it checks, and
 -- the rows of the offered jobs.
@@ -164,7 +161,6 @@ CREATE OR REPLACE FUNCTION {schema}.choose_by_turns(
 LANGUAGE plpgsql VOLATILE
 AS $venturi_choose_by_turns$
 DECLARE
-  before  CONSTANT txid_snapshot := txid_current_snapshot();
   -- A transaction that has written before its claim has stored the results of jobs.
   settles CONSTANT boolean := txid_current_if_assigned() IS NOT NULL;
   began   timestamptz;
@@ -179,27 +175,20 @@ DECLARE
 BEGIN
   -- The worker may take a suspected poison job, so the lanes that wait for that come back first.
   IF claim.suspect THEN
-    reached := recall_passed_lanes(reached, claim);
+    PERFORM recall_passed_lanes(claim);
   END IF;
 
-  -- Step 1: read the head of each queue. If that takes more than 0.2 ms plus 0.05 ms for each kind,
-  -- deleted rows are probably in the way, and the worker gets a cursor. An existing one moves on.
+  -- Step 1: read the head of each queue.
   began := clock_timestamp();
-  heads := survey_queues(claim, start => reached, at => began);
-  took  := date_part('epoch', clock_timestamp() - began);
-  IF reached.changes IS NOT NULL OR took > 0.0002 + 0.00005 * cardinality(claim.kinds) THEN
-    reached := advance_cursor(reached, cardinality(heads.room), heads.queues, before, at => began);
-  ELSE
-    took := NULL;
-  END IF;
+  heads := survey_queues(claim, at => began);
 
   -- Some turn is not due yet, perhaps only because the server's clock was ahead.
   IF heads.opens_at IS NOT NULL AND recall_future_turns(heads.queues, at => began) THEN
-    heads := survey_queues(claim, start => reached, at => began);
+    heads := survey_queues(claim, at => began);
   END IF;
 
   -- Step 2: lock the lanes that have changes.
-  changed := take_all_changes(heads.queues, lanes => vacated);
+  changed := take_all_changes(heads.known, heads.queues, lanes => vacated);
   limited := heads.limited;
   -- `has_kin`: a renamed kind shares its limits with a name that only other workers have. The jobs
   -- that have just ended may have freed capacity for that name.
@@ -245,9 +234,8 @@ BEGIN
         THEN round.backlog
       END;
     END IF;
-    -- A reply with a backlog and without a time means that the read of all queues was skipped. This
-    -- claim has made that read, so it reports a time in any case.
-    took := coalesce(took, CASE WHEN backlog.queue_index > 0 THEN 0 END);
+    -- A reply with a backlog and without `took` means that the read of all queues was skipped.
+    took := CASE WHEN backlog.queue_index > 0 THEN 0 END;
   ELSIF heads.room[queue.queue_index] = claim.want THEN
     -- None of its jobs is in a lane, and the queue may fill all slots.
     tids := serve_laneless(claim, queue);
@@ -274,7 +262,7 @@ BEGIN
   -- Step 5: count the capacity of the locked lanes. The visits without a lock follow theirs.
   visits := CASE
     WHEN opened.lanes <> '{}'
-    THEN visit_lanes(opened.lanes, claim.kinds, reached, clock_timestamp())
+    THEN visit_lanes(opened.lanes, claim.kinds, clock_timestamp())
   END || opened.visits;
 
   -- Steps 6 and 7: choose the jobs, and move the turns.
@@ -303,7 +291,7 @@ BEGIN
     IF more THEN
       -- The chosen jobs are not marked as claimed yet.
       claim.skip := claim.skip || result.ids;
-      heads      := survey_queues(claim, start => reached, at => at);
+      heads      := survey_queues(claim, at => at);
     END IF;
 
     -- If work is left although the claim has made no progress, other transactions hold that work.
@@ -392,14 +380,10 @@ BEGIN
   IF (visits[1]).scope IS NOT NULL THEN
     -- If the claim could take no suspect, a lane without an offer may have one, and keeps its turn.
     stored := store_turns(
-      visits, ids, scopes, served, offered.missed, passes => NOT claim.suspect, at => at);
+      visits, ids, scopes, served, offered.missed,
+      passed => CASE WHEN NOT claim.suspect THEN offered.missed END, at => at);
     moved  := stored.moved;
     wakes  := stored.wakes;
-    -- A lane may have joined the round before the cursor, where the next claim would miss it.
-    IF reached.turns IS NOT NULL AND stored.earliest IS NOT NULL THEN
-      reached.turns := ARRAY(
-        SELECT least(unnest(reached.turns), date_part('epoch', stored.earliest)));
-    END IF;
   END IF;
 END
 $venturi_serve_lanes$;

@@ -63,7 +63,7 @@ BEGIN
     PERFORM note_room(OLD.kind, OLD.lane), wake_workers(kind => '*');
   ELSE
     -- This stores a change for each name and priority of the kind.
-    PERFORM note_rules(OLD.kind, OLD.lane);
+    PERFORM note_new_rules(OLD.kind, OLD.lane);
     PERFORM wake_workers(unnest(names_of(OLD.kind)));
   END IF;
   RETURN NULL;

@@ -21,8 +21,8 @@ AS $venturi_mark_runs$
 DECLARE
   runs   CONSTANT bigint[] := ARRAY(
     SELECT run.id
-    FROM live run
-    WHERE run.state = {state.claimed} AND run.kind = ANY (names) AND run.lane IS NULL);
+    FROM complete_mark() known, runs_within(known) run
+    WHERE run.kind = ANY (names) AND run.lane IS NULL);
   marked int;
 BEGIN
   UPDATE live job

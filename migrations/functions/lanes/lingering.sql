@@ -30,22 +30,18 @@
 
 -- The first ready jobs of one name and priority, at most `size`.
 --   of_lane  a lane, or '' for the jobs without a lane, or NULL for the jobs of all lanes
+--   known    the mark, for the jobs without a lane
+--   since    for one lane: none of its jobs is older
 -- Only one of the three branches runs. Each reads an index in its order.
 CREATE OR REPLACE FUNCTION {schema}.first_ready_jobs(
-  of_kind text, of_priority int, of_lane text, size int)
+  known {schema}.mark, of_kind text, of_priority int, of_lane text, since timestamptz, size int)
 RETURNS TABLE (
   id bigint, state smallint, created_at timestamptz, visible_at timestamptz, start_by timestamptz,
   losses smallint)
 LANGUAGE sql STABLE
 AS $venturi_first_ready_jobs$
   -- Without a lane.
-  (SELECT job.id, job.state, job.created_at, job.visible_at, job.start_by, job.losses
-   FROM live job, {hint.in_index_order}
-   WHERE of_lane = ''
-     AND job.state = {state.ready}
-     AND job.kind = of_kind AND job.priority = of_priority
-   ORDER BY job.created_at, job.id
-   LIMIT size)
+  SELECT * FROM first_without_lane(known, of_kind, of_priority, size) WHERE of_lane = ''
   UNION ALL
   -- All lanes. These are not the oldest jobs, but if any is left out, there are `size` jobs anyway.
   (SELECT job.id, job.state, job.created_at, job.visible_at, job.start_by, job.losses
@@ -62,6 +58,7 @@ AS $venturi_first_ready_jobs$
    WHERE of_lane > ''
      AND job.state = {state.ready_in_lane}
      AND job.kind = of_kind AND job.priority = of_priority AND job.lane = of_lane
+     AND job.created_at >= since
    ORDER BY job.created_at, job.id
    LIMIT size)
 $venturi_first_ready_jobs$;
@@ -89,7 +86,8 @@ $venturi_urgent_at$;
 
 -- The summary of the jobs that first_ready_jobs returns. It checks no limits.
 CREATE OR REPLACE FUNCTION {schema}.lingering_jobs(
-  of_kind text, of_priority int, of_lane text, size int, linger double precision)
+  known {schema}.mark, of_kind text, of_priority int, of_lane text, since timestamptz, size int,
+  linger double precision)
 RETURNS TABLE (jobs int, due timestamptz, urgent timestamptz)
 LANGUAGE sql STABLE
 AS $venturi_lingering_jobs$
@@ -97,7 +95,7 @@ AS $venturi_lingering_jobs$
     count(*)::int,
     min(lingered_at(job.visible_at, job.losses, linger)),
     min(urgent_at(job.visible_at, job.start_by))
-  FROM first_ready_jobs(of_kind, of_priority, of_lane, size) job
+  FROM first_ready_jobs(known, of_kind, of_priority, of_lane, since, size) job
 $venturi_lingering_jobs$;
 
 -- What the rate of a lane, or of the kind if `lane` is empty, means for a batch. A batch does not
@@ -125,8 +123,9 @@ $venturi_saved_starts$;
 -- The summary of one name and priority in one lane, as far as the lane's limits, order and cooldown
 -- let the jobs start. A blocked lane has 0 `jobs`, and `due` is when it opens, if that is known.
 CREATE OR REPLACE FUNCTION {schema}.lingering_in_lane(
-  kind text, priority int, lane text, names text[], size int, linger double precision,
-  at timestamptz, OUT jobs int, OUT due timestamptz, OUT urgent timestamptz)
+  kind text, priority int, lane text, since timestamptz, names text[], size int,
+  linger double precision, at timestamptz,
+  OUT jobs int, OUT due timestamptz, OUT urgent timestamptz)
 LANGUAGE plpgsql STABLE
 AS $venturi_lingering_in_lane$
 DECLARE
@@ -145,7 +144,7 @@ BEGIN
     -- batch becomes due as if the lane were open.
     IF due IS NULL AND lane ^@ '/' AND (kind = ANY (blocked_kinds(kind, lane))) IS NOT TRUE THEN
       SELECT waiting.due, waiting.urgent INTO due, urgent
-      FROM lingering_jobs(kind, priority, lane, size, linger) waiting;
+      FROM lingering_jobs(NULL, kind, priority, lane, since, size, linger) waiting;
     END IF;
     RETURN;
   END IF;
@@ -153,7 +152,8 @@ BEGIN
   -- The lane can add no more jobs to the batch than it may run at once.
   SELECT * INTO rules FROM rules_of_lane(names, lane);
   SELECT * INTO jobs, due, urgent
-  FROM lingering_jobs(kind, priority, lane, size => least(size, rules.most), linger => linger);
+  FROM lingering_jobs(
+    NULL, kind, priority, lane, since, size => least(size, rules.most), linger => linger);
 
   IF (rules.rate).starts IS NOT NULL THEN
     saved := saved_starts(names, lane, rules.rate, size, linger, at, jobs);
@@ -180,6 +180,8 @@ DECLARE
   most_changes CONSTANT int := 500;
   -- The limits of a lane are costly to check. After so many checks, lanes are taken to be open.
   checks_left  int := 32;
+  known        CONSTANT mark := current_mark();
+  is_tidy      CONSTANT boolean := has_few_dead_rows();
   changed      text[];
   -- The summary of one name, priority and lane: without its limits, and as it counts.
   unchecked    record;
@@ -188,12 +190,14 @@ BEGIN
   -- Step 1: find the lanes with changes. Those of shared lanes have the empty kind.
   SELECT
     array_agg(DISTINCT change.lane),
-    CASE WHEN count(*) >= most_changes OR bool_or(change.sweeps) THEN at END
+    CASE WHEN count(*) >= most_changes OR bool_or(change.is_for_many) THEN at END
   INTO changed, due
   FROM (
-    SELECT change.lane, change.sweeps
-    FROM lane_change change
-    WHERE change.kind = ANY (kinds || ''::text)
+    SELECT change.lane,
+      change.sweeps AND change.lane = '' OR is_walk(change.sweeps, change.since) AS is_for_many
+    FROM unnest(kinds || ''::text) own (kind),
+      unnest(CASE own.kind WHEN '' THEN '{0}'::smallint[] ELSE '{0,1,2}' END) level (priority),
+      changes_of_queue(known, own.kind, level.priority) change
     LIMIT most_changes) change;
   IF due IS NOT NULL THEN
     -- There are too many changes, or a sweep, which stands for many lanes. Only a claim can find
@@ -217,20 +221,31 @@ BEGIN
   jobs    := 0;
   changed := ''::text || array_remove(changed, '');
   FOR unchecked IN
-    SELECT own.kind, level.priority, candidate.lane, summary.*
+    SELECT own.kind, level.priority, candidate.lane, bound.since, summary.*
     FROM unnest(kinds) own (kind),
-      generate_series(0, 2) level (priority),
+      unnest('{0,1,2}'::smallint[]) level (priority),
       LATERAL (
         SELECT unnest(changed) AS lane
         UNION ALL
         (SELECT due_turn.lane
-         FROM turn due_turn
-         WHERE due_turn.kind = own.kind AND due_turn.priority = level.priority
-           AND due_turn.due <= at
-           AND due_turn.lane <> ALL (changed)
-         ORDER BY due_turn.due
+         FROM (SELECT unnest(possible_times(known, 'turn', own.kind, level.priority))) span (times)
+         CROSS JOIN LATERAL (
+           SELECT due_turn.lane
+           FROM turn due_turn
+           WHERE due_turn.kind = own.kind AND due_turn.priority = level.priority
+             AND due_turn.due BETWEEN lower(span.times) AND least(upper(span.times), at)
+             AND due_turn.lane <> ALL (changed)
+           ORDER BY due_turn.due
+           LIMIT size + most_changes) due_turn
          LIMIT size + most_changes)) candidate,
-      lingering_jobs(own.kind, level.priority, candidate.lane, size, linger) summary
+      LATERAL (
+        SELECT CASE
+          WHEN is_tidy OR candidate.lane = '' THEN '-infinity'
+          ELSE ready_since(ARRAY[own.kind], candidate.lane)
+        END
+        {hint.keep_subquery}) bound (since),
+      lingering_jobs(
+        known, own.kind, level.priority, candidate.lane, bound.since, size, linger) summary
     WHERE summary.jobs > 0
   LOOP
     SELECT unchecked.jobs, unchecked.due, unchecked.urgent INTO waiting;
@@ -243,7 +258,8 @@ BEGIN
     THEN
       checks_left := checks_left - 1;
       waiting     := lingering_in_lane(
-        unchecked.kind, unchecked.priority, unchecked.lane, names, size, linger, at);
+        unchecked.kind, unchecked.priority, unchecked.lane, unchecked.since, names, size, linger,
+        at);
     END IF;
 
     jobs   := jobs + waiting.jobs;
@@ -281,6 +297,9 @@ DECLARE
   urgent    timestamptz;
   -- Some of the waiting jobs are in lanes.
   in_lanes  boolean;
+  known     mark;
+  -- The jobs to look up. NULL: search all lanes.
+  listed    bigint[] := ids;
 BEGIN
   -- Step 1: a batch is also full when it has as many jobs as the kind's limits let start at once.
   SELECT * INTO rule FROM limits_of(names, of_lane => '');
@@ -295,6 +314,10 @@ BEGIN
     CASE WHEN kind_rate.starts IS NOT NULL THEN burst_of_batches(kind_rate, size, linger) END);
 
   -- Step 2: sum up the ready jobs, as if all their lanes were open.
+  IF ids IS NULL THEN
+    known  := current_mark();
+    listed := jobs_in_waiting_lanes(kinds, most => enough, each_most => enough);
+  END IF;
   SELECT
     count(*),
     min(lingered_at(job.visible_at, job.losses, linger)),
@@ -308,14 +331,15 @@ BEGIN
     SELECT job.*
     FROM unnest(kinds) own (kind),
       generate_series(0, 2) level (priority),
-      unnest(ARRAY['', NULL]) scope (lane),
-      first_ready_jobs(own.kind, level.priority, scope.lane, size => enough) job
+      unnest(CASE WHEN listed IS NULL THEN ARRAY['', NULL] ELSE ARRAY[''] END) scope (lane),
+      first_ready_jobs(
+        known, own.kind, level.priority, scope.lane, since => NULL, size => enough) job
     WHERE ids IS NULL
     UNION ALL
     -- or look up the known jobs. Only the ID may use an index, so array_position replaces `= ANY`.
     SELECT job.id, job.state, job.created_at, job.visible_at, job.start_by, job.losses
     FROM live job
-    WHERE job.id = ANY (ids)
+    WHERE job.id = ANY (listed)
       AND job.state {hint.no_index} IN ({state.ready}, {state.ready_in_lane})
       AND array_position(kinds, job.kind) > 0
       AND job.priority {hint.no_index} BETWEEN 0 AND 2) job;
@@ -371,6 +395,8 @@ LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_has_lingered_in_shared_lane$
 BEGIN
+  ids := coalesce(
+    ids, jobs_in_waiting_lanes(kinds, most => size, each_most => size, prefix => '/'));
   IF ids IS NULL THEN
     ids := ARRAY(
       SELECT job.id

@@ -66,7 +66,7 @@ $venturi_look_ahead$;
 
 -- The kinds in which a claim has left work, so that the worker tries only those again. An empty
 -- name stands for the shared lanes.
---   start  the cursor, as claim_by_turns has returned it
+--   start  not used. The statements of released workers pass it
 CREATE OR REPLACE FUNCTION {schema}.waiting_kinds(
   claim {schema}.claim_request, start text) RETURNS text[]
 LANGUAGE plpgsql VOLATILE
@@ -75,7 +75,7 @@ AS $venturi_waiting_kinds$
 BEGIN
   RETURN ARRAY(
     SELECT queue.kind
-    FROM survey_queues(claim, split_part(start, '/', 1)::claim_cursor, clock_timestamp()) heads,
+    FROM survey_queues(claim, clock_timestamp()) heads,
       unnest(heads.queues) queue);
 END
 $venturi_waiting_kinds$;

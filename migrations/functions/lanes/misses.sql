@@ -28,22 +28,26 @@ $venturi_retry_at$;
 -- lanes that were missed by a claim which could take no such job. Each gets back its position in
 -- the round, which `passed_at` has kept. Otherwise a less urgent suspected job would start while
 -- these lanes back off, again and again.
---   reached  the worker's cursor. It is lowered, so that the claim reads these turns
-CREATE OR REPLACE FUNCTION {schema}.recall_passed_lanes(
-  INOUT reached {schema}.claim_cursor, claim {schema}.claim_request)
+CREATE OR REPLACE FUNCTION {schema}.recall_passed_lanes(claim {schema}.claim_request) RETURNS void
 LANGUAGE plpgsql VOLATILE
 AS $venturi_recall_passed_lanes$
 DECLARE
+  -- A lane that was missed before this has long been due again, and has its turn soon enough.
+  recent CONSTANT timestamptz := clock_timestamp() - interval '1 min';
   passed record;
 BEGIN
   FOR passed IN
-    -- The queues of the nth kind have the indexes 3n - 2 to 3n, by priority.
-    SELECT 3 * asked.nth::int - 2 + waiting.priority AS queue_index, waiting.*
+    SELECT waiting.*
     FROM unnest(claim.kinds) WITH ORDINALITY asked (kind, nth),
       LATERAL (
-        SELECT own.ctid AS tid, own.kind, own.lane, own.priority, own.passed_at
-        FROM turn own
-        WHERE own.kind = asked.kind AND own.priority >= claim.floor AND own.passed_at IS NOT NULL
+        SELECT *
+        FROM (
+          SELECT own.ctid AS tid, own.kind, own.lane, own.priority, own.passed_at
+          FROM turn own, {hint.in_index_order}
+          WHERE own.kind = asked.kind AND own.checked_at > recent AND own.passed_at IS NOT NULL
+            AND own.priority {hint.no_index} >= claim.floor
+          ORDER BY own.checked_at DESC
+          LIMIT 500) own
         ORDER BY own.priority, own.passed_at
         -- The claim takes only one such job, but some of these lanes or jobs may be locked.
         LIMIT 4) waiting
@@ -55,9 +59,6 @@ BEGIN
     UPDATE turn own
     SET due = own.passed_at, passed_at = NULL
     WHERE own.ctid = passed.tid;
-    IF reached.turns[passed.queue_index] >= date_part('epoch', passed.passed_at) THEN
-      reached.turns[passed.queue_index] := date_part('epoch', passed.passed_at);
-    END IF;
   END LOOP;
 END
 $venturi_recall_passed_lanes$;

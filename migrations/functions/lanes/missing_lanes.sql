@@ -37,13 +37,12 @@ $venturi_give_keys_lane$;
 
 -- The first jobs of a kind that may turn out to belong to an ordered lane. A job in such a lane has
 -- to wait unless it was created before `created_at`, and became due before `due_at`.
---   due_since   it overlooks delayed jobs that became due before this time, and are not ready yet
+--   known       from complete_mark
 --   created_at  of the oldest job that is ready or has been claimed. 'infinity': there is none
 --   due_at      of the first delayed job that is due, although no worker has made it ready yet
--- It steps over all the rows that an old snapshot keeps of such jobs. So a claim calls it once for
--- each kind, and not for each lane.
+-- The result is the same for all lanes. So a claim calls it once for each kind.
 CREATE OR REPLACE FUNCTION {schema}.first_missing_lanes(
-  names text[], due_since timestamptz, OUT created_at timestamptz, OUT due_at timestamptz)
+  known {schema}.mark, names text[], OUT created_at timestamptz, OUT due_at timestamptz)
 LANGUAGE plpgsql STABLE
 AS $venturi_first_missing_lanes$
 DECLARE
@@ -60,38 +59,45 @@ BEGIN
     FROM (VALUES (0::smallint), (1::smallint), (2::smallint)) level (priority)
     CROSS JOIN LATERAL (
       SELECT other.created_at
-      FROM live other
-      WHERE other.state = {state.ready}
-        AND other.kind = name.kind AND other.priority = level.priority
-        AND other.has_no_lane IS NULL
-      ORDER BY other.created_at, other.id
+      FROM time_ranges(known, 'ready', name.kind, level.priority) span
+      CROSS JOIN LATERAL (
+        SELECT other.created_at
+        FROM live other
+        WHERE other.state = {state.ready}
+          AND other.kind = name.kind AND other.priority = level.priority
+          AND (other.created_at, other.id) >= (span.first_at, span.first_id)
+          AND (other.created_at, other.id) <= (span.last_at, span.last_id)
+          AND other.has_no_lane IS NULL
+        ORDER BY other.created_at, other.id
+        LIMIT 1) other
       LIMIT 1) ready
     UNION ALL
     -- the claimed ones, those whose worker was lost meanwhile, and those that wait for a reader.
     -- Any other failed job was read. A suspect may end its worker before it is marked.
-    (SELECT other.created_at, NULL
-     FROM live other
-     WHERE other.kind = name.kind
-       -- This selects the index `live_begun`. The subquery hides the states from other indexes.
-       AND other.state > {state.ready} AND other.run_count > 0
-       AND other.state = ANY ((SELECT '{{state.scheduled},{state.claimed}}')::smallint[])
-       AND other.lane = ''
-       AND other.has_no_lane IS NULL
-       AND (other.state {hint.no_index} = {state.claimed}
-         OR other.losses BETWEEN 1 AND {losses.of_suspect} - 1
-         OR other.unreadable_since > now() - reader_wait)
-     {hint.keep_subquery})
+    SELECT other.created_at, NULL
+    FROM (
+      SELECT {state.claimed}::smallint, unnest(possible_times(known, 'running', '', 0))
+      UNION ALL
+      SELECT {state.scheduled}::smallint, unnest(possible_times(known, 'scheduled', name.kind, 0))
+      {hint.keep_subquery}) span (state, times)
+    CROSS JOIN LATERAL (
+      SELECT other.created_at
+      FROM live other
+      WHERE other.kind = name.kind
+        AND other.state > {state.ready} AND other.run_count > 0  -- the condition of `live_begun`
+        AND other.state = span.state
+        AND other.lane = ''
+        AND begun_key(other.state, other.visible_at, other.claimed_at)
+          BETWEEN lower(span.times) AND upper(span.times)
+        AND other.has_no_lane IS NULL
+        AND (other.state {hint.no_index} = {state.claimed}
+          OR other.losses BETWEEN 1 AND {losses.of_suspect} - 1
+          OR other.unreadable_since > now() - reader_wait)
+      {hint.keep_subquery}) other
     UNION ALL
     -- and the delayed ones that are due.
     SELECT NULL, due.visible_at
-    FROM (
-      SELECT other.visible_at, other.lane, other.run_count
-      FROM live other
-      WHERE other.state = {state.scheduled}
-        AND other.kind = name.kind
-        AND other.visible_at BETWEEN due_since AND now()
-      ORDER BY other.visible_at
-      LIMIT most_due) due
+    FROM (SELECT * FROM overdue_jobs(known, name.kind) LIMIT most_due) due
     WHERE due.lane IS NULL AND due.run_count = 0
     {hint.keep_subquery}) unread
   -- Only a worker whose code has the order sets `has_no_lane`.

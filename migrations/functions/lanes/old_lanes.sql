@@ -39,11 +39,7 @@ BEGIN
           SELECT ahead.since, ahead.due, count(*) OVER () AS turns
           FROM (
             SELECT own.since, own.due
-            FROM turn own
-            WHERE own.kind = queue.kind
-              AND own.priority = queue.priority
-              AND own.due BETWEEN queue.first_turn AND at
-            ORDER BY own.due
+            FROM due_turns(queue.kind, queue.priority, queue.first_turn, at) own
             LIMIT 500 / cardinality(queues)) ahead
           -- Of lanes with the same age, take the last. The age then applies until all are served.
           ORDER BY ahead.since, ahead.due DESC

@@ -146,19 +146,41 @@ BEGIN
 END
 $venturi_stopped_lanes$;
 
+-- The scheduled jobs of a lane that keep their position in it: retries, waits and postponed jobs.
+CREATE OR REPLACE FUNCTION {schema}.paused_in_lane(known {schema}.mark, names text[], of_lane text)
+RETURNS TABLE (created_at timestamptz, id bigint, visible_at timestamptz)
+LANGUAGE sql STABLE
+AS $venturi_paused_in_lane$
+  SELECT waiting.*
+  FROM (SELECT unnest(names)) own (kind),
+    LATERAL (SELECT unnest(possible_times(known, 'scheduled', own.kind, 0))) span (times),
+    LATERAL (
+      SELECT waiting.created_at, waiting.id, waiting.visible_at
+      FROM live waiting
+      WHERE waiting.kind = own.kind
+        -- This selects the index `live_begun`. The subquery hides the state from `live_scheduled`.
+        AND waiting.state > {state.ready}
+        AND waiting.state = (SELECT {state.scheduled})
+        AND waiting.lane = of_lane
+        AND (waiting.run_count > 0 OR waiting.keeps_place)
+        AND begun_key(waiting.state, waiting.visible_at, waiting.claimed_at)
+          BETWEEN lower(span.times) AND upper(span.times)
+      {hint.keep_subquery}) waiting
+$venturi_paused_in_lane$;
+
 -- The ready job of an ordered lane that is next, or the reason why none is. It is STRICT, so a
 -- caller can skip it by passing a NULL.
+--   known   from complete_mark
 --   stops   a dead job stops the lane
 --   since   the caller knows that no ready job of the lane is older
 --   reason  'dead job' or 'earlier job'. The other results are then NULL
 CREATE OR REPLACE FUNCTION {schema}.next_in_order(
-  names text[], lane text, stops boolean, since timestamptz,
+  known {schema}.mark, names text[], lane text, stops boolean, since timestamptz,
   OUT reason text, OUT kind text, OUT priority smallint, OUT created_at timestamptz, OUT id bigint)
 LANGUAGE plpgsql STABLE STRICT
 AS $venturi_next_in_order$
 #variable_conflict use_variable
 DECLARE
-  name text;
   next record;
 BEGIN
   IF stops AND last_death(names, lane) > resumed_at(names, lane) THEN
@@ -183,22 +205,15 @@ BEGIN
 
   -- A retry or a postponed job holds up only the jobs behind it. A ready job may be ahead of it, if
   -- that job was delayed or requeued.
-  FOREACH name IN ARRAY names LOOP
-    PERFORM
-    FROM live waiting
-    WHERE waiting.kind = name
-      -- This selects the index `live_begun`. The subquery hides the state from `live_scheduled`.
-      AND waiting.state > {state.ready}
-      AND waiting.state = (SELECT {state.scheduled})
-      AND waiting.lane = lane
-      AND (waiting.run_count > 0 OR waiting.keeps_place)
-      -- The comparison is NULL if the lane has no ready job.
-      AND ((waiting.created_at, waiting.id) < (next.created_at, next.id)) IS NOT FALSE;
-    IF FOUND THEN
-      reason := 'earlier job';
-      RETURN;
-    END IF;
-  END LOOP;
+  PERFORM
+  FROM paused_in_lane(known, names, lane) waiting
+  -- The comparison is NULL if the lane has no ready job.
+  WHERE ((waiting.created_at, waiting.id) < (next.created_at, next.id)) IS NOT FALSE
+  LIMIT 1;
+  IF FOUND THEN
+    reason := 'earlier job';
+    RETURN;
+  END IF;
 
   kind       := next.kind;
   priority   := next.priority;
@@ -209,12 +224,14 @@ $venturi_next_in_order$;
 
 -- The oldest delayed job of a lane that is due, although no worker has made it ready yet. Workers
 -- make jobs ready in no particular order, so the lane has to wait for such a job.
+--   known      from complete_mark
 --   since, at  it reads the jobs that became due between these times,
 --   most       and of those only so many for each name, by their due times
 --   first_due  when the first of them became due
 --   is_cut     it has read `most` jobs. There may be more, and so an older one
 CREATE OR REPLACE FUNCTION {schema}.overdue_in_lane(
-  names text[], lane text, since timestamptz, at timestamptz, most int DEFAULT 1000,
+  known {schema}.mark, names text[], lane text, since timestamptz, at timestamptz,
+  most int DEFAULT 1000,
   OUT created_at timestamptz, OUT id bigint, OUT first_due timestamptz, OUT is_cut boolean)
 LANGUAGE plpgsql STABLE STRICT
 AS $venturi_overdue_in_lane$
@@ -223,13 +240,19 @@ BEGIN
   SELECT job.created_at, job.id, min(job.visible_at) OVER (), count(*) OVER () >= most
   INTO created_at, id, first_due, is_cut
   FROM unnest(names) own (kind), LATERAL (
-    SELECT job.created_at, job.id, job.visible_at
-    FROM live job
-    WHERE job.kind = own.kind AND job.lane = lane
-      AND job.visible_at BETWEEN since AND at
-      -- Not ready, and has never run. This is the condition of the partial index `live_delayed`.
-      AND job.state > {state.ready} AND job.run_count = 0 AND job.lane > ''
-    ORDER BY job.visible_at, job.id
+    SELECT job.*
+    FROM (SELECT unnest(possible_times(known, 'scheduled', own.kind, 0))) span (times)
+    CROSS JOIN LATERAL (
+      SELECT job.created_at, job.id, job.visible_at
+      FROM live job
+      WHERE job.kind = own.kind AND job.lane = lane
+        AND job.visible_at
+          BETWEEN greatest(lower(span.times), since) AND least(upper(span.times), at)
+        -- Not ready, and has never run. This is the condition of the partial index `live_delayed`.
+        AND job.state > {state.ready} AND job.run_count = 0 AND job.lane > ''
+      ORDER BY job.visible_at, job.id
+      LIMIT most) job
+    WHERE upper(span.times) >= since
     LIMIT most) job
   ORDER BY job.created_at, job.id
   LIMIT 1;
@@ -290,13 +313,20 @@ BEGIN
       (SELECT begun.id, begun.kind, begun.lane
        FROM unnest(names_of(needed.kind)) known (name)
        CROSS JOIN LATERAL (
+         SELECT {state.claimed}::smallint, unnest(possible_times(complete_mark(), 'running', '', 0))
+         UNION ALL
+         SELECT {state.scheduled}::smallint,
+           unnest(possible_times(complete_mark(), 'scheduled', known.name, 0))
+         {hint.keep_subquery}) span (state, times)
+       CROSS JOIN LATERAL (
          SELECT own.id, own.kind, own.lane
          FROM live own
          WHERE own.kind = known.name COLLATE "C"
-           -- This selects the index `live_begun`, as in first_missing_lanes.
-           AND own.state > {state.ready} AND own.run_count > 0
-           AND own.state = ANY ((SELECT '{{state.scheduled},{state.claimed}}')::smallint[])
+           AND own.state > {state.ready} AND own.run_count > 0  -- the condition of `live_begun`
+           AND own.state = span.state
            AND own.lane = needed.lane
+           AND begun_key(own.state, own.visible_at, own.claimed_at)
+             BETWEEN lower(span.times) AND upper(span.times)
          {hint.keep_subquery}) begun
        WHERE needed.lane > '' AND is_ordered_lane(needed.kind, needed.lane))
       UNION ALL

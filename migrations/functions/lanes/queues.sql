@@ -23,10 +23,52 @@ AS $venturi_place_of_room$
   SELECT CASE WHEN room[nth] < 0 THEN -room[nth] ELSE nth END
 $venturi_place_of_room$;
 
+-- The heads of one queue, from all ranges that the mark has for it.
+-- It fills `first_change`, `first_turn` and `first_job`, and `age` with the turn's `since`.
+CREATE OR REPLACE FUNCTION {schema}.heads_in_ranges(
+  known {schema}.mark, claim {schema}.claim_request, of_kind text, of_priority smallint,
+  OUT heads {schema}.claim_queue)
+LANGUAGE plpgsql STABLE
+AS $venturi_heads_in_ranges$
+BEGIN
+  SELECT change.xid INTO heads.first_change
+  FROM changes_of_queue(known, of_kind, of_priority) change
+  LIMIT 1;
+
+  SELECT entry.* INTO heads.first_turn, heads.age
+  FROM (SELECT unnest(possible_times(known, 'turn', of_kind, of_priority))) span (times)
+  CROSS JOIN LATERAL (
+    SELECT entry.due, entry.since
+    FROM turn entry
+    WHERE entry.kind = of_kind
+      AND entry.priority = of_priority
+      AND entry.due BETWEEN lower(span.times) AND upper(span.times)
+    ORDER BY entry.due
+    LIMIT 1) entry
+  LIMIT 1;
+
+  SELECT ready.created_at INTO heads.first_job
+  FROM time_ranges(known, 'ready', of_kind, of_priority) span
+  CROSS JOIN LATERAL (
+    SELECT ready.created_at
+    FROM live ready
+    WHERE ready.state = {state.ready}
+      AND ready.kind = of_kind
+      AND ready.priority = of_priority
+      AND (ready.created_at, ready.id) >= (span.first_at, span.first_id)
+      AND (ready.created_at, ready.id) <= (span.last_at, span.last_id)
+      AND coalesce(ready.lane, '') = ''
+      AND ready.id <> ALL (claim.skip)
+      AND (claim.suspect OR ready.losses < {losses.of_suspect})
+    ORDER BY ready.created_at, ready.id
+    LIMIT 1) ready
+  LIMIT 1;
+END
+$venturi_heads_in_ranges$;
+
 -- Reads the heads of all queues of a claim. It locks nothing. The changes of shared lanes have one
 -- more queue, whose index follows those of the kinds. Its kind is empty, and it has neither turns
 -- nor jobs.
---   start     the worker's cursor, which has a lower bound for each of the scans
 -- Returns
 --   queues    those that have any head, by priority and then by age
 --   room      for each queue, also an empty one, how many jobs the worker may take
@@ -34,13 +76,25 @@ $venturi_place_of_room$;
 --   in_lanes  there is work that a claim without lanes would not do
 --   has_kin   some of the limits are shared with a name of the kind that the worker does not have
 --   opens_at  the next end of a kind's cooldown, or the next turn that is not due yet
+--   known     the mark with which it has read
 CREATE OR REPLACE FUNCTION {schema}.survey_queues(
-  claim {schema}.claim_request, start {schema}.claim_cursor, at timestamptz,
+  claim {schema}.claim_request, at timestamptz,
   OUT queues {schema}.claim_queue[], OUT room int[], OUT limited boolean, OUT in_lanes boolean,
-  OUT has_kin boolean, OUT opens_at timestamptz)
+  OUT has_kin boolean, OUT opens_at timestamptz, OUT known {schema}.mark)
 LANGUAGE plpgsql VOLATILE
 AS $venturi_survey_queues$
+DECLARE
+  -- Most queues have only the recent range of the mark, which begins here.
+  first_xid bigint;
+  first_at  timestamptz;
+  has_gaps  boolean;
 BEGIN
+  known     := replace_future_mark(current_mark());
+  first_xid := coalesce(lower(known.xids), 0);
+  first_at  := coalesce(time_of_key(lower(known.times)), '-infinity');
+  has_gaps  := NOT range_merge(known.xids) <@ known.xids
+    OR NOT range_merge(known.times) <@ known.times;
+
   SELECT
     coalesce(
       array_agg(head.queue ORDER BY (head.queue).priority, (head.queue).age)
@@ -54,22 +108,22 @@ BEGIN
   INTO queues, room, limited, in_lanes, has_kin, opens_at
   FROM (
     SELECT own.capacity, own.limited, own.names,
-      num_nonnulls(head_change.xid, head_turn.due, head_job.created_at) > 0 AS has_any,
-      head_change.xid IS NOT NULL
+      num_nonnulls(first.change, first.due, first.job) > 0 AS has_any,
+      first.change IS NOT NULL
         OR own.capacity > 0
-          AND (head_turn.due <= at OR own.limited AND head_job.created_at IS NOT NULL)
+          AND (first.due <= at OR own.limited AND first.job IS NOT NULL)
         AS in_lanes,
       CASE
         WHEN own.cools_until > at THEN own.cools_until
-        WHEN head_turn.due > at THEN head_turn.due
+        WHEN first.due > at THEN first.due
       END AS opens_at,
       (
         own.queue_index, own.kind, own.priority, own.names, own.limited,
-        head_change.xid, head_turn.due, head_job.created_at,
+        first.change, first.due, first.job,
         -- age: of the first job without a lane, or of the first due lane's job if that is older
         CASE
           WHEN own.capacity > 0
-          THEN least(head_job.created_at, CASE WHEN head_turn.due <= at THEN head_turn.since END)
+          THEN least(first.job, CASE WHEN first.due <= at THEN first.since END)
         END
       )::claim_queue AS queue
     FROM (
@@ -86,7 +140,17 @@ BEGIN
             OR level.priority < claim.floor
           THEN 0
           ELSE least(claim.room[place_of_room(claim.room, asked.nth::int)], claim.want)
-        END AS capacity
+        END AS capacity,
+        -- NULL: the recent range is all that it has. Three plain lookups then cost much less.
+        CASE
+          WHEN has_gaps
+            OR asked.kind <> ALL (known.kinds) AND asked.kind > '' AND known.xid IS NOT NULL
+            OR known.older <> '{}' AND known.older ?| ARRAY[
+              part_of_index('change', asked.kind, level.priority),
+              part_of_index('turn', asked.kind, level.priority),
+              part_of_index('ready', asked.kind, level.priority)]
+          THEN heads_in_ranges(known, claim, asked.kind, level.priority)
+        END AS ranged
       -- The appended empty kind is that of the shared lanes. All its changes have priority 0.
       FROM unnest(claim.kinds || ''::text) WITH ORDINALITY asked (kind, nth)
       LEFT JOIN LATERAL (
@@ -100,31 +164,40 @@ BEGIN
       {hint.keep_subquery}) own
     LEFT JOIN LATERAL (
       SELECT change.xid
-      FROM changes_behind(
-        own.kind, own.priority, start.changes[own.queue_index], start.open) change
+      FROM lane_change change
+      WHERE num_nulls(own.ranged) = 1
+        AND change.kind = own.kind
+        AND change.priority = own.priority
+        AND change.xid >= first_xid
+      ORDER BY change.xid
       LIMIT 1) head_change ON true
     LEFT JOIN LATERAL (
       SELECT entry.due, entry.since
       FROM turn entry
-      WHERE own.kind > ''
+      WHERE num_nulls(own.ranged) = 1 AND own.kind > ''
         AND entry.kind = own.kind
         AND entry.priority = own.priority
-        AND entry.due >= coalesce(to_timestamp(start.turns[own.queue_index]), '-infinity')
+        AND entry.due >= first_at
       ORDER BY entry.due
       LIMIT 1) head_turn ON true
     LEFT JOIN LATERAL (
       SELECT job.created_at
       FROM live job
-      WHERE own.kind > ''
+      WHERE num_nulls(own.ranged) = 1 AND own.kind > ''
         AND job.state = {state.ready}
         AND job.kind = own.kind
         AND job.priority = own.priority
-        AND job.created_at >= coalesce(to_timestamp(start.jobs[own.queue_index]), '-infinity')
+        AND job.created_at >= first_at
         AND coalesce(job.lane, '') = ''
         AND job.id <> ALL (claim.skip)
         AND (claim.suspect OR job.losses < {losses.of_suspect})
       ORDER BY job.created_at, job.id
       LIMIT 1) head_job ON true
+    CROSS JOIN LATERAL (
+      SELECT coalesce(head_change.xid, (own.ranged).first_change),
+        coalesce(head_turn.due, (own.ranged).first_turn),
+        coalesce(head_turn.since, (own.ranged).age),
+        coalesce(head_job.created_at, (own.ranged).first_job)) first (change, due, since, job)
     {hint.keep_subquery}) head;
 END
 $venturi_survey_queues$;
@@ -287,7 +360,8 @@ BEGIN
         queue,
         lane => '',
         due => coalesce(to_timestamp(reached.laneless[queue.queue_index]), '-infinity'),
-        since => queue.first_job);
+        since => queue.first_job,
+        first_id => NULL);
     END IF;
   END LOOP;
 END

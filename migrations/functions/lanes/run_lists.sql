@@ -42,12 +42,30 @@ LANGUAGE plpgsql STABLE
 AS $venturi_runs_of_kind$
 DECLARE
   begun   CONSTANT regclass := to_regclass('live_begun');
+  running CONSTANT regclass := to_regclass('live_running');
   -- The server counts the index entries that a session reads, also those of deleted rows.
   entries CONSTANT bigint := pg_stat_get_xact_tuples_returned(begun);
+  known   mark;
+  ended   bigint;
 BEGIN
   SELECT list.job_ids, list.job_tids INTO ids, tids FROM run_list_of(of_kind) list;
 
-  IF ids IS NULL THEN
+  IF ids IS NULL AND NOT has_few_dead_rows() THEN
+    known := complete_mark();
+  END IF;
+
+  IF NOT lower_inf(known.times) THEN
+    -- `live_begun` may have the entries of a whole night. The running jobs of all kinds are fewer.
+    ended := -pg_stat_get_xact_tuples_returned(running);
+    SELECT coalesce(array_agg(run.id) FILTER (WHERE own.counts), '{}'),
+      array_agg(run.tid) FILTER (WHERE own.counts),
+      ended - count(*)
+    INTO ids, tids, ended
+    FROM runs_within(known) run,
+      LATERAL (
+        SELECT run.kind = of_kind AND run.lane IS NOT NULL AND run.run_count > 0) own (counts);
+    wants_list := ended + pg_stat_get_xact_tuples_returned(running) > most_ended;
+  ELSIF ids IS NULL THEN
     SELECT coalesce(array_agg(run.id), '{}'), array_agg(run.ctid) INTO ids, tids
     FROM live run
     WHERE run.kind = of_kind

@@ -10,32 +10,50 @@
 -- The functions for a lane return the times of the claims, the earliest first. The length of that
 -- array is the count. Its first element is the `since` of the next count: a time before which no
 -- running job was claimed. The scan begins there, and so skips the index entries of ended jobs,
--- which no vacuum can remove while an old snapshot is open.
+-- which no vacuum can remove while an old snapshot is open. Behind a long run, and in a lane
+-- without such a bound, only the ranges of the mark can skip them (ranges.sql).
 --
 -- README.md explains the terms and the names that all files of this folder use.
 
+-- The last column of the index `live_begun`. The server inlines it, and so finds that index.
+CREATE OR REPLACE FUNCTION {schema}.begun_key(
+  state smallint, visible_at timestamptz, claimed_at timestamptz) RETURNS timestamptz
+LANGUAGE sql IMMUTABLE
+AS $venturi_begun_key$
+  SELECT CASE WHEN state = {state.scheduled} THEN visible_at ELSE claimed_at END
+$venturi_begun_key$;
+
 -- When the running jobs of one name in a lane were claimed, the earliest first.
---   since  the caller knows that no running job was claimed before this time
-CREATE OR REPLACE FUNCTION {schema}.runs_in_own_lane(of_kind text, of_lane text, since timestamptz)
+--   since  the caller knows that no running job was claimed before this time,
+--   times  nor outside of these
+CREATE OR REPLACE FUNCTION {schema}.runs_in_own_lane(
+  of_kind text, of_lane text, since timestamptz, times tstzmultirange)
 RETURNS TABLE (claims timestamptz[])
 LANGUAGE sql STABLE
 AS $venturi_runs_in_own_lane$
   SELECT ARRAY(
     SELECT run.claimed_at
-    FROM live run
-    WHERE run.kind = of_kind
-      -- `state > ready` and `run_count > 0` select the partial index `live_begun`. The subquery
-      -- hides the exact state from the other partial indexes.
-      AND run.state > {state.ready}
-      AND run.state = (SELECT {state.claimed}::smallint)
-      AND run.lane = of_lane
-      AND run.run_count > 0
-      AND run.claimed_at >= since
-    ORDER BY run.claimed_at)
+    FROM (SELECT unnest(times)) span (times)
+    CROSS JOIN LATERAL (
+      SELECT run.claimed_at
+      FROM live run
+      WHERE run.kind = of_kind
+        -- `state > ready` and `run_count > 0` select the partial index `live_begun`. The subquery
+        -- hides the exact state from the other partial indexes.
+        AND run.state > {state.ready}
+        AND run.state = (SELECT {state.claimed}::smallint)
+        AND run.lane = of_lane
+        AND run.run_count > 0
+        AND begun_key(run.state, run.visible_at, run.claimed_at)
+          BETWEEN greatest(lower(span.times), since) AND upper(span.times)
+      ORDER BY begun_key(run.state, run.visible_at, run.claimed_at)
+      {hint.keep_subquery}) run
+    WHERE upper(span.times) >= since)
 $venturi_runs_in_own_lane$;
 
 -- The same for a shared lane. Its name begins with a slash, and the jobs of all kinds count.
-CREATE OR REPLACE FUNCTION {schema}.runs_in_shared_lane(lane text, since timestamptz)
+CREATE OR REPLACE FUNCTION {schema}.runs_in_shared_lane(
+  lane text, since timestamptz, times tstzmultirange)
 RETURNS timestamptz[]
 LANGUAGE plpgsql STABLE
 AS $venturi_runs_in_shared_lane$
@@ -43,18 +61,23 @@ AS $venturi_runs_in_shared_lane$
 BEGIN
   RETURN ARRAY(
     SELECT run.claimed_at
-    FROM live run, {hint.in_index_order}
-    WHERE run.lane = lane
-      AND run.state = {state.claimed}
-      AND run.lane >= '/' AND run.lane < '0'  -- the condition of the partial index `live_shared`
-      AND run.claimed_at >= since
-    ORDER BY run.claimed_at
-    LIMIT {hint.all_rows});
+    FROM (SELECT unnest(times)) span (times)
+    CROSS JOIN LATERAL (
+      SELECT run.claimed_at
+      FROM live run, {hint.in_index_order}
+      WHERE run.lane = lane
+        AND run.state = {state.claimed}
+        AND run.lane >= '/' AND run.lane < '0'  -- the condition of the partial index `live_shared`
+        AND run.claimed_at BETWEEN greatest(lower(span.times), since) AND upper(span.times)
+      ORDER BY run.claimed_at
+      LIMIT {hint.all_rows}) run
+    WHERE upper(span.times) >= since);
 END
 $venturi_runs_in_shared_lane$;
 
 -- The same for a lane of a renamed kind. The jobs of all its names count.
-CREATE OR REPLACE FUNCTION {schema}.runs_under_names(names text[], lane text, since timestamptz)
+CREATE OR REPLACE FUNCTION {schema}.runs_under_names(
+  names text[], lane text, since timestamptz, times tstzmultirange)
 RETURNS timestamptz[]
 LANGUAGE plpgsql STABLE
 AS $venturi_runs_under_names$
@@ -62,23 +85,24 @@ AS $venturi_runs_under_names$
 BEGIN
   RETURN ARRAY(
     SELECT unnest(runs.claims)
-    FROM unnest(names) own (kind), runs_in_own_lane(own.kind, lane, since) runs
+    FROM unnest(names) own (kind), runs_in_own_lane(own.kind, lane, since, times) runs
     ORDER BY 1);
 END
 $venturi_runs_under_names$;
 
 -- When the running jobs of any lane were claimed. It chooses among the three functions above.
 -- The server inlines the usual case, and plans the other two only if they occur.
-CREATE OR REPLACE FUNCTION {schema}.runs_in_lane(names text[], of_lane text, since timestamptz)
+CREATE OR REPLACE FUNCTION {schema}.runs_in_lane(
+  names text[], of_lane text, since timestamptz, times tstzmultirange)
 RETURNS TABLE (claims timestamptz[])
 LANGUAGE sql STABLE
 AS $venturi_runs_in_lane$
   SELECT CASE
-    WHEN of_lane ^@ '/' THEN runs_in_shared_lane(of_lane, since)
-    WHEN names[2] IS NOT NULL THEN runs_under_names(names, of_lane, since)
+    WHEN of_lane ^@ '/' THEN runs_in_shared_lane(of_lane, since, times)
+    WHEN names[2] IS NOT NULL THEN runs_under_names(names, of_lane, since, times)
     ELSE usual.claims
   END
-  FROM runs_in_own_lane(names[1], of_lane, since) usual
+  FROM runs_in_own_lane(names[1], of_lane, since, times) usual
 $venturi_runs_in_lane$;
 
 -- The free capacity of a whole kind. In `permits` and `starts`, NULL means any number.

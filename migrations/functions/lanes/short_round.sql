@@ -28,10 +28,7 @@ DECLARE
 BEGIN
   lanes := ARRAY(
     SELECT own.lane
-    FROM turn own
-    WHERE own.kind = queue.kind AND own.priority = queue.priority
-      AND own.due BETWEEN queue.first_turn AND at
-    ORDER BY own.due
+    FROM due_turns(queue.kind, queue.priority, queue.first_turn, at) own
     LIMIT jobs);
   round := cardinality(lanes);
   IF round NOT BETWEEN 1 AND jobs - 1 THEN
@@ -101,7 +98,9 @@ BEGIN
     running_since = CASE
       WHEN queue.limited THEN (
         SELECT least(runs.claims[1], at)
-        FROM runs_in_own_lane(queue.kind, own.lane, own.running_since) runs)
+        FROM runs_in_own_lane(
+          queue.kind, own.lane, own.running_since,
+          times_to_read('running', own.running_since)) runs)
       ELSE own.running_since
     END,
     -- The round goes on where it would after single jobs, so the lanes that had one job more go to
@@ -140,7 +139,8 @@ BEGIN
     SELECT
     FROM rules_of_lane(ARRAY[of_kind], of_lane) rule
     LEFT JOIN limits_of(ARRAY[of_kind], of_lane => '') whole ON true
-    CROSS JOIN runs_in_own_lane(of_kind, of_lane, running_since) runs
+    CROSS JOIN runs_in_own_lane(
+      of_kind, of_lane, running_since, times_to_read('running', running_since)) runs
     WHERE rule.ordered IS NOT TRUE
       AND (rule.rate).starts IS NULL
       AND whole.in_all IS NULL

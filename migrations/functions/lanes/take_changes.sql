@@ -13,12 +13,13 @@
 -- README.md explains the terms and the names that all files of this folder use.
 
 -- Takes changes in all queues. Each queue gets a share, so the locks and the time stay limited.
+--   known      the mark with which the queues were read
 --   lanes      given: the lanes that the claim has locked. Returned: those of them, and of the
 --              newly locked ones, that need a check
 --   has_taken  it has deleted a change
 --   wakes      '{*}' if the workers of all kinds should search
 CREATE OR REPLACE FUNCTION {schema}.take_all_changes(
-  queues {schema}.claim_queue[], INOUT lanes {schema}.held_lane[],
+  known {schema}.mark, queues {schema}.claim_queue[], INOUT lanes {schema}.held_lane[],
   OUT has_taken boolean, OUT wakes text[])
 LANGUAGE plpgsql VOLATILE
 AS $venturi_take_all_changes$
@@ -36,7 +37,7 @@ BEGIN
       -- take_changes locks up to `2 * most` lanes. That is two thirds of what is left of 300 locks:
       -- 200, then 68, then 22. But each queue gets at least 4, so that none starves.
       most      := greatest(100 - cardinality(lanes) / 3, 2);
-      changes   := take_changes(queue, most);
+      changes   := take_changes(known, queue, most);
       lanes     := lanes || changes.lanes;
       has_taken := has_taken OR coalesce(changes.lanes, changes.sweeps) IS NOT NULL;
       EXIT WHEN changes.sweeps IS NULL;
@@ -46,11 +47,7 @@ BEGIN
 
     -- The empty kind has the changes of shared lanes. Any kind may wait in one that is left.
     IF queue.kind = '' THEN
-      wakes := ARRAY(
-        SELECT '*'
-        FROM changes_behind(
-          of_kind => '', of_priority => queue.priority, first => queue.first_change, open => NULL)
-        LIMIT 1);
+      wakes := ARRAY(SELECT '*' FROM changes_of_queue(known, '', queue.priority) LIMIT 1);
     END IF;
   END LOOP;
 
@@ -66,29 +63,41 @@ $venturi_take_all_changes$;
 --   lanes   the locked lanes, each with the oldest `since` and `at` of its changes
 --   sweeps  the deleted sweeps, which the caller has to pass to sweep_lanes
 CREATE OR REPLACE FUNCTION {schema}.take_changes(
-  queue {schema}.claim_queue, most int,
+  known {schema}.mark, queue {schema}.claim_queue, most int,
   OUT lanes {schema}.held_lane[], OUT sweeps {schema}.held_lane[])
 LANGUAGE plpgsql VOLATILE
 AS $venturi_take_changes$
 BEGIN
   WITH oldest AS MATERIALIZED (
-    SELECT change.ctid AS tid, change.lane, change.xid AS sort_key, change.since, change.at
-    FROM lane_change change
-    WHERE change.kind = queue.kind
-      AND change.priority = queue.priority
-      AND change.xid >= queue.first_change
-    ORDER BY change.xid
+    SELECT change.*
+    FROM xid_ranges(known, 'change', queue.kind, queue.priority) span
+    CROSS JOIN LATERAL (
+      SELECT change.ctid AS tid, change.lane, change.xid AS sort_key, change.since, change.at
+      FROM lane_change change
+      WHERE change.kind = queue.kind
+        AND change.priority = queue.priority
+        AND change.xid BETWEEN greatest(span.first_xid, queue.first_change) AND span.last_xid
+      ORDER BY change.xid
+      LIMIT 50 * most) change
     LIMIT 50 * most),
   -- Their lanes are locked first. They are too few to use up the locks.
   newest AS (
-    SELECT change.ctid AS tid, change.lane, -1 AS sort_key, change.since, change.at
-    FROM lane_change change
-    WHERE change.kind = queue.kind
-      AND change.priority = queue.priority
-      AND change.xid >= queue.first_change
-      -- Only if there are more changes than lanes that may be locked.
-      AND EXISTS (TABLE oldest OFFSET 2 * most)
-    ORDER BY change.xid DESC
+    SELECT change.*
+    FROM (
+      SELECT *
+      FROM xid_ranges(known, 'change', queue.kind, queue.priority) span
+      ORDER BY span.first_xid DESC
+      {hint.keep_subquery}) span
+    CROSS JOIN LATERAL (
+      SELECT change.ctid AS tid, change.lane, -1 AS sort_key, change.since, change.at
+      FROM lane_change change
+      WHERE change.kind = queue.kind
+        AND change.priority = queue.priority
+        AND change.xid BETWEEN greatest(span.first_xid, queue.first_change) AND span.last_xid
+      ORDER BY change.xid DESC
+      LIMIT most / 2) change
+    -- Only if there are more changes than lanes that may be locked.
+    WHERE EXISTS (TABLE oldest OFFSET 2 * most)
     LIMIT most / 2),
   -- The lock is tried outside the subquery, so only in this order, and only up to the limit.
   locked AS (
@@ -120,21 +129,43 @@ BEGIN
       (
         queue.kind, queue.names, change.lane, queue.priority,
         -- since: it stays NULL if the changes only say that the lane may have more capacity
-        min(least(change.since, (TABLE unread))) FILTER (WHERE change.since IS NOT NULL),
+        min(CASE WHEN change.sweeps THEN change.since ELSE least(change.since, (TABLE unread)) END)
+          FILTER (WHERE change.since IS NOT NULL),
         min(change.at)
       )::held_lane AS held
     FROM taken change
-    GROUP BY change.lane, change.sweeps) merged;
+    GROUP BY change.lane, change.sweeps, is_walk(change.sweeps, change.since)) merged;
 END
 $venturi_take_changes$;
 
--- One step of a sweep, which stands for all lanes whose names sort after `sweep.lane`. It stores a
--- change for each of the next `most` lanes that have ready jobs, and a new sweep for the rest.
--- That is keyset pagination over the lanes, with one index lookup for each.
+-- Replaces a sweep with a change for each of its lanes that has ready jobs.
+--
+-- After new rules, the changes and the turns name those lanes, unless they are many. Otherwise it
+-- walks: it goes through the next `most` lanes whose names sort after `sweep.lane`, and stores a
+-- new sweep for the rest. That is keyset pagination, with one index lookup for each lane.
 CREATE OR REPLACE FUNCTION {schema}.sweep_lanes(sweep {schema}.held_lane, most int) RETURNS void
 LANGUAGE plpgsql VOLATILE
 AS $venturi_sweep_lanes$
+DECLARE
+  waiting record;
 BEGIN
+  IF sweep.since = 'infinity' AND sweep.lane > '' THEN
+    -- The lane is locked, so whoever takes its other changes will see the new rules.
+    PERFORM note_change(sweep.kind, sweep.priority, sweep.lane, own.since, sweep.at)
+    FROM turn_of(sweep.kind, sweep.lane, sweep.priority) own
+    WHERE own.since IS NOT NULL;
+    RETURN;
+  ELSIF sweep.since = 'infinity' AND NOT has_few_dead_rows() THEN
+    -- The lanes with changes count, too. Another claim may be checking them under the old rules.
+    SELECT * INTO waiting
+    FROM waiting_lanes(complete_mark(), sweep.kind, sweep.priority, most => 2000);
+    IF waiting.is_whole THEN
+      PERFORM note_change(own.kind, own.priority, own.lane, own.since, sweep.at)
+      FROM unnest(waiting.lanes) own;
+      RETURN;
+    END IF;
+  END IF;
+
   FOR nth IN 1 .. most LOOP
     SELECT job.lane INTO sweep.lane
     FROM live job
@@ -188,52 +219,3 @@ BEGIN
         LIMIT 1));
 END
 $venturi_changes_that_matter$;
-
--- The lanes of these kinds that have changes which no claim has taken. NULL means that any lane may
--- have one: there are 500 changes or more, or there is a sweep.
---   reached  the worker's cursor
-CREATE OR REPLACE FUNCTION {schema}.changed_lanes(
-  kinds text[], reached {schema}.claim_cursor) RETURNS text[]
-LANGUAGE plpgsql STABLE
-AS $venturi_changed_lanes$
-BEGIN
-  RETURN (
-    SELECT coalesce(array_agg(untaken.lane), '{}')
-    FROM (
-      SELECT change.*
-      -- Each kind has three queues in the cursor, one for each priority.
-      FROM generate_series(1, 3 * cardinality(kinds)) queue (nth),
-        changes_behind(
-          of_kind => kinds[(queue.nth + 2) / 3],
-          of_priority => ((queue.nth - 1) % 3)::smallint,
-          first => reached.changes[queue.nth],
-          open => reached.open) change
-      LIMIT 500) untaken
-    HAVING count(*) < 500 AND bool_or(untaken.sweeps) IS NOT TRUE);
-END
-$venturi_changed_lanes$;
-
--- The changes of a queue that a cursor (cursor.sql) has not passed, the oldest first.
---   first  the transaction ID from which to read. NULL: read all changes
---   open   transactions that were still open when the cursor passed them
-CREATE OR REPLACE FUNCTION {schema}.changes_behind(
-  of_kind text, of_priority smallint, first bigint, open bigint[])
-RETURNS TABLE (xid bigint, lane text, sweeps boolean)
-LANGUAGE sql STABLE
-AS $venturi_changes_behind$
-  SELECT in_range.*
-  -- One index scan for each open transaction. The appended NULL stands for the scan from `first` up
-  -- to the largest bigint.
-  FROM (SELECT unnest(open || NULL::bigint)) scan (xid)
-  CROSS JOIN LATERAL (
-    SELECT change.xid, change.lane, change.sweeps
-    FROM lane_change change
-    WHERE change.kind = of_kind
-      AND change.priority = of_priority
-      AND change.xid BETWEEN coalesce(scan.xid, first, 0)
-        AND coalesce(scan.xid, 9223372036854775807)
-    ORDER BY change.xid
-    {hint.keep_subquery}) in_range
-  -- The last scan covers the open transactions from `first` on.
-  WHERE scan.xid IS NULL OR scan.xid < first
-$venturi_changes_behind$;

@@ -86,6 +86,27 @@ AS $venturi_hash_of_rules$
   END
 $venturi_hash_of_rules$;
 
+-- The turns of a queue that are due between two times, in the order of the round.
+CREATE OR REPLACE FUNCTION {schema}.due_turns(
+  of_kind text, of_priority smallint, first timestamptz, last timestamptz)
+RETURNS TABLE (
+  tid tid, mover xid, lane text, due timestamptz, since timestamptz, checked_at timestamptz,
+  running_since timestamptz, misses smallint, first_id bigint)
+LANGUAGE sql STABLE
+AS $venturi_due_turns$
+  SELECT own.*
+  FROM (SELECT unnest(times_to_read('turn', first, of_kind, of_priority))) span (times)
+  CROSS JOIN LATERAL (
+    SELECT own.ctid, own.xmax, own.lane, own.due, own.since, own.checked_at, own.running_since,
+      own.misses, own.job_ids[1]
+    FROM turn own
+    WHERE own.kind = of_kind
+      AND own.priority = of_priority
+      AND own.due BETWEEN lower(span.times) AND least(upper(span.times), last)
+    ORDER BY own.due
+    LIMIT {hint.all_rows}) own
+$venturi_due_turns$;
+
 -- Locks the first `most` due lanes of a queue. It passes over those that other claims hold.
 CREATE OR REPLACE FUNCTION {schema}.take_turns(
   queue {schema}.claim_queue, most int, at timestamptz) RETURNS {schema}.held_lane[]
@@ -100,11 +121,7 @@ BEGIN
     -- The lock is tried outside the subquery, so only in this order, and only up to the limit.
     FROM (
       SELECT own.lane
-      FROM turn own
-      WHERE own.kind = queue.kind
-        AND own.priority = queue.priority
-        AND own.due BETWEEN queue.first_turn AND at
-      ORDER BY own.due
+      FROM due_turns(queue.kind, queue.priority, queue.first_turn, at) own
       {hint.keep_subquery}) front
     WHERE lock_lane(queue.kind, queue.names, front.lane)
     LIMIT most);
@@ -178,11 +195,7 @@ BEGIN
       FROM unnest(queues) queue,
         LATERAL (
           SELECT own.lane
-          FROM turn own
-          WHERE own.kind = queue.kind
-            AND own.priority = queue.priority
-            AND own.due BETWEEN queue.first_turn AND at
-          ORDER BY own.due
+          FROM due_turns(queue.kind, queue.priority, queue.first_turn, at) own
           LIMIT claim.want) front
       WHERE queue.priority < claim.floor AND queue.limited
       -- This bounds the lookups and the locks.
@@ -212,16 +225,15 @@ $venturi_take_lanes_with_kept_places$;
 --   ids, scopes, served  for each job that starts: its ID, the lock key of its lane, and the index
 --                        of its visit. The last job comes first
 --   missed               the indexes of the visits that had capacity, and offered no job
---   passes               the claim could take no suspected poison job. So the missed lanes keep
+--   passed               the same if the claim could take no suspected poison job. These lanes keep
 --                        their positions in `passed_at`, for a claim that can
 -- Returns
 --   moved                some turn has another due time now
---   earliest             the first due time of the turns that have joined the round or moved ahead
---   wakes                the kinds of those turns
+--   wakes                the kinds of the turns that have joined the round or moved ahead
 CREATE OR REPLACE FUNCTION {schema}.store_turns(
   visits {schema}.lane_visit[], ids bigint[], scopes bigint[], served int[], missed int[],
-  passes boolean, at timestamptz,
-  OUT moved boolean, OUT earliest timestamptz, OUT wakes text[])
+  passed int[], at timestamptz,
+  OUT moved boolean, OUT wakes text[])
 LANGUAGE plpgsql VOLATILE
 AS $venturi_store_turns$
 BEGIN
@@ -235,7 +247,7 @@ BEGIN
         WHEN visit.ordinality = ANY (missed) THEN least(visit.misses + 1, 9)
         ELSE 0
       END AS misses,
-      CASE WHEN passes AND visit.ordinality = ANY (missed) THEN visit.due END AS passed_at,
+      CASE WHEN visit.ordinality = ANY (passed) THEN visit.due END AS passed_at,
       -- A turn keeps its position if it could have started a job, but another turn of its lane has
       -- used the capacity. Otherwise a less urgent priority would leave the round each time its
       -- lane is full, and never reach the front. It keeps the position until it is served or empty.
@@ -272,7 +284,7 @@ BEGIN
         AND job.kind = visit.kind
         AND job.priority = visit.priority
         AND job.lane = visit.lane
-        AND job.created_at >= visit.since
+        AND (job.created_at, job.id) >= (visit.since, lowest_id(visit.first_at, visit.first_id))
         AND job.id <> ALL (ids)
       ORDER BY job.created_at, job.id
       LIMIT 1) oldest ON true
@@ -293,9 +305,8 @@ BEGIN
       nullif(next.kept_at, next.due)
     FROM next_turns next)
   SELECT bool_or(next.due IS DISTINCT FROM next.was_due),
-    min(next.due) FILTER (WHERE next.due < coalesce(next.was_due, 'infinity')),
     array_agg(next.kind) FILTER (WHERE next.due < coalesce(next.was_due, 'infinity'))
-  INTO moved, earliest, wakes
+  INTO moved, wakes
   FROM next_turns next;
 END
 $venturi_store_turns$;

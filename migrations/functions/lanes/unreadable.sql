@@ -59,7 +59,7 @@ BEGIN
   END IF;
 
   -- The lane's turn still waits for the next start, and a mere note of capacity would not move it.
-  PERFORM note_rules(of_kind, of_lane);
+  PERFORM note_new_rules(of_kind, of_lane);
   RETURN true;
 END
 $venturi_return_start$;

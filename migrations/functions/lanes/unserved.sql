@@ -15,23 +15,34 @@
 
 -- The first `most` kinds that have changes, but no worker.
 -- It is a loose index scan, which jumps from one kind to the next. It reads only the gaps between
--- the kinds that have workers, because the changes of those kinds begin with many deleted rows.
+-- the kinds that have workers or are in the mark, because their changes begin with many deleted
+-- rows.
 CREATE OR REPLACE FUNCTION {schema}.unserved_with_changes(most int) RETURNS text[]
 LANGUAGE plpgsql STABLE
 AS $venturi_unserved_with_changes$
 DECLARE
-  kinds text[] := '{}';
+  known  CONSTANT mark := current_mark();
+  served CONSTANT text[] := ARRAY(
+    SELECT DISTINCT unnest(listed.kinds)
+    FROM (SELECT listed.kinds FROM worker listed ORDER BY listed.name) listed);
+  -- It begins with the kinds of the mark whose workers have gone.
+  kinds  text[] := ARRAY(
+    SELECT own.kind
+    FROM unnest(known.kinds) own (kind)
+    WHERE own.kind <> ALL (served)
+      AND EXISTS (
+        SELECT
+        FROM unnest('{0,1,2}'::smallint[]) level (priority),
+          changes_of_queue(known, own.kind, level.priority)
+        {hint.keep_subquery})
+    LIMIT most);
   -- The bounds of a gap, both exclusive. So the empty kind of shared lanes is left out.
-  low   text COLLATE "C" := '';
-  high  text COLLATE "C";
+  low    text COLLATE "C" := '';
+  high   text COLLATE "C";
 BEGIN
-  -- Each kind that has workers ends a gap. The NULL stands for the gap behind the last of them.
+  -- Each of these kinds ends a gap. The NULL stands for the gap behind the last of them.
   FOREACH high IN ARRAY
-    ARRAY(
-      SELECT DISTINCT unnest(listed.kinds) COLLATE "C"
-      FROM (SELECT listed.kinds FROM worker listed ORDER BY listed.name) listed
-      ORDER BY 1)
-    || NULL::text
+    ARRAY(SELECT DISTINCT unnest(served || known.kinds) COLLATE "C" ORDER BY 1) || NULL::text
   LOOP
     WHILE cardinality(kinds) < most LOOP
       IF high IS NULL THEN
@@ -65,12 +76,9 @@ AS $venturi_has_changes$
 BEGIN
   RETURN EXISTS (
     SELECT
-    FROM unnest(queues) queue, LATERAL (
+    FROM current_mark() known, unnest(queues) queue, LATERAL (
       SELECT change.xid
-      FROM lane_change change
-      WHERE change.kind = queue.kind AND change.priority = queue.priority
-        AND change.xid >= queue.first_change
-      ORDER BY change.xid
+      FROM changes_of_queue(known, queue.kind, queue.priority) change
       LIMIT 1) oldest
     WHERE txid_visible_in_snapshot(oldest.xid, before)
       -- A sweep is one change for many lanes. This transaction stores its rest as a new change.
@@ -106,12 +114,11 @@ BEGIN
       0,                                         -- spare: search no further
       '{}',                                      -- skip: no job
       false),                                    -- suspect: take none
-    start => NULL,
     at => clock_timestamp());
 
   -- Leave out the changes of shared lanes, which have the empty kind. Each worker takes those.
   queues  := ARRAY(SELECT queue FROM unnest(all_queues.queues) queue WHERE queue.kind > '');
-  changed := take_all_changes(queues, lanes => '{}');
+  changed := take_all_changes(all_queues.known, queues, lanes => '{}');
 
   -- Store the turns. Through a shared lane or another name, a kind that has workers may get a
   -- turn, too. Those workers have to hear of it.
@@ -119,8 +126,8 @@ BEGIN
     PERFORM wake_workers(woken.kind)
     FROM
       store_turns(
-        visit_lanes(changed.lanes, kinds, reached => NULL, at => clock_timestamp()),
-        ids => '{}', scopes => '{}', served => '{}', missed => NULL, passes => false,
+        visit_lanes(changed.lanes, kinds, at => clock_timestamp()),
+        ids => '{}', scopes => '{}', served => '{}', missed => NULL, passed => NULL,
         at => clock_timestamp()) stored,
       LATERAL (SELECT DISTINCT unnest(stored.wakes)) woken (kind)
     WHERE woken.kind <> ALL (kinds);

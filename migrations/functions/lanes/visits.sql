@@ -17,12 +17,13 @@
 --   tid, was_due  the row of the turn and its due time. NULL: it has none
 --   changed_at    the position in the round for a turn that is not in the round yet
 --   since         no ready job is older. NULL: there is none
+--   since_id      no ready job of that age has a lower ID. NULL: unknown
 --   passed_at     a position in the round that the turn has kept
 CREATE OR REPLACE FUNCTION {schema}.turns_of_lanes(held {schema}.held_lane[])
 RETURNS TABLE (
   kind text, names text[], lane text, priority smallint, tid tid, was_due timestamptz,
   changed_at timestamptz, since timestamptz, running_since timestamptz, misses smallint,
-  rules_hash bigint, passed_at timestamptz)
+  rules_hash bigint, passed_at timestamptz, since_id bigint)
 LANGUAGE sql STABLE
 AS $venturi_turns_of_lanes$
   SELECT locked.kind,
@@ -34,13 +35,18 @@ AS $venturi_turns_of_lanes$
     -- changed_at: a burst of enqueues or a long transaction delivers old changes. They must not put
     -- the lane at the front, because it has not waited since before its last check.
     CASE WHEN locked.at < latest.checked_at THEN latest.checked_at ELSE locked.at END,
-    -- since: without a turn, nothing is known of the lane's other jobs.
-    CASE WHEN latest.tid IS NULL THEN '-infinity' ELSE least(latest.since, change.since) END,
+    -- since: any older job has a change of its own, which a later claim takes.
+    least(latest.since, change.since),
     coalesce(latest.running_since, '-infinity'),
     -- misses: a job that has come or gone resets the backoff.
     CASE WHEN change.since IS NULL THEN latest.misses ELSE 0::smallint END,
     latest.rules_hash,
-    coalesce(latest.passed_at, latest.kept_at)
+    coalesce(latest.passed_at, latest.kept_at),
+    -- since_id: in a lane that was full, serve_round has counted a miss, and dropped the first ID.
+    CASE
+      WHEN latest.misses = 0 AND latest.since < coalesce(change.since, 'infinity')
+      THEN latest.job_ids[1]
+    END
   FROM (
     -- One row for each lane and name, with the oldest changed job of each priority.
     SELECT hold.name AS kind, hold.lane, min(hold.at) AS at,
@@ -71,13 +77,12 @@ $venturi_turns_of_lanes$;
 
 -- Counts the capacity of the locked lanes, and returns a visit for each of their turns. In an
 -- ordered lane, it also finds the one job that may start.
---   kinds    the names that the worker claims
---   reached  the worker's cursor
+--   kinds  the names that the worker claims
 --
 -- An overdue job is a delayed one that is due, but that no worker has made ready yet. An ordered
 -- lane has to wait for it, because promotion keeps no order.
 CREATE OR REPLACE FUNCTION {schema}.visit_lanes(
-  held {schema}.held_lane[], kinds text[], reached {schema}.claim_cursor, at timestamptz)
+  held {schema}.held_lane[], kinds text[], at timestamptz)
 RETURNS {schema}.lane_visit[]
 LANGUAGE plpgsql VOLATILE
 AS $venturi_visit_lanes$
@@ -87,17 +92,13 @@ BEGIN
       SELECT merged.*, min(merged.since) OVER (PARTITION BY merged.lane) AS oldest
       FROM turns_of_lanes(held) merged
     ),
-    -- This is only read if an ordered lane has a next job. A cursor means that deleted rows are in
-    -- the way, and that this worker has been making due jobs ready for a while.
+    -- Each of these three is only read if a lane needs it.
+    marked AS MATERIALIZED (SELECT complete_mark() AS known),
+    begun AS MATERIALIZED (SELECT times_to_read('running', since => '-infinity') AS times),
     missing AS MATERIALIZED (
       SELECT name.kind, first.*
       FROM (SELECT DISTINCT own.kind, own.names FROM own) name
-      CROSS JOIN LATERAL first_missing_lanes(
-        name.names,
-        due_since => CASE
-          WHEN reached.changes IS NULL THEN '-infinity'
-          ELSE at - interval '1 s'
-        END) first
+      CROSS JOIN LATERAL first_missing_lanes((TABLE marked), name.names) first
     )
     SELECT (
       -- scope
@@ -130,7 +131,7 @@ BEGIN
         ELSE next.created_at
       END,
       -- first_id
-      next.id,
+      coalesce(next.id, own.since_id),
       -- queue_index: the queues of the nth kind have the indexes 3n - 2 to 3n, by priority
       3 * array_position(kinds, own.kind) - 2 + own.priority,
       -- permits: in an ordered lane, only the turn with the next job has a permit. The largest
@@ -163,28 +164,29 @@ BEGIN
     -- When the running jobs were claimed. Without a concurrency limit, they are not read.
     CROSS JOIN LATERAL (
       SELECT CASE WHEN rule.most IS NOT NULL THEN runs.claims END AS claims
-      FROM runs_in_lane(own.names, own.lane, bound.running_since) runs
+      FROM (
+        SELECT CASE WHEN rule.most IS NOT NULL THEN (TABLE begun) END
+        {hint.keep_subquery}) counted (times)
+      CROSS JOIN LATERAL runs_in_lane(own.names, own.lane, bound.running_since, counted.times) runs
       {hint.keep_subquery}) running
     -- The next job of an ordered lane in which none runs. This function and the next are STRICT,
-    -- so a `since` of NULL skips the call.
+    -- so a NULL skips the call.
     CROSS JOIN LATERAL next_in_order(
-      own.names, own.lane, rule.stops,
+      CASE WHEN rule.ordered THEN (TABLE marked) END, own.names, own.lane, rule.stops,
       since => CASE
         WHEN rule.ordered AND running.claims = '{}' AND own.since IS NOT NULL THEN
-          -- A change that no claim has taken may stand for an older job. So the search begins at
-          -- the oldest job of the turns only if the cursor shows that no name has such a change.
+          -- A change that no claim has taken may stand for an older job.
           CASE
-            WHEN reached.changes IS NOT NULL
-              AND own.names <@ kinds
-              AND own.lane <> ALL ((SELECT changed_lanes(kinds, reached))::text[])
+            WHEN own.names <@ kinds
+              AND own.lane <> ALL ((SELECT changed_lanes((TABLE marked), kinds))::text[])
             THEN own.oldest
-            ELSE '-infinity'
+            ELSE least(own.oldest, ready_since(own.names, own.lane))
           END
       END) next
     CROSS JOIN LATERAL overdue_in_lane(
-      own.names, own.lane,
+      CASE WHEN rule.ordered THEN (TABLE marked) END, own.names, own.lane,
       -- A job may be due before its transaction commits, so the search begins 10 s earlier.
-      since => CASE WHEN rule.ordered THEN bound.running_since - interval '10 s' END,
+      since => bound.running_since - interval '10 s',
       at => at,
       -- 1,000 jobs, and four times as many after each miss, as the backoff grows. All the jobs that
       -- were read may be locked, so that no promotion shortens the list.
@@ -192,12 +194,20 @@ BEGIN
 END
 $venturi_visit_lanes$;
 
+-- No ready job of a visit that has the age `since` has a lower ID than this. The jobs of an import
+-- all have one age, so without it each claim would step over those that have ended.
+CREATE OR REPLACE FUNCTION {schema}.lowest_id(first_at timestamptz, first_id bigint) RETURNS bigint
+LANGUAGE sql IMMUTABLE
+AS $venturi_lowest_id$
+  SELECT coalesce(CASE WHEN first_at IS NULL THEN first_id END, -9223372036854775808)
+$venturi_lowest_id$;
+
 -- A visit without the lock of its lane. It counts nothing, and the claim stores no turn for it.
---   lane   empty: the jobs of the queue that have no lane
---   due    its position in the round
---   since  the age of its oldest job
+--   lane             empty: the jobs of the queue that have no lane
+--   due              its position in the round
+--   since, first_id  the age of its oldest job, and its ID if that is known
 CREATE OR REPLACE FUNCTION {schema}.unlocked_visit(
-  queue {schema}.claim_queue, lane text, due timestamptz, since timestamptz)
+  queue {schema}.claim_queue, lane text, due timestamptz, since timestamptz, first_id bigint)
 RETURNS {schema}.lane_visit
 LANGUAGE sql IMMUTABLE
 AS $venturi_unlocked_visit$
@@ -206,7 +216,8 @@ AS $venturi_unlocked_visit$
     NULL,              -- was_due
     due,
     since,
-    NULL, NULL, NULL,  -- running_since, first_at, first_id
+    NULL, NULL,        -- running_since, first_at
+    first_id,
     queue.queue_index,
     2147483647,        -- permits: no limit
     NULL,              -- starts: no rate
@@ -233,15 +244,12 @@ AS $venturi_join_turns$
 BEGIN
   RETURN ARRAY(
     -- With `due => at`, these lanes come after those that this claim has locked.
-    SELECT unlocked_visit(queue, other.lane, due => at, since => other.since)
-    FROM turn other
-    WHERE other.kind = queue.kind
-      AND other.priority = queue.priority
-      AND other.due BETWEEN queue.first_turn AND at
-      AND NOT other.lane ^@ '/'
+    SELECT unlocked_visit(
+      queue, other.lane, due => at, since => other.since, first_id => other.first_id)
+    FROM due_turns(queue.kind, queue.priority, queue.first_turn, at) other
+    WHERE NOT other.lane ^@ '/'
       AND other.lane <> ALL (ARRAY(SELECT own.lane FROM unnest(held) own))
       AND cooldown_of(coalesce(queue.names, ARRAY[queue.kind]), other.lane, at) IS NULL
-    ORDER BY other.due
     LIMIT most);
 END
 $venturi_join_turns$;

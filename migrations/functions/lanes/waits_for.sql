@@ -19,28 +19,22 @@ LANGUAGE plpgsql STABLE STRICT
 AS $venturi_next_after_promotion$
 #variable_conflict use_variable
 DECLARE
+  known  CONSTANT mark := complete_mark();
   is_due boolean;
 BEGIN
   SELECT * INTO created_at, id, is_due
   FROM (
     -- The next ready job. Dead jobs are checked below.
     SELECT ready.created_at, ready.id, true
-    FROM next_in_order(names, lane, stops => false, since => '-infinity') ready
+    FROM next_in_order(known, names, lane, stops => false, since => ready_since(names, lane)) ready
     UNION ALL
     -- Retries and postponed jobs (`keeps_place`), which hold up the lane while they are not due.
     SELECT waiting.created_at, waiting.id, waiting.visible_at <= at
-    FROM live waiting
-    WHERE waiting.kind = ANY (names)
-      -- Both conditions mean "scheduled". The first lets the planner use the partial index
-      -- `live_begun`, which has the lane. The subquery keeps it away from `live_scheduled`.
-      AND waiting.state > {state.ready}
-      AND waiting.state = (SELECT {state.scheduled})
-      AND waiting.lane = lane
-      AND (waiting.run_count > 0 OR waiting.keeps_place)
+    FROM paused_in_lane(known, names, lane) waiting
     UNION ALL
     -- The oldest delayed job that is due.
     SELECT overdue.created_at, overdue.id, true
-    FROM overdue_in_lane(names, lane, since => '-infinity', at => at) overdue) candidate
+    FROM overdue_in_lane(known, names, lane, since => '-infinity', at => at) overdue) candidate
   ORDER BY 1, 2
   LIMIT 1;
 
@@ -80,7 +74,9 @@ BEGIN
 
   IF reason IS NULL AND rules.most IS NOT NULL THEN
     room := rules.most - (
-      SELECT cardinality(runs.claims) FROM runs_in_lane(names, lane, since => '-infinity') runs);
+      SELECT cardinality(runs.claims)
+      FROM times_to_read('running', since => '-infinity') times,
+        runs_in_lane(names, lane, since => '-infinity', times => times) runs);
     reason := CASE WHEN room <= 0 THEN 'full lane' END;
   END IF;
 
@@ -154,8 +150,8 @@ BEGIN
   THEN
     rule.in_all := rule.in_all - (
       SELECT count(*)
-      FROM live run
-      WHERE run.state = {state.claimed} AND run.kind = ANY (names) AND run.lane IS NULL);
+      FROM complete_mark() known, runs_within(known) run
+      WHERE run.kind = ANY (names) AND run.lane IS NULL);
   END IF;
   in_kind := room_under_names(names, rule, since => at, at => at);
 
@@ -179,7 +175,7 @@ BEGIN
         WHEN (in_lane.next_at, in_lane.next_id) < (job.created_at, job.id) THEN 'earlier job'
         WHEN in_lane.next_id IS NOT NULL AND (
           SELECT missing.created_at <= job.created_at OR missing.due_at <= job.visible_at
-          FROM first_missing_lanes(names, due_since => '-infinity') missing)
+          FROM first_missing_lanes(complete_mark(), names) missing)
         THEN 'earlier job'
       END);
     until := in_lane.free_at;

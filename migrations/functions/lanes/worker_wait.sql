@@ -24,14 +24,13 @@ BEGIN
   FROM (SELECT listed.* FROM worker listed ORDER BY listed.name) listed
   WHERE listed.kinds && names AND listed.expires_at > now();
 
-  -- The jobs of all kinds take slots. The order is that of the index of the leases.
+  -- The jobs of all kinds take slots.
   RETURN 0.9 * slots > (
     SELECT count(*)
     FROM (
       SELECT
-      FROM live run, {hint.in_index_order}
-      WHERE run.state = {state.claimed} AND run.claimed_by = ANY (workers)
-      ORDER BY run.claim_expires_at
+      FROM current_mark() known, runs_within(known) run
+      WHERE run.claimed_by = ANY (workers)
       LIMIT slots) run);
 END
 $venturi_has_free_slots$;
@@ -42,21 +41,26 @@ $venturi_has_free_slots$;
 --         that no worker has made ready yet
 CREATE OR REPLACE FUNCTION {schema}.due_lanes(of_kind text, most int)
 RETURNS TABLE (lane text, since timestamptz)
-LANGUAGE sql STABLE
+LANGUAGE plpgsql STABLE
 AS $venturi_due_lanes$
+DECLARE
+  known  CONSTANT mark := current_mark();
+  listed CONSTANT bigint[] := jobs_in_waiting_lanes(ARRAY[of_kind], most, each_most => 1);
+BEGIN
+  RETURN QUERY
   SELECT due.lane COLLATE "default", min(due.since)
   FROM (
     -- Ready jobs without a lane.
     SELECT '' COLLATE "C", job.visible_at
-    FROM unnest('{0,1,2}'::smallint[]) level (priority)
-    CROSS JOIN LATERAL (
-      SELECT job.visible_at
-      FROM live job
-      WHERE job.state = {state.ready} AND job.kind = of_kind AND job.priority = level.priority
-      ORDER BY job.created_at
-      LIMIT most) job
+    FROM unnest('{0,1,2}'::smallint[]) level (priority),
+      first_without_lane(known, of_kind, level.priority, most) job
     UNION ALL
-    -- The first ready job of each lane and priority.
+    -- The first ready job of each lane and priority: either those that are listed,
+    SELECT job.lane, job.visible_at
+    FROM live job
+    WHERE job.id = ANY (listed)
+    UNION ALL
+    -- or those that the index has.
     SELECT waiting.lane COLLATE "C", job.visible_at
     FROM (SELECT waiting.lane FROM lanes_with_ready_jobs(of_kind) waiting LIMIT most) waiting,
       unnest('{0,1,2}'::smallint[]) level (priority)
@@ -67,14 +71,14 @@ AS $venturi_due_lanes$
         AND job.kind = of_kind AND job.priority = level.priority AND job.lane = waiting.lane
       ORDER BY job.created_at
       LIMIT 1) job
+    WHERE listed IS NULL
     UNION ALL
     -- Jobs that are due, but that no worker has made ready yet.
     (SELECT coalesce(job.lane, ''), job.visible_at
-     FROM live job
-     WHERE job.state = {state.scheduled} AND job.kind = of_kind AND job.visible_at <= now()
-     ORDER BY job.visible_at
+     FROM overdue_jobs(known, of_kind) job
      LIMIT most)) due (lane, since)
-  GROUP BY due.lane
+  GROUP BY due.lane;
+END
 $venturi_due_lanes$;
 
 -- Since when the longest waiting job of a kind has been due, among the jobs that need only a

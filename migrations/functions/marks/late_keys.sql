@@ -69,7 +69,8 @@ BEGIN
 END
 $venturi_late_job$;
 
--- A trigger on `turn`: a lane has a position in the round that is not on time.
+-- A trigger on `turn`: a lane has a position in the round, or was blocked at a time, that is not
+-- on time.
 CREATE OR REPLACE FUNCTION {schema}.late_turn() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -82,7 +83,11 @@ BEGIN
     PERFORM refuse_foreign_table();
   END IF;
 
-  ignored := note_late_key(part_of_index('turn', NEW.kind, NEW.priority), key_of(NEW.due, 0));
+  IF NEW.due IS NULL THEN
+    ignored := note_late_key(part_of_index('blocked', NEW.kind, 0), key_of(NEW.checked_at, 0));
+  ELSE
+    ignored := note_late_key(part_of_index('turn', NEW.kind, NEW.priority), key_of(NEW.due, 0));
+  END IF;
   RETURN NULL;
 END
 $venturi_late_turn$;

@@ -22,15 +22,20 @@ AS $venturi_pages_to_survey$
   FROM unnest(ARRAY['live_pkey', 'turn_pkey', 'lane_change_pkey', 'wake_pkey']::regclass[]) key
 $venturi_pages_to_survey$;
 
--- True if a scan of the indexes from their beginning is quick.
+-- True if a scan of the indexes from their beginning is quick. Claims ask this, and the server would
+-- plan a function in SQL again for each of them.
 CREATE OR REPLACE FUNCTION {schema}.has_few_dead_rows() RETURNS boolean
-LANGUAGE sql VOLATILE
+LANGUAGE plpgsql VOLATILE
 AS $venturi_has_few_dead_rows$
-  SELECT pg_stat_get_dead_tuples(own.indrelid) < 50000
+DECLARE
+  jobs CONSTANT oid := (
+    SELECT own.indrelid FROM pg_index own WHERE own.indexrelid = 'live_pkey'::regclass);
+BEGIN
+  RETURN pg_stat_get_dead_tuples(jobs) < 50000
     -- A crash resets the counts. Those that can't explain the size of the table are not trusted.
-    AND pg_stat_get_tuples_inserted(own.indrelid) + 2000 > pages_of_table(own.indexrelid)
-  FROM pg_index own
-  WHERE own.indexrelid = 'live_pkey'::regclass
+    AND pg_stat_get_tuples_inserted(jobs) + 2000
+      > pg_relation_size(jobs) / current_setting('block_size')::int;
+END
 $venturi_has_few_dead_rows$;
 
 -- The keys of the living rows in these pages of each table, by the parts of their indexes.
@@ -76,6 +81,11 @@ BEGIN
       SELECT part_of_index('turn', own.kind, own.priority), key_of(own.due, 0), -6
       FROM turn own
       WHERE own.ctid >= first AND own.ctid < behind AND num_nulls(own.due) = 0
+      UNION ALL
+      SELECT part_of_index('blocked', own.kind, 0), key_of(own.checked_at, 0), -6
+      FROM turn own
+      WHERE own.ctid >= first AND own.ctid < behind
+        AND num_nulls(own.due) = 1 AND num_nulls(own.since) = 0
       UNION ALL
       SELECT part_of_index('change', change.kind, change.priority), change.xid, -2
       FROM lane_change change

@@ -66,6 +66,14 @@ BEGIN
         AND own.due BETWEEN span.first_at AND span.last_at
       ORDER BY own.due
       LIMIT most);
+  WHEN 'blocked' THEN
+    RETURN ARRAY(
+      SELECT key_of(own.checked_at, 0)
+      FROM turn own
+      WHERE own.kind = kind AND own.due IS NULL AND own.since IS NOT NULL
+        AND own.checked_at BETWEEN span.first_at AND span.last_at
+      ORDER BY own.checked_at
+      LIMIT most);
   WHEN 'change' THEN
     RETURN ARRAY(
       SELECT change.xid::numeric
@@ -123,7 +131,10 @@ DECLARE
   -- the front, and the rest of a backlog is not worth reading again and again.
   is_queue    CONSTANT boolean := index <> 'running';
   most_keys   CONSTANT int := CASE WHEN is_queue THEN 16 ELSE 2000 END;
-  most_ranges CONSTANT int := CASE WHEN is_queue THEN 200 ELSE 2000 END;
+  -- Few statements read the blocked lanes, but each has to read the mark.
+  most_ranges CONSTANT int := CASE
+    WHEN index = 'blocked' THEN 8 WHEN is_queue THEN 200 ELSE 2000
+  END;
   most_found  CONSTANT int := CASE WHEN is_queue THEN 16 END;
   living      nummultirange := '{}';
   found       int := 0;
@@ -178,6 +189,8 @@ BEGIN
         UNION ALL
         SELECT index, kind, 0
         FROM unnest('{scheduled,unreadable}'::text[]) index, unnest(known.kinds) kind
+        UNION ALL
+        SELECT 'blocked', unnest(known.kinds), 0
         UNION ALL
         SELECT unnest('{running,wake,change}'::text[]), '', 0) own
       CROSS JOIN LATERAL (SELECT part_of_index(own.index, own.kind, own.priority)) named (name)

@@ -145,7 +145,8 @@ BEGIN
 
   -- That time changes only if it must, because another schedule has the same occurrence and lane.
   IF is_of_schedule
-    AND (next_in_order(names_of(kind), lane, stops => false, since => age)).created_at
+    AND (next_in_order(
+      complete_mark(), names_of(kind), lane, stops => false, since => age)).created_at
       IS DISTINCT FROM age
   THEN
     RETURN age;

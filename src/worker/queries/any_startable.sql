@@ -8,10 +8,11 @@
 --   $2 skip bigint[]   jobs to leave alone
 -- Rows: one: found bool.
 -- Locks: none.
--- Index: turn_due, lane_change_pkey, live_lanes, live_ready, live_scheduled, wake_pkey.
+-- Index: turn_due, lane_change_pkey, live_lanes, live_ready, live_scheduled, wake_order.
+WITH marked AS MATERIALIZED (SELECT {schema}.complete_mark() AS known)
 SELECT EXISTS (
   SELECT
-  FROM unnest($1::text[]) asked (kind)
+  FROM marked, unnest($1::text[]) asked (kind)
   -- It asks about one job after another, until one gives an answer for the whole kind.
   WHERE 'free worker' = (
     SELECT waits.reason
@@ -22,16 +23,31 @@ SELECT EXISTS (
        CROSS JOIN LATERAL (
          -- Its turn is due, or is only put off a little because a claim has missed its jobs.
          SELECT turn.lane
-         FROM {schema}.turn turn
-         WHERE turn.kind = asked.kind
-           AND turn.priority = each_of.priority
-           AND turn.due < now() + interval '2 s'
-           AND (turn.due <= now() OR turn.misses > 0)
+         FROM {schema}.time_ranges(marked.known, 'turn', asked.kind, each_of.priority) span
+         CROSS JOIN LATERAL (
+           SELECT turn.lane
+           FROM {schema}.turn turn
+           WHERE turn.kind = asked.kind
+             AND turn.priority = each_of.priority
+             AND turn.due BETWEEN span.first_at AND least(span.last_at, now() + interval '2 s')
+             AND (turn.due <= now() OR turn.misses > 0)
+           {hint.keep_subquery}) turn
          UNION
-         -- Or it has changed since a claim has looked at it. A shared lane has an empty kind.
+         -- Or it has changed since a claim has looked at it. A change of priority 0 may stand for
+         -- all priorities. A shared lane has an empty kind.
          SELECT change.lane
-         FROM {schema}.lane_change change
-         WHERE change.kind IN (asked.kind, '')) unblocked
+         FROM (
+           VALUES (asked.kind, each_of.priority), (asked.kind, 0), ('', 0)) queue (kind, priority)
+         CROSS JOIN LATERAL
+           {schema}.xid_ranges(marked.known, 'change', queue.kind, queue.priority) span
+         CROSS JOIN LATERAL (
+           SELECT change.lane
+           FROM {schema}.lane_change change
+           WHERE change.kind = queue.kind
+             AND change.priority = queue.priority
+             AND change.xid BETWEEN span.first_xid AND span.last_xid
+           {hint.keep_subquery}) change) unblocked
+       CROSS JOIN LATERAL {schema}.ready_since(ARRAY[asked.kind], unblocked.lane) bound (since)
        CROSS JOIN LATERAL (
          SELECT job.id
          FROM {schema}.live job
@@ -39,26 +55,40 @@ SELECT EXISTS (
            AND job.kind = asked.kind
            AND job.priority = each_of.priority
            AND job.lane = unblocked.lane
+           AND job.created_at >= bound.since
            AND job.id <> ALL ($2::bigint[])
          ORDER BY job.created_at, job.id
          LIMIT 1) oldest)
       UNION ALL
       -- The first ready job without a lane.
       (SELECT job.id
-       FROM {schema}.live job
-       WHERE job.state = {state.ready}
-         AND job.kind = asked.kind
-         AND job.id <> ALL ($2::bigint[])
-       ORDER BY job.kind, job.priority, job.created_at, job.id
+       FROM generate_series(0, 2) each_of (priority)
+       CROSS JOIN LATERAL
+         {schema}.time_ranges(marked.known, 'ready', asked.kind, each_of.priority) span
+       CROSS JOIN LATERAL (
+         SELECT job.id
+         FROM {schema}.live job
+         WHERE job.state = {state.ready}
+           AND job.kind = asked.kind
+           AND job.priority = each_of.priority
+           AND (job.created_at, job.id) >= (span.first_at, span.first_id)
+           AND (job.created_at, job.id) <= (span.last_at, span.last_id)
+           AND job.id <> ALL ($2::bigint[])
+         ORDER BY job.created_at, job.id
+         LIMIT 1) job
        LIMIT 1)
       UNION ALL
       -- For each lane, the oldest job that is due, but not promoted yet.
       (SELECT DISTINCT ON (job.lane) job.id
-       FROM {schema}.live job
-       WHERE job.state = {state.scheduled}
-         AND job.kind = asked.kind
-         AND job.visible_at <= now()
-         AND job.id <> ALL ($2::bigint[])
+       FROM {schema}.time_ranges(marked.known, 'scheduled', asked.kind) span
+       CROSS JOIN LATERAL (
+         SELECT job.id, job.lane, job.created_at
+         FROM {schema}.live job
+         WHERE job.state = {state.scheduled}
+           AND job.kind = asked.kind
+           AND job.visible_at BETWEEN span.first_at AND least(span.last_at, now())
+           AND job.id <> ALL ($2::bigint[])
+         {hint.keep_subquery}) job
        ORDER BY job.lane, job.created_at, job.id)) sample
     CROSS JOIN LATERAL {schema}.waits_for(sample.id) waits
     -- These reasons say nothing about other lanes.
@@ -68,7 +98,13 @@ SELECT EXISTS (
 OR EXISTS (
   -- A job whose wait may be over.
   SELECT
-  FROM {schema}.wake wake
+  FROM marked
+  CROSS JOIN LATERAL {schema}.xid_ranges(marked.known, 'wake') span
+  CROSS JOIN LATERAL (
+    SELECT wake.job_id, wake.cancels
+    FROM {schema}.wake wake
+    WHERE wake.xid BETWEEN span.first_xid AND span.last_xid
+    {hint.keep_subquery}) wake
   CROSS JOIN LATERAL (
     SELECT job.kind
     FROM {schema}.live job

@@ -7,6 +7,7 @@ mod by_id_in_lanes;
 mod deployments;
 mod floods;
 mod names;
+mod nights;
 mod order;
 mod rates;
 mod short_rounds;

@@ -15,11 +15,6 @@ fn under(limits: &Limits) -> Db {
     db
 }
 
-/// As beside an old snapshot.
-fn bounded(job: i64) -> Claim {
-    Claim { by_id: Some(ById { ids: vec![job], ..ById::default() }), ..claim(ME) }
-}
-
 impl Db {
     fn add(&mut self, job: NewJob) -> i64 {
         self.enqueue(vec![job])[0]
@@ -95,9 +90,13 @@ fn in_an_ordered_lane_a_claim_by_id_overtakes_no_earlier_job() {
         db.add(in_lane("x"));
         db.run(&format!("UPDATE {{schema}}.live SET created_at = now() - interval '1 h', {change}"));
         let job = db.add(in_lane("x"));
-        assert_eq!((db.by_id(job), db.claim(bounded(job)).size()), (Err(LeftAs::NeedsLanes), 0), "{change}");
+        assert_eq!(db.by_id(job), Err(LeftAs::NeedsLanes), "{change}");
+        for _ in 0..3 {
+            db.run("SELECT {schema}.advance_mark('{a}', true, false)");
+            assert_eq!(db.by_id(job), Err(LeftAs::NeedsLanes), "{change}");
+        }
         db.run(&format!("DELETE FROM {{schema}}.live WHERE id < {job}"));
-        assert_eq!(ids(&db.claim(bounded(job))), [job], "{change}");
+        assert_eq!(ids(&db.claim(unblocked(&[job]))), [job], "{change}");
     }
 }
 

@@ -130,7 +130,7 @@ fn a_turn_that_becomes_due_during_a_claim_is_announced() {
     db.run("SET search_path = {schema}");
     let is_announced: bool = db.value(
         "SELECT a.has_rest OR a.free_at IS NOT NULL \
-         FROM survey_queues(('{a}', '{9}', 0, 9, 0, '{}', true), NULL, now()) s, \
+         FROM survey_queues(('{a}', '{9}', 0, 9, 0, '{}', true), now()) s, \
            look_ahead(NULL, s.queues, s.room, NULL, '{}', now() + interval '2 h') a",
     );
     db.run("SET search_path = pg_catalog");

@@ -1,9 +1,8 @@
 //! Limits and rates while an old snapshot, such as that of `pg_dump`, keeps each version of each row.
 
-use super::turns::first_cursor;
 use super::*;
 
-const FETCHED: &str = "SELECT sum(pg_stat_get_xact_blocks_fetched(oid))::bigint FROM pg_class \
+pub(super) const FETCHED: &str = "SELECT sum(pg_stat_get_xact_blocks_fetched(oid))::bigint FROM pg_class \
                        WHERE relnamespace = to_regnamespace(E'{schema_in_text}')";
 
 /// The buffers of a statement whose effects are undone, and its reply.
@@ -17,15 +16,15 @@ pub(super) fn buffers_of<S: Operation>(db: &mut Db, statement: &S) -> (i64, S::O
 }
 
 /// A server of its own, because the transactions of other tests would keep row versions, too.
-struct Dump {
-    db: Db,
+pub(super) struct Dump {
+    pub(super) db: Db,
     snapshot: Client,
     cursor: Option<String>,
     server: cluster::Cluster,
 }
 
 impl Dump {
-    fn begin(limits: Limits) -> Self {
+    pub(super) fn begin(limits: Limits) -> Self {
         let server = cluster::Cluster::start().unwrap();
         let schema = schema_named("dumped");
         let mut db = Db { client: connect_to(&server), texts: Texts::new(&schema), schema };
@@ -33,7 +32,15 @@ impl Dump {
         db.limit("a", "", limits);
         let mut snapshot = Client::connect(&server.url(), NoTls).unwrap();
         snapshot.batch_execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT txid_current()").unwrap();
-        Self { db, snapshot, cursor: first_cursor(), server }
+        Self { db, snapshot, cursor: None, server }
+    }
+
+    /// Stores marks until all that has been written so far is no longer recent.
+    pub(super) fn store_marks(&mut self) {
+        for pause in [SECOND * 6 / 10, SECOND * 3 / 10, SECOND * 3 / 10, Duration::ZERO] {
+            self.db.run("SELECT {schema}.advance_mark('{a}', false, false)");
+            thread::sleep(pause);
+        }
     }
 
     /// Claims and completes two jobs at a time, and renews the other leases. Returns the buffers of the claims for each job.
@@ -85,12 +92,12 @@ fn connect_to(server: &cluster::Cluster) -> Client {
 /// One job runs all the time.
 fn assert_flat(limits: Limits, jobs: impl Fn(usize) -> NewJob) {
     let mut dump = Dump::begin(limits.clone());
-    // A cursor can't pass a part of the jobs of one transaction, because they have the same age.
-    for first in (0..1_100).step_by(20) {
-        dump.db.enqueue((first..first + 20).map(&jobs).collect());
-    }
+    dump.db.enqueue((0..1_100).map(jobs).collect());
     dump.db.lanes(1);
-    let [first, _, last] = [80, 380, 40].map(|claims| dump.work(claims));
+    let [_, first, _, last] = [40, 40, 380, 40].map(|claims| {
+        dump.store_marks();
+        dump.work(claims)
+    });
     println!("{limits}: {first} buffers a job at first, and {last} at last");
     assert!(2 * last <= 3 * first, "{limits}: {first} buffers a job at first, and {last} at last");
 }
@@ -238,7 +245,10 @@ fn the_buffers_of_claims_by_id_stay_flat_in_a_lane() {
     dump.db.start();
     for lane in ["x", "/shared"] {
         let mut buffers = Vec::new();
-        for _ in 0..200 {
+        for nth in 0..200 {
+            if [30, 170].contains(&nth) {
+                dump.store_marks();
+            }
             // Each row has a page nearly to itself, as among the jobs of many lanes.
             dump.leave_dead_rows(50, 0, "NULL");
             let by_id = ById { ids: dump.db.enqueue(vec![in_lane(lane)]), ..ById::default() };

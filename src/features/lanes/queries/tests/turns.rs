@@ -39,11 +39,6 @@ impl Db {
     }
 }
 
-/// A cursor that has passed nothing.
-pub(super) fn first_cursor() -> Option<String> {
-    Some("({},,,,,,,)".to_owned())
-}
-
 #[test]
 fn one_slot_goes_to_a_free_lane_and_no_claim_reads_the_blocked_ones() {
     for block in blocks() {
@@ -152,7 +147,7 @@ fn jobs_without_a_lane_get_one_turn_in_each_round() {
 }
 
 #[test]
-fn a_cursor_passes_no_transaction_that_commits_late() {
+fn a_mark_passes_no_transaction_that_commits_late() {
     let mut db = Db::new();
     db.limit("a", "", Limits::none().ordered());
     let mut open: Vec<_> = (0..6).map(|_| session()).collect();
@@ -163,41 +158,16 @@ fn a_cursor_passes_no_transaction_that_commits_late() {
         late.push(client.query_one(&enqueue, &[]).unwrap().get::<_, i64>(0));
     }
     let newer = db.enqueue(vec![in_lane("x"); 9]);
-    let mut cursor = first_cursor();
-    let mut next = |db: &mut Db| {
-        let reply = db.claim(from(cursor.take(), 1));
+    let next = |db: &mut Db| {
+        let reply = db.claim(from(None, 1));
         db.ended(reply.jobs[0].id, JournalEvent::Completed, 0.0);
-        cursor = reply.lanes.unwrap().cursor;
+        db.run("SELECT {schema}.advance_mark('{a}', true, false)");
         reply.jobs[0].id.job
     };
     assert_eq!([next(&mut db), next(&mut db), next(&mut db)], newer[..3]);
     for (mut client, job) in open.into_iter().zip(late).rev() {
         client.batch_execute("COMMIT").unwrap();
         assert_eq!(next(&mut db), job);
-    }
-}
-
-#[test]
-fn a_claim_from_its_cursor_reads_no_history_beside_an_old_snapshot() {
-    // Only a server of its own has no other open transactions.
-    let server = cluster::Cluster::start().unwrap();
-    let connect = || Client::connect(&server.url(), NoTls).unwrap();
-    for (name, limits) in [("width", Limits::none().per_lane(3)), ("in_order", Limits::none().ordered())] {
-        let schema = schema_named(name);
-        let mut db = Db { client: connect(), texts: Texts::new(&schema), schema };
-        db.client.batch_execute(SESSION).unwrap();
-        migrate(&mut db.client, &db.schema).unwrap();
-        db.limit("a", "", limits);
-        let mut snapshot = connect();
-        snapshot.batch_execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT txid_current()").unwrap();
-        let mut cursor = first_cursor();
-        for nth in 0..100 {
-            db.enqueue(vec![in_lane("x")]);
-            let (reply, reads) = db.reads(Claim { ..from(cursor, 1) });
-            assert!(reads < 50, "{name}: {reads} reads for job {nth}");
-            db.ended(reply.jobs[0].id, JournalEvent::Completed, 0.0);
-            cursor = reply.lanes.unwrap().cursor;
-        }
     }
 }
 
@@ -484,14 +454,15 @@ fn suspects_keep_their_round_and_their_priority_beside_locked_ones() {
     }
 }
 
-/// A worker behind a pooler or a coordinator keeps its connection when the schema comes to another server.
+/// Workers of the last release send the bounds that a claim has returned before the upgrade.
 #[test]
-fn a_cursor_from_a_server_with_higher_transaction_ids_hides_no_lane() {
+fn the_bounds_in_a_cursor_hide_no_job_and_are_not_returned() {
     let mut db = Db::new();
-    db.enqueue(vec![in_lane("x")]);
-    let cursor = db.reads(from(first_cursor(), 1)).0.lanes.unwrap().cursor.unwrap();
-    let (changes, rest) = cursor.split_once('}').unwrap();
-    let foreign = format!("{}}}{rest}", changes.replace('{', "{9").replace(',', ",9"));
-    db.enqueue(vec![in_lane("y")]);
-    assert_eq!(db.reads(from(Some(foreign), 1)).0.jobs.len(), 1);
+    db.enqueue(vec![in_lane("x"); 2]);
+    db.lanes(1);
+    db.enqueue(vec![in_lane("y"), job("a")]);
+    let late = r#""{9000000000,9000000000,9000000000,9000000000}""#;
+    let reply = db.claim(from(Some(format!("({late},{{}},{late},{late},,,,)")), 4));
+    assert_eq!(reply.jobs.len(), 3);
+    assert!(reply.lanes.unwrap().cursor.unwrap().starts_with("(,,,,"));
 }

@@ -1,0 +1,172 @@
+-- The ranges of the indexes that the functions of lanes read.
+--
+-- While an old snapshot is open, such as that of pg_dump, the indexes keep the entries of all rows
+-- that have gone since. The mark says where the living ones can be (../marks/README.md).
+--
+-- Most scans here have a lower bound of their own, such as the first turn of a queue, or the oldest
+-- run of a lane. That is enough while the bound is recent. But a job that has been running for
+-- three hours is followed by three hours of dead entries, and only the mark can step over those.
+--
+-- The STABLE functions read the mark in the snapshot of the statement that calls them. So a count
+-- that follows a lock misses nothing that the last holder of the lock has committed.
+--
+-- README.md explains the terms and the names that all files of this folder use.
+
+-- Replaces a mark that was stored before the server's clock was set back. The keys that a claim
+-- writes now are on time, and yet lie behind that mark. Once the clock has caught up, nothing would
+-- show that the mark lacks them, and a count would miss the jobs of this claim.
+CREATE OR REPLACE FUNCTION {schema}.replace_future_mark(INOUT known {schema}.mark)
+LANGUAGE plpgsql VOLATILE
+AS $venturi_replace_future_mark$
+DECLARE
+  durability text;
+BEGIN
+  IF known.at > clock_timestamp() THEN
+    -- A crash may lose the commit of a mark, but not that of a claim.
+    durability := current_setting('synchronous_commit');
+    PERFORM advance_mark(known.kinds, rereads => false, restarts => true);
+    PERFORM set_config('synchronous_commit', durability, true);
+    known := current_mark();
+  END IF;
+END
+$venturi_replace_future_mark$;
+
+-- The current mark, for a reader that must miss no entry. During a survey, it has all keys.
+CREATE OR REPLACE FUNCTION {schema}.complete_mark(OUT known {schema}.mark)
+LANGUAGE plpgsql STABLE
+AS $venturi_complete_mark$
+BEGIN
+  known := {schema}.current_mark();
+  IF known.pages_left IS NOT NULL THEN
+    known.times := '{(,)}';
+    known.xids  := '{(,)}';
+  END IF;
+END
+$venturi_complete_mark$;
+
+-- The times that living entries may have in one part of an index. Each range includes both ends.
+CREATE OR REPLACE FUNCTION {schema}.possible_times(
+  known {schema}.mark, index text, kind text, priority int) RETURNS tstzmultirange
+LANGUAGE plpgsql STABLE
+AS $venturi_possible_times$
+DECLARE
+  -- Each range costs a lookup in each lane. So those that are closer than this are joined.
+  least_gap CONSTANT interval := '10 s';
+  keys      CONSTANT nummultirange := possible_keys(known, known.times, index, kind, priority);
+BEGIN
+  -- Usually there is one range, and an expression costs much less than a query.
+  IF range_merge(keys) <@ keys THEN
+    RETURN multirange(
+      tstzrange(coalesce(time_of_key(lower(keys)), '-infinity'), 'infinity', '[]'));
+  END IF;
+
+  RETURN (
+    SELECT range_agg(tstzrange(lower(joined.times), upper(joined.times) - least_gap, '[]'))
+    FROM (
+      SELECT unnest(range_agg(tstzrange(span.first_at, span.last_at + least_gap, '[]')))
+      FROM time_ranges(known, index, kind, priority) span) joined (times));
+END
+$venturi_possible_times$;
+
+-- The same for a scan that begins at `since`. It reads the mark only if that can save much.
+CREATE OR REPLACE FUNCTION {schema}.times_to_read(
+  index text, since timestamptz, kind text DEFAULT '', priority int DEFAULT 0)
+RETURNS tstzmultirange
+LANGUAGE plpgsql STABLE STRICT
+AS $venturi_times_to_read$
+DECLARE
+  onwards CONSTANT tstzmultirange := multirange(tstzrange(since, 'infinity', '[]'));
+BEGIN
+  IF since > clock_timestamp() - interval '10 s' THEN
+    RETURN onwards;
+  ELSIF has_few_dead_rows() THEN
+    RETURN onwards;
+  END IF;
+  RETURN onwards * possible_times(complete_mark(), index, kind, priority);
+END
+$venturi_times_to_read$;
+
+-- The ranges of `live_ready` that have the jobs of a queue, from the age `since` on. The jobs of
+-- one import have the same age, so only their IDs can tell the ended ones from the rest.
+CREATE OR REPLACE FUNCTION {schema}.ready_ranges(kind text, priority int, since timestamptz)
+RETURNS TABLE (first_at timestamptz, first_id bigint, last_at timestamptz, last_id bigint)
+LANGUAGE plpgsql STABLE STRICT
+AS $venturi_ready_ranges$
+DECLARE
+  lowest CONSTANT bigint := -9223372036854775808;
+  known     mark;
+BEGIN
+  -- No mark has passed such a recent job.
+  IF since > clock_timestamp() - interval '0.5 s' THEN
+    RETURN QUERY SELECT since, lowest, timestamptz 'infinity', 9223372036854775807;
+    RETURN;
+  END IF;
+
+  known := current_mark();
+  RETURN QUERY
+  SELECT greatest(span.first_at, since),
+    CASE WHEN span.first_at < since THEN lowest ELSE span.first_id END,
+    span.last_at, span.last_id
+  FROM time_ranges(known, 'ready', kind, priority) span
+  WHERE span.last_at >= since;
+END
+$venturi_ready_ranges$;
+
+-- The running jobs of all kinds, the oldest first.
+CREATE OR REPLACE FUNCTION {schema}.runs_within(known {schema}.mark)
+RETURNS TABLE (tid tid, id bigint, kind text, lane text, run_count int, claimed_by text)
+LANGUAGE sql STABLE
+AS $venturi_runs_within$
+  SELECT run.*
+  FROM time_ranges(known, 'running') span
+  CROSS JOIN LATERAL (
+    SELECT run.ctid, run.id, run.kind, run.lane, run.run_count, run.claimed_by
+    FROM live run
+    WHERE run.state = {state.claimed}
+      AND (coalesce(run.claimed_at, '-infinity'), run.id) >= (span.first_at, span.first_id)
+      AND (coalesce(run.claimed_at, '-infinity'), run.id) <= (span.last_at, span.last_id)
+    ORDER BY coalesce(run.claimed_at, '-infinity'), run.id
+    {hint.keep_subquery}) run
+$venturi_runs_within$;
+
+-- The scheduled jobs of a kind that are due, although no worker has made them ready yet. They come
+-- in the order of their due times.
+CREATE OR REPLACE FUNCTION {schema}.overdue_jobs(known {schema}.mark, of_kind text)
+RETURNS TABLE (id bigint, lane text, run_count int, created_at timestamptz, visible_at timestamptz)
+LANGUAGE sql STABLE
+AS $venturi_overdue_jobs$
+  SELECT job.*
+  FROM time_ranges(known, 'scheduled', of_kind) span
+  CROSS JOIN LATERAL (
+    SELECT job.id, job.lane, job.run_count, job.created_at, job.visible_at
+    FROM live job
+    WHERE job.state = {state.scheduled} AND job.kind = of_kind
+      AND (job.visible_at, job.id) >= (span.first_at, span.first_id)
+      AND (job.visible_at, job.id) <= (
+        least(span.last_at, now()),
+        CASE WHEN span.last_at > now() THEN 9223372036854775807 ELSE span.last_id END)
+    ORDER BY job.visible_at, job.id
+    LIMIT {hint.all_rows}) job
+$venturi_overdue_jobs$;
+
+-- The first ready jobs of a queue that have no lane.
+CREATE OR REPLACE FUNCTION {schema}.first_without_lane(
+  known {schema}.mark, of_kind text, of_priority int, most int)
+RETURNS TABLE (
+  id bigint, state smallint, created_at timestamptz, visible_at timestamptz, start_by timestamptz,
+  losses smallint)
+LANGUAGE sql STABLE
+AS $venturi_first_without_lane$
+  SELECT job.*
+  FROM time_ranges(known, 'ready', of_kind, of_priority) span
+  CROSS JOIN LATERAL (
+    SELECT job.id, job.state, job.created_at, job.visible_at, job.start_by, job.losses
+    FROM live job, {hint.in_index_order}
+    WHERE job.state = {state.ready}
+      AND job.kind = of_kind AND job.priority = of_priority
+      AND (job.created_at, job.id) >= (span.first_at, span.first_id)
+      AND (job.created_at, job.id) <= (span.last_at, span.last_id)
+    ORDER BY job.created_at, job.id
+    LIMIT most) job
+  LIMIT most
+$venturi_first_without_lane$;
