@@ -15,7 +15,9 @@ pub(super) fn is_leftover(piece: &Piece) -> bool {
         Class::Trigger => format!("DROP TRIGGER IF EXISTS {name} ON {owner};"),
         _ => return false,
     };
-    NEXT_UPGRADE.replace("{schema}.", "").contains(&mention)
+    // A long list of parameters goes on in further lines.
+    let unwrapped = NEXT_UPGRADE.replace("(\n    ", "(").replace(",\n    ", ", ");
+    unwrapped.replace("{schema}.", "").contains(&mention)
 }
 
 #[cfg(test)]
