@@ -38,9 +38,6 @@ SELECT txid_current(), at, at, n % 3, false, kind, 'lane ' || n FROM night, unne
 
 DELETE FROM {schema}.lane_change;
 
--- A claim by ID looks for the change of its job among those of the 100 transactions before it.
-DO 'BEGIN FOR nth IN 1 .. 100 LOOP PERFORM txid_current(); COMMIT; END LOOP; END';
-
 INSERT INTO {schema}.turn (due, since, passed_at, running_since, checked_at, priority, misses, kind, lane)
 SELECT due, due, due, at, at, n % 3, 0, 'a', lane
 FROM night, LATERAL (VALUES (at, 'lane ' || n), (NULL, 'idle ' || n)) given (due, lane);
