@@ -132,7 +132,9 @@ BEGIN
   left_as := CASE
     WHEN NOT has_capacity AND is_queued THEN {left.queued_in_lane}
     WHEN NOT has_capacity OR NOT is_quiet OR lacks_lanes THEN {left.needs_lanes}
-    WHEN rule.ordered AND is_next_in_order(known, job, rule.stops, running_since, at) THEN NULL
+    -- Without limits it is NULL, which would not spare the call.
+    WHEN rule.ordered IS TRUE AND is_next_in_order(known, job, rule.stops, running_since, at)
+      THEN NULL
     WHEN rule.ordered OR NOT is_first_in_lane(known, job, beside) THEN {left.needs_lanes}
   END;
   IF rule.most IS NOT NULL THEN
@@ -165,17 +167,23 @@ BEGIN
         {hint.keep_subquery}) change;
   END IF;
 
+  -- One scan for each priority. With `= ANY`, the server may read the lanes of the whole kind.
   PERFORM
-  FROM live other
-  WHERE other.state = {state.ready_in_lane}
-    AND other.kind = job.kind
-    AND other.priority = ANY (priorities)
-    AND other.lane = job.lane
-    AND other.created_at >= since
-    AND other.id <> ALL (beside)
-    -- IS TRUE hides this condition from the indexes.
-    AND ((other.priority, other.created_at, other.id)
-      < (job.priority, job.created_at, job.id)) IS TRUE
+  FROM (SELECT unnest(priorities)) level (priority)
+  CROSS JOIN LATERAL (
+    SELECT
+    FROM live other
+    WHERE other.state = {state.ready_in_lane}
+      AND other.kind = job.kind
+      AND other.priority = level.priority
+      AND other.lane = job.lane
+      AND other.created_at >= since
+      AND other.id <> ALL (beside)
+      -- IS TRUE hides this condition from the indexes.
+      AND ((other.priority, other.created_at, other.id)
+        < (job.priority, job.created_at, job.id)) IS TRUE
+    ORDER BY other.created_at, other.id
+    LIMIT 1) other
   LIMIT 1;
   RETURN NOT FOUND;
 END
