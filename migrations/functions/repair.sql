@@ -40,6 +40,34 @@ BEGIN
 END
 $venturi_highest_job$;
 
+-- The lowest ID that an unfinished job shares with a finished one, among the likely IDs. A sequence
+-- that was behind begins with low IDs, and has caught up when it has given the highest ones again.
+--   depth         as in setup_problems
+--   first_recent  NULL: few rows are dead. Otherwise only the lowest IDs and those from this one on
+--                 are read, because any number of dead rows may lie before the oldest job
+CREATE OR REPLACE FUNCTION {schema}.reused_id(depth int, first_recent bigint) RETURNS bigint
+LANGUAGE plpgsql VOLATILE
+AS $venturi_reused_id$
+BEGIN
+  RETURN (
+    SELECT min(likely.id)
+    FROM (
+      (SELECT job.id FROM live job WHERE first_recent IS NULL ORDER BY job.id LIMIT depth)
+      UNION ALL
+      (SELECT job.id FROM live job
+       WHERE first_recent IS NOT NULL AND job.id BETWEEN 1 AND depth
+       ORDER BY job.id LIMIT depth)
+      UNION ALL
+      (SELECT job.id FROM live job WHERE job.id >= first_recent ORDER BY job.id LIMIT depth)
+      UNION ALL
+      (SELECT ended.id FROM finished ended
+       WHERE ended.id >= coalesce(first_recent, -9223372036854775808)
+       ORDER BY ended.id DESC LIMIT 20)) likely
+    WHERE EXISTS (SELECT FROM finished ended WHERE ended.id = likely.id {hint.keep_subquery})
+      AND EXISTS (SELECT FROM live job WHERE job.id = likely.id {hint.keep_subquery}));
+END
+$venturi_reused_id$;
+
 -- The reasons why jobs must not be stored or run now. Workers, queues and the doctor ask. It has the rights of its owner, because
 -- their roles may not read the sequences.
 --   depth   how many of the oldest unfinished jobs and of the newest journal entries to check. With 0 it only makes a few probes.
@@ -55,9 +83,10 @@ SET enable_bitmapscan = off
 SET jit = off
 AS $venturi_setup_problems$
 DECLARE
-  entry_ids CONSTANT regclass := pg_get_serial_sequence('journal', 'id');
-  highest   bigint;
-  reused    bigint;
+  entry_ids    CONSTANT regclass := pg_get_serial_sequence('journal', 'id');
+  highest      bigint;
+  reused       bigint;
+  first_recent bigint;
 BEGIN
   IF current_setting('session_replication_role') = 'replica' THEN
     RETURN QUERY VALUES ('replication_role', 'session_replication_role is replica and switches off the triggers');
@@ -81,15 +110,24 @@ BEGIN
     RETURN QUERY VALUES ('sequence_behind',
       format('the sequence job_id gives %s next, and there are jobs up to id %s', next_id('job_id'), highest));
   END IF;
-  highest := (SELECT max(n.id) FROM (SELECT e.id FROM journal e ORDER BY e.job_id DESC LIMIT depth) n);
+  -- A LIMIT does not count dead rows, so beside many of them a range of IDs has to end each scan.
+  -- It needs no mark, because a worker asks before it stores its first one.
+  IF NOT has_few_dead_rows() THEN
+    first_recent := next_id('job_id') - greatest(depth, 20);
+  END IF;
+  highest := (
+    SELECT max(newest.id)
+    FROM (
+      SELECT entry.id
+      FROM journal entry
+      WHERE entry.job_id >= coalesce(first_recent, -9223372036854775808)
+      ORDER BY entry.job_id DESC
+      LIMIT depth) newest);
   IF highest >= next_id(entry_ids) THEN
     RETURN QUERY VALUES ('sequence_behind',
       format('the sequence of the journal gives %s next, and there are entries up to id %s', next_id(entry_ids), highest));
   END IF;
-  -- A sequence that was behind begins with low ids, and has caught up when it has given the highest ones again.
-  SELECT min(j.id) INTO reused
-  FROM ((SELECT l.id FROM live l ORDER BY l.id LIMIT depth) UNION ALL (SELECT f.id FROM finished f ORDER BY f.id DESC LIMIT 20)) j
-  WHERE EXISTS (SELECT FROM finished f WHERE f.id = j.id OFFSET 0) AND EXISTS (SELECT FROM live l WHERE l.id = j.id OFFSET 0);
+  reused := reused_id(depth, first_recent);
   IF reused IS NOT NULL THEN
     RETURN QUERY VALUES ('id_reused', format('an unfinished job has the id %s, which belongs to a finished one', reused));
   END IF;
