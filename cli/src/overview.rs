@@ -68,6 +68,11 @@ impl Overview {
     /// The lines below the table.
     pub(crate) fn workers_and_cooldowns(&self) -> String {
         let mut text = format!("\n\nlive workers: {}", self.live_workers);
+        if self.stats.lacks_older_jobs {
+            text += "\nall numbers may be too low: workers are still searching for jobs among dead rows";
+        } else if self.stats.lacks_later_jobs {
+            text += "\nlater and retrying jobs are counted only in part: `venturi doctor` says what keeps dead rows";
+        }
         if let Some(line) = live_workers::unserved(&self.unserved_kinds) {
             text += &format!("\n{line}");
         }
@@ -105,12 +110,17 @@ impl Overview {
                 },
             })
         };
-        json!({
+        let mut document = json!({
             "at": instant(self.stats.at),
             "kinds": Value::from_iter(self.stats.kinds.iter().map(kind)),
             "live_workers": self.live_workers,
             "cooldowns": Value::from_iter(self.cooldowns.iter().map(cooldowns::document)),
-        })
+        });
+        let is_partial = self.stats.lacks_older_jobs || self.stats.lacks_later_jobs;
+        if let Some(fields) = document.as_object_mut().filter(|_| is_partial) {
+            fields.insert("partial".to_owned(), true.into());
+        }
+        document
     }
 }
 

@@ -91,6 +91,16 @@ groups:
         annotations:
           summary: Statements or connections keep failing.
 
+      # A dump of half an hour stays quiet. The second term finds slots, standbys, and the sessions of other roles.
+      - alert: VenturiHorizonOld
+        expr: |
+          max by (schema) (venturi_horizon_age_seconds) > 3600
+          or max by (schema) (min_over_time(venturi_horizon_age_transactions[1h])) > 100000
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Vacuum has been held back for an hour, so the table of jobs fills the disk.
+
       - alert: VenturiEventsMissed
         expr: sum by (schema) (increase(venturi_events_missed_total[10m])) > 0
         labels: { severity: warning }

@@ -1,42 +1,24 @@
 -- One number for autoscalers: SELECT venturi.demand();
 --
--- These functions only read, and rely on nothing that a worker maintains, such as turns or promotion. Each scan has a bound. If a scan
--- reaches its bound, the estimate is too high, because a low one could leave jobs without a worker. `horizon` is the time up to which
--- they look ahead.
+-- These functions only read, and need no running worker. Each scan has a bound. If a scan reaches
+-- its bound, the estimate is too high, because a low one could leave jobs without a worker.
+-- `horizon` is the time up to which they look ahead.
 
--- The kinds that have pending jobs. Each row finds the next one, so this reads one index entry per kind and state.
+-- The kinds that may have pending jobs.
 CREATE OR REPLACE FUNCTION {schema}.kinds_with_pending_jobs(most int) RETURNS text[]
 LANGUAGE plpgsql STABLE
 AS $venturi_kinds_with_pending_jobs$
 BEGIN
-  RETURN ARRAY(
-    WITH RECURSIVE walk (kind) AS (
-      SELECT '' COLLATE "C"
-      UNION ALL
-      SELECT least(
-        (SELECT j.kind FROM live j WHERE j.state = {state.ready} AND j.kind > w.kind ORDER BY j.kind, j.priority LIMIT 1),
-        (SELECT j.kind FROM live j WHERE j.state = {state.ready_in_lane} AND j.kind > w.kind ORDER BY j.kind, j.priority LIMIT 1),
-        (SELECT j.kind FROM live j WHERE j.state = {state.scheduled} AND j.kind > w.kind ORDER BY j.kind, j.visible_at LIMIT 1))
-      FROM walk w WHERE w.kind IS NOT NULL)
-    SELECT w.kind FROM walk w WHERE w.kind > '' LIMIT most);
+  RETURN kinds_to_count(mark_for_counts(), most);
 END
 $venturi_kinds_with_pending_jobs$;
 
--- The lanes in which a kind has ready jobs, once for each priority. It reads one index entry per row, however long the lanes are.
+-- Up to 1,000 lanes in which a kind has ready jobs, once for each priority.
 CREATE OR REPLACE FUNCTION {schema}.lanes_with_ready_jobs(of_kind text) RETURNS TABLE (lane text)
 LANGUAGE sql STABLE
 AS $venturi_lanes_with_ready_jobs$
-  WITH RECURSIVE walk (priority, lane) AS (
-    SELECT p.priority, (
-      SELECT j.lane FROM live j WHERE j.state = {state.ready_in_lane} AND j.kind = of_kind AND j.priority = p.priority
-      ORDER BY j.lane, j.created_at LIMIT 1)
-    FROM unnest('{0,1,2}'::smallint[]) p (priority)
-    UNION ALL
-    SELECT w.priority, (
-      SELECT j.lane FROM live j WHERE j.state = {state.ready_in_lane} AND j.kind = of_kind AND j.priority = w.priority AND j.lane > w.lane
-      ORDER BY j.lane, j.created_at LIMIT 1)
-    FROM walk w WHERE w.lane IS NOT NULL)
-  SELECT w.lane FROM walk w WHERE w.lane IS NOT NULL
+  SELECT waiting.lane
+  FROM mark_for_counts() known, scan_ready_lanes(known, of_kind, most => 1000) waiting
 $venturi_lanes_with_ready_jobs$;
 
 -- How many jobs of a lane may run at once by the horizon. NULL means any number. Cheap tests guard the calls that few lanes need.
@@ -63,7 +45,8 @@ $venturi_capacity_of_lane$;
 
 -- How many more jobs of a kind could start by the horizon, up to `most`. `claimed` has the lane of each of its claimed jobs.
 -- The claims of other kinds in a shared lane don't count, because this kind needs a worker to get its turn there.
-CREATE OR REPLACE FUNCTION {schema}.startable_jobs(names text[], claimed text[], most int, horizon timestamptz) RETURNS int
+CREATE OR REPLACE FUNCTION {schema}.startable_jobs(
+  known {schema}.mark, names text[], claimed text[], most int, horizon timestamptz) RETURNS int
 LANGUAGE plpgsql STABLE
 AS $venturi_startable_jobs$
 #variable_conflict use_variable
@@ -71,46 +54,63 @@ DECLARE
   -- No index has all scheduled jobs by lane, so they are read one by one.
   most_due   CONSTANT bigint := most + 10000::bigint;
   -- A lane without a claim adds at least one job unless it is blocked. This allows for 200 blocked lanes.
-  most_lanes CONSTANT bigint := most + 200::bigint + cardinality(claimed);
+  most_lanes CONSTANT int := least(most + 200::bigint + cardinality(claimed), 2147483647);
   open_names CONSTANT text[] := ARRAY(
     SELECT n.kind FROM unnest(names) n (kind)
     WHERE NOT EXISTS (SELECT FROM kind_state s WHERE s.kind = n.kind AND (s.paused_at IS NOT NULL OR s.cools_until > horizon) OFFSET 0));
   plain      int;
-  ready      text[];
+  -- The lanes with ready jobs, once for each name and priority.
+  ready      record;
   due        text[];
 BEGIN
-  SELECT count(*) INTO plain FROM unnest(open_names) n (kind) CROSS JOIN LATERAL (
-    SELECT FROM live j WHERE j.state = {state.ready} AND j.kind = n.kind ORDER BY j.priority, j.created_at LIMIT most) j;
+  SELECT count(*) INTO plain
+  FROM (
+    SELECT FROM unnest(open_names) own (kind), scan_ready(known, own.kind, most) LIMIT most) job;
   IF plain >= most THEN
     RETURN most;
   END IF;
-  ready := ARRAY(SELECT l.lane FROM unnest(open_names) n (kind), lanes_with_ready_jobs(n.kind) l LIMIT most_lanes);
-  due   := ARRAY(
-    SELECT coalesce(j.lane, '') FROM unnest(open_names) n (kind) CROSS JOIN LATERAL (
-      SELECT j.lane FROM live j WHERE j.state = {state.scheduled} AND j.kind = n.kind AND j.visible_at <= horizon
-      ORDER BY j.visible_at LIMIT most_due) j);
-  IF cardinality(ready) + cardinality(due) = 0 THEN
+
+  SELECT count(*) AS total, array_agg(waiting.kind) AS kinds, array_agg(waiting.lane) AS lanes,
+    array_agg(waiting.priority) AS priorities, array_agg(waiting.since) AS ages
+  INTO ready
+  FROM (
+    SELECT own.kind, waiting.*
+    FROM unnest(open_names) own (kind), scan_ready_lanes(known, own.kind, most_lanes) waiting
+    LIMIT most_lanes) waiting;
+  due := ARRAY(
+    SELECT coalesce(job.lane, '')
+    FROM unnest(open_names) own (kind), scan_scheduled(known, own.kind, '-infinity', horizon) job
+    LIMIT most_due);
+  IF ready.total + cardinality(due) = 0 THEN
     RETURN plain;
-  ELSIF cardinality(ready) >= most_lanes OR cardinality(due) >= most_due THEN
+  ELSIF ready.total >= most_lanes OR cardinality(due) >= most_due THEN
     RETURN most;
   END IF;
+
   -- One row for each job that could start, so that the last LIMIT ends all scans.
   RETURN plain + (SELECT count(*) FROM (
     SELECT FROM (
-      SELECT e.lane, sum(e.ready) AS ready, sum(e.due) AS due, sum(e.claims) AS claims
-      FROM (SELECT unnest(ready), 1, 0, 0 UNION ALL SELECT unnest(due), 0, 1, 0 UNION ALL SELECT unnest(claimed), 0, 0, 1)
-        e (lane, ready, due, claims)
-      GROUP BY e.lane) l
-    CROSS JOIN capacity_of_lane(names, l.lane, horizon) c
+      SELECT seen.lane, count(seen.nth) AS ready, sum(seen.due) AS due, sum(seen.claims) AS claims,
+        array_agg(seen.nth) FILTER (WHERE seen.nth IS NOT NULL) AS queues
+      FROM (
+        SELECT unnest(ready.lanes), generate_series(1, ready.total::int), 0, 0
+        UNION ALL
+        SELECT unnest(due), NULL, 1, 0
+        UNION ALL
+        SELECT unnest(claimed), NULL, 0, 1) seen (lane, nth, due, claims)
+      GROUP BY seen.lane) busy
+    CROSS JOIN capacity_of_lane(names, busy.lane, horizon) capacity
     CROSS JOIN LATERAL (
       -- The jobs that were seen above often fill the lane, and then it is not read again.
-      SELECT FROM generate_series(1, l.ready + l.due)
+      SELECT FROM generate_series(1, busy.ready + busy.due)
       UNION ALL (
-        SELECT FROM live j
-        WHERE l.ready > 0 AND j.state = {state.ready_in_lane} AND j.kind = ANY (open_names) AND j.priority = ANY ('{0,1,2}') AND j.lane = l.lane
-        OFFSET l.ready)
-      LIMIT greatest(coalesce(c.most - l.claims, most), 0)) j
-    LIMIT most - plain) s);
+        SELECT
+        FROM unnest(busy.queues) queue (nth),
+          scan_lane(
+            ready.kinds[queue.nth], ready.priorities[queue.nth], busy.lane, ready.ages[queue.nth])
+        OFFSET busy.ready)
+      LIMIT greatest(coalesce(capacity.most - busy.claims, most), 0)) job
+    LIMIT most - plain) startable);
 END
 $venturi_startable_jobs$;
 
@@ -119,13 +119,28 @@ $venturi_startable_jobs$;
 CREATE OR REPLACE FUNCTION {schema}.has_wakes(kinds text[]) RETURNS boolean
 LANGUAGE plpgsql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
 AS $venturi_has_wakes$
 DECLARE
   most_rows CONSTANT int := 1000;
+  known     CONSTANT mark := mark_for_counts();
 BEGIN
   RETURN EXISTS (
-    SELECT FROM (SELECT w.job_id, row_number() OVER () AS nth FROM wake w) w
-    WHERE kinds IS NULL OR w.nth > most_rows OR (SELECT j.kind FROM live j WHERE j.id = w.job_id) = ANY (kinds));
+    SELECT
+    FROM (
+      SELECT noted.job_id, row_number() OVER () AS nth
+      FROM xid_ranges(known, 'wake') span
+      CROSS JOIN LATERAL (
+        SELECT noted.job_id
+        FROM wake noted
+        WHERE noted.xid BETWEEN span.first_xid AND span.last_xid
+        ORDER BY noted.xid
+        LIMIT most_rows + 1) noted) noted
+    WHERE kinds IS NULL
+      OR noted.nth > most_rows
+      OR (SELECT job.kind FROM live job WHERE job.id = noted.job_id) = ANY (kinds));
 END
 $venturi_has_wakes$;
 
@@ -192,7 +207,8 @@ AS $venturi_runnable_jobs$
 DECLARE
   -- An application has some dozens, but any producer can invent kinds.
   most_kinds    CONSTANT int := 1000;
-  pending       CONSTANT text[] := coalesce(kinds, kinds_with_pending_jobs(most_kinds));
+  known         CONSTANT mark := mark_for_counts();
+  pending       CONSTANT text[] := coalesce(kinds, kinds_to_count(known, most_kinds));
   all_names     CONSTANT text[] := CASE WHEN kinds IS NOT NULL THEN ARRAY(SELECT unnest(names_of(k.kind)) FROM unnest(kinds) k (kind)) END;
   claimed_kinds text[];
   claimed_lanes text[];
@@ -203,16 +219,21 @@ DECLARE
 BEGIN
   IF kinds IS NULL AND cardinality(pending) >= most_kinds THEN
     RETURN up_to;
+  ELSIF known.pages_left IS NOT NULL THEN
+    -- The mark may lack any number of jobs, and only a worker can complete it.
+    RETURN up_to;
   END IF;
   SELECT count(*), array_agg(j.kind), array_agg(coalesce(j.lane, '')) INTO total, claimed_kinds, claimed_lanes FROM (
-    SELECT j.kind, j.lane FROM live j WHERE j.state = {state.claimed} AND (all_names IS NULL OR j.kind = ANY (all_names))
-    ORDER BY j.claim_expires_at LIMIT up_to) j;
+    SELECT run.kind, run.lane
+    FROM scan_running(known) run
+    WHERE all_names IS NULL OR run.kind = ANY (all_names)
+    LIMIT up_to) j;
   FOR names IN SELECT DISTINCT names_of(k.kind) FROM unnest(pending) k (kind) LOOP
     EXIT WHEN total >= up_to;
     claimed  := ARRAY(SELECT c.lane FROM unnest(claimed_kinds, claimed_lanes) c (kind, lane) WHERE c.kind = ANY (names));
     capacity := least(up_to - total, (SELECT l.in_all FROM limits_of(names, '') l) - cardinality(claimed));
     IF capacity > 0 THEN
-      total := total + startable_jobs(names, claimed, capacity, horizon);
+      total := total + startable_jobs(known, names, claimed, capacity, horizon);
     END IF;
   END LOOP;
   RETURN total;

@@ -31,8 +31,7 @@ DECLARE
     'has_due_schedules', 'has_wakes', 'is_attended', 'is_followed_in_order', 'is_lock_wanted',
     'kind_needs_key', 'kind_replaces', 'setup_problems', 'stay_home', 'stop_wanting', 'take_id',
     'take_notifications', 'take_notifications_at_home', 'tell', 'total_with_children',
-    'want_lock',
-    'jobs_in_waiting_lanes', 'ready_since'];
+    'want_lock', 'bounds_of_counts', 'jobs_in_waiting_lanes', 'noted_lanes', 'ready_since'];
   -- The one schema that the role gets to use.
   opened     CONSTANT regnamespace := (
     SELECT named.oid FROM pg_namespace named WHERE named.nspname = coalesce(wrappers, own_name));

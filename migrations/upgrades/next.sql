@@ -45,6 +45,8 @@ DROP FUNCTION IF EXISTS
   {schema}.take_all_changes_on_node({schema}.claim_queue[], integer[], {schema}.held_lane[]),
   {schema}.passed_over(text, text, bigint[], boolean, boolean),
   {schema}.passed_over_on_node(text, text, bigint[], boolean, boolean),
+  {schema}.startable_jobs(text[], text[], integer, timestamp with time zone),
+  {schema}.startable_jobs_on_node(text[], text[], integer, timestamp with time zone),
   {schema}.send_signal(bigint, text[], text, text, json, boolean),
   {schema}.send_signal_on_node(bigint, text[], text, text, json, boolean),
   {schema}.signal_id_in_once(text, text, text),

@@ -382,7 +382,18 @@ pub(crate) mod tests {
         let oldest_ready = Some(Duration::from_millis(1_500));
         let kind = |ready| KindStats { ready, dead: 1, oldest_ready, ..KindStats::default() };
         let kinds = ready.iter().map(|(name, ready)| ((*name).to_owned(), kind(*ready))).collect();
-        Stats { at: SystemTime::UNIX_EPOCH, kinds, has_runnable_jobs: Some(true) }
+        Stats {
+            at: SystemTime::UNIX_EPOCH,
+            kinds,
+            lacks_older_jobs: false,
+            lacks_later_jobs: false,
+            has_runnable_jobs: Some(true),
+            dead_space: Some(crate::job::stats::DeadSpace {
+                horizon_transactions: 7,
+                horizon_age: Duration::from_secs(90),
+                live_bytes: 8_192,
+            }),
+        }
     }
 
     pub(crate) fn one_of_each() -> Vec<Event> {

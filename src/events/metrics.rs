@@ -122,6 +122,12 @@ impl Metrics {
         if let Some(has_runnable_jobs) = stats.has_runnable_jobs {
             self.series.set_gauge(RUNNABLE, &[], has_runnable_jobs);
         }
+        self.series.set_gauge(PARTIAL, &[], stats.lacks_older_jobs || stats.lacks_later_jobs);
+        if let Some(space) = stats.dead_space {
+            self.series.set_gauge(HORIZON_TRANSACTIONS, &[], space.horizon_transactions as f64);
+            self.series.set_gauge(HORIZON_AGE, &[], space.horizon_age.as_secs_f64());
+            self.series.set_gauge(LIVE_SIZE, &[], space.live_bytes as f64);
+        }
         let mut known = self.kinds.lock();
         for kind in stats.kinds.keys() {
             if known.len() < MOST_KINDS && !known.contains(kind) {

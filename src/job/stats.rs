@@ -15,9 +15,32 @@ pub struct Stats {
     pub at: SystemTime,
     /// The numbers of each kind. A kind is missing when all its numbers are zero and it is not paused.
     pub kinds: BTreeMap<String, KindStats>,
+    /// `true` means that any number of unfinished jobs may be too low. Workers are still searching
+    /// for the older jobs among very many dead rows, as after a deployment with a new kind.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_older_jobs: bool,
+    /// `true` means that `scheduled` and `retrying` may be too low. A long transaction keeps very
+    /// many dead rows of retries and waits. So `scheduled` has only the jobs of the next five
+    /// minutes, and `retrying` only those among the newest 10,000 IDs.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_later_jobs: bool,
     /// Whether a job runs or could start now, also that of a due schedule or a wake. Only a watched queue asks that.
     #[serde(skip)]
     pub(crate) has_runnable_jobs: Option<bool>,
+    /// Only a watched queue asks for it.
+    #[serde(skip)]
+    pub(crate) dead_space: Option<DeadSpace>,
+}
+
+/// What keeps vacuum from removing dead rows, and what that costs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct DeadSpace {
+    /// How many transactions have written since the oldest snapshot, transaction or slot.
+    pub(crate) horizon_transactions: u64,
+    /// The age of the oldest such transaction that this role may see.
+    pub(crate) horizon_age: Duration,
+    /// The size of `live` with its indexes.
+    pub(crate) live_bytes: u64,
 }
 
 /// The numbers of jobs of one lane.

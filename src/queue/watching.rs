@@ -214,7 +214,10 @@ mod tests {
         Ok(Reply::new::<WatchJobs>(Stats {
             at: SystemTime::UNIX_EPOCH,
             kinds: BTreeMap::new(),
+            lacks_older_jobs: false,
+            lacks_later_jobs: false,
             has_runnable_jobs: None,
+            dead_space: None,
         }))
     }
 

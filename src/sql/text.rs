@@ -17,7 +17,7 @@ use crate::connection::database::SchemaName;
 pub(crate) const KNOWN_NEEDS: i32 = 0;
 
 /// Parts that several texts have. A part may contain those below it.
-const PARTS: [(&str, &str); 23] = [
+const PARTS: [(&str, &str); 25] = [
     // It has other parts in it, so it comes before them.
     ("{retrying}", include_str!("parts/retrying.sql")),
     ("{erased_kinds}", include_str!("parts/erased_kinds.sql")),
@@ -25,7 +25,6 @@ const PARTS: [(&str, &str); 23] = [
     ("{listed}", include_str!("parts/listed.sql")),
     ("{last_run}", include_str!("parts/last_run.sql")),
     ("{untried}", include_str!("parts/untried.sql")),
-    ("{running}", include_str!("parts/running.sql")),
     ("{again}", include_str!("parts/again.sql")),
     ("{deletable}", include_str!("parts/deletable.sql")),
     ("{finish}", include_str!("parts/finish.sql")),
@@ -35,6 +34,9 @@ const PARTS: [(&str, &str); 23] = [
     ("{sized}", include_str!("parts/sized.sql")),
     ("{kept_columns}", include_str!("parts/kept_columns.sql")),
     ("{closed_kinds}", include_str!("parts/closed_kinds.sql")),
+    ("{known}", include_str!("parts/known.sql")),
+    ("{counted_kinds}", include_str!("parts/counted_kinds.sql")),
+    ("{running}", include_str!("parts/running.sql")),
     ("{claims}", include_str!("parts/claims.sql")),
     ("{pending_kinds}", include_str!("parts/pending_kinds.sql")),
     ("{ready}", include_str!("parts/ready.sql")),

@@ -67,9 +67,9 @@ pub(crate) fn the_doctor_finds_indexes_that_are_missing_or_invalid(front: &dyn F
     let stage = Stage::fresh(front);
     let (severity, evidence) = planted(&stage, "index_missing", "DROP INDEX live_ready");
     assert_eq!((severity, evidence.as_str()), (Severity::Error, "not there: live_ready"));
-    let spoil = "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'live_lease'::regclass";
+    let spoil = "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'live_running'::regclass";
     let (severity, evidence) = planted(&stage, "index_invalid", spoil);
-    assert_eq!((severity, evidence.as_str()), (Severity::Error, "not usable: live_lease"));
+    assert_eq!((severity, evidence.as_str()), (Severity::Error, "not usable: live_running"));
 }
 
 /// The 1,000 oldest and the 1,000 newest of two million jobs with this status, and the server's estimate for all.

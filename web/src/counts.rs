@@ -161,11 +161,19 @@ impl Counts {
             State::Dead => |_, _, stats| Count::limited(stats.dead),
             State::Completed | State::Cancelled => return None,
         };
-        Some(self.kinds(kind).map(|(kind, stats)| count(self, kind, stats)).sum())
+        let is_partial = match state {
+            State::Dead => false,
+            State::Ready | State::Running => self.stats.lacks_older_jobs,
+            _ => self.stats.lacks_older_jobs || self.stats.lacks_later_jobs,
+        };
+        let counts = self.kinds(kind).map(|(kind, stats)| count(self, kind, stats));
+        Some(counts.chain([Count::new(0, !is_partial)]).sum())
     }
 
     pub(crate) fn pending(&self, kind: Option<&str>) -> Count {
-        self.kinds(kind).flat_map(|(_, stats)| [stats.ready, stats.scheduled]).map(Count::limited).sum()
+        let is_partial = self.stats.lacks_older_jobs || self.stats.lacks_later_jobs;
+        let counts = self.kinds(kind).flat_map(|(_, stats)| [stats.ready, stats.scheduled]).map(Count::limited);
+        counts.chain([Count::new(0, !is_partial)]).sum()
     }
 
     pub(crate) fn abandoned(&self, kind: Option<&str>) -> Count {
@@ -195,7 +203,7 @@ impl Counts {
 
     /// True if counting has stopped before the last job that is due, so an older one may be missed.
     pub(crate) fn has_unread_ready(&self, kind: Option<&str>) -> bool {
-        self.kinds(kind).any(|(_, stats)| stats.ready >= MOST.into())
+        self.stats.lacks_older_jobs || self.kinds(kind).any(|(_, stats)| stats.ready >= MOST.into())
     }
 
     fn kinds(&self, only: Option<&str>) -> impl Iterator<Item = (&String, &KindStats)> {

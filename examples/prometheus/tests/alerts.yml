@@ -179,6 +179,23 @@ tests:
           - exp_labels: { severity: warning, schema: south }
             exp_annotations: { summary: "Statements or connections keep failing." }
 
+  - name: A forgotten transaction or slot fires after an hour, but not a dump
+    interval: 1m
+    input_series:
+      - { series: 'venturi_horizon_age_seconds{schema="forgotten"}', values: 0+60x90 }
+      - { series: 'venturi_horizon_age_transactions{schema="slot"}', values: 0+30000x90 }
+      - { series: 'venturi_horizon_age_seconds{schema="dump"}', values: 0+60x30 0+0x60 }
+      - { series: 'venturi_horizon_age_transactions{schema="dump"}', values: 0+30000x30 0+0x60 }
+    alert_rule_test:
+      - { alertname: VenturiHorizonOld, eval_time: 30m, exp_alerts: [] }
+      - alertname: VenturiHorizonOld
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: { severity: warning, schema: forgotten }
+            exp_annotations: { summary: "Vacuum has been held back for an hour, so the table of jobs fills the disk." }
+          - exp_labels: { severity: warning, schema: slot }
+            exp_annotations: { summary: "Vacuum has been held back for an hour, so the table of jobs fills the disk." }
+
   - name: Dropped events fire
     interval: 1m
     input_series:

@@ -57,8 +57,12 @@ BEGIN
       script := regexp_replace(script, 'next_id[(](''job_id''|entry_ids)[)]', 'peek_id()', 'g');
       script := regexp_replace(script, format(E'\\m(%s)(?=[.(])', names), E'\\1_on_node', 'g');
       FOR piece IN SELECT * FROM {schema}.list_shards() s WHERE s.table_name = ANY (tables) LOOP
-        script := regexp_replace(script, format(E'\\m((?:FROM|JOIN|INTO|UPDATE)\\s+%1$s|%1$s_(?:pkey|begun|shared|dedup))\\M', piece.table_name),
-                                 E'\\1' || substr(piece.shard_name, length(piece.table_name) + 1), 'g');
+        script := regexp_replace(
+          script,
+          format(
+            E'\\m((?:FROM|JOIN|INTO|UPDATE)\\s+%1$s|%1$s_(?:pkey|begun|shared|dedup|again))\\M',
+            piece.table_name),
+          E'\\1' || substr(piece.shard_name, length(piece.table_name) + 1), 'g');
       END LOOP;
       IF part.name <> 'tell' THEN
         script := replace(script, 'pg_notify(', namespace || '.tell_on_node(');

@@ -18,6 +18,7 @@ impl Label {
 pub(super) enum Unit {
     Count,
     Seconds,
+    Bytes,
 }
 
 #[derive(Clone, Copy)]
@@ -56,6 +57,7 @@ pub(super) fn describe(name: &'static str, shape: Shape, unit: Unit, help: &'sta
         let unit = match unit {
             Unit::Count => facade::Unit::Count,
             Unit::Seconds => facade::Unit::Seconds,
+            Unit::Bytes => facade::Unit::Bytes,
         };
         match shape {
             Shape::Counter => facade::describe_counter!(name, unit, help),

@@ -26,6 +26,10 @@ pub(super) const WORKER_WAIT: &str = "venturi_waits_for_worker_seconds";
 pub(super) const PAUSED: &str = "venturi_kind_paused";
 pub(super) const RUNNABLE: &str = "venturi_has_runnable_jobs";
 pub(super) const COUNTED_AT: &str = "venturi_counted_timestamp_seconds";
+pub(super) const PARTIAL: &str = "venturi_counts_are_partial";
+pub(super) const HORIZON_TRANSACTIONS: &str = "venturi_horizon_age_transactions";
+pub(super) const HORIZON_AGE: &str = "venturi_horizon_age_seconds";
+pub(super) const LIVE_SIZE: &str = "venturi_live_size_bytes";
 pub(super) const INCIDENTS: &str = "venturi_incidents_total";
 pub(super) const REFUSED: &str = "venturi_statements_failed_total";
 pub(super) const LOST_CONNECTIONS: &str = "venturi_connections_lost_total";
@@ -73,6 +77,10 @@ const GAUGES: &[(&str, Unit, &str)] = &[
         "1 if a job runs or could start now, or a schedule or a workflow waits for a worker, and otherwise 0.",
     ),
     (COUNTED_AT, Unit::Seconds, "When the jobs in the database were last counted, as a Unix time."),
+    (PARTIAL, Unit::Count, "1 if the last count may have missed jobs among very many dead rows, and otherwise 0."),
+    (HORIZON_TRANSACTIONS, Unit::Count, "Transactions whose dead rows vacuum has to keep for a snapshot or a slot."),
+    (HORIZON_AGE, Unit::Seconds, "Age of the oldest visible transaction that keeps vacuum from removing rows."),
+    (LIVE_SIZE, Unit::Bytes, "Size of the table of unfinished jobs, with its indexes and dead rows."),
 ];
 
 pub(super) fn describe_all() {

@@ -220,6 +220,14 @@ fn the_gauges_of_the_jobs_follow_the_counts_and_kinds_that_are_gone_have_none() 
 }
 
 #[test]
+fn the_horizon_the_size_of_live_and_partial_counts_have_gauges() {
+    let stats = Stats { lacks_later_jobs: true, ..stats(&[]) };
+    let kept = told(&[Event::Counted { stats }]);
+    let names = ["horizon_age_transactions", "horizon_age_seconds", "live_size_bytes", "counts_are_partial"];
+    assert_eq!(names.map(|name| kept.value(&format!("venturi_{name} "))), [7.0, 90.0, 8_192.0, 1.0]);
+}
+
+#[test]
 fn any_number_of_kinds_makes_a_limited_number_of_series() {
     let names: Vec<String> = (0..1_000).map(|nth| format!("kind_{nth:03}")).collect();
     let all: Vec<(&str, u64)> = names.iter().map(|name| (name.as_str(), 1)).collect();
@@ -228,7 +236,7 @@ fn any_number_of_kinds_makes_a_limited_number_of_series() {
     let ready = |kind: &str| kept.value(&format!("venturi_jobs kind={kind} status=ready"));
     assert_eq!([ready("kind_000"), ready("kind_999"), ready("kind_500")], [1.0, 1.0, 0.0]);
     assert_eq!(ready(""), 800.0, "the others together");
-    assert_eq!(kept.values.lock().len(), 201 * 10 + 2);
+    assert_eq!(kept.values.lock().len(), 201 * 10 + 6);
 }
 
 fn attached(metrics: Metrics, schema: &str) -> BTreeMap<String, f64> {

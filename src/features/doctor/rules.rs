@@ -7,9 +7,12 @@ use crate::schema::migration::latest;
 
 use super::{Finding, Severity, found};
 
-/// Seconds. At a usual rate, a transaction of this age keeps thousands of dead rows that claims have to skip.
+/// Seconds. At a usual rate, a transaction of this age keeps thousands of dead rows on the disk.
 const OLD: f64 = 60.0;
 const VERY_OLD: f64 = 3_600.0;
+
+/// Transactions. At 500 jobs a second, so many take about half an hour.
+const OLD_HORIZON: u64 = 1_000_000;
 
 /// Seconds. Some jobs take hours, so such a run is only noted. After a day it is a warning.
 const LONG_RUN: f64 = 3_600.0;
@@ -26,7 +29,7 @@ const ROW_BYTES: u64 = 2_000;
 const BLOATED: u64 = 10;
 const BLOAT_BYTES: u64 = 64_000_000;
 
-/// With higher settings, autovacuum comes to `live` only when claims have become slow.
+/// With higher settings, autovacuum comes to `live` only when it has grown large.
 const LARGEST_SCALE: f64 = 0.01;
 const LARGEST_THRESHOLD: f64 = 50_000.0;
 const LONGEST_NAP: u64 = 300;
@@ -53,7 +56,7 @@ fn holders(facts: &Facts) -> Vec<Finding> {
     let old = |held: &Option<(f64, String)>| held.clone().filter(|(seconds, _)| *seconds >= OLD);
     let transaction = old(&facts.transaction).map(|(seconds, who)| {
         let evidence = format!("a transaction has been open for {seconds:.0} s: {who}");
-        let remedy = "End it, or set idle_in_transaction_session_timeout: dead rows of `live` stay until it ends.";
+        let remedy = "End it, or set idle_in_transaction_session_timeout: `live` grows with each job until it ends.";
         found(by_age(seconds), "old_transaction", evidence, remedy)
     });
     let prepared = old(&facts.prepared).map(|(seconds, who)| {
@@ -81,7 +84,26 @@ fn holders(facts: &Facts) -> Vec<Finding> {
             "GRANT pg_read_all_stats to the role, and run the doctor again.",
         )
     });
-    [transaction, prepared, slots, standbys, hidden].into_iter().flatten().collect()
+    let mut findings: Vec<Finding> = [transaction, prepared, slots, standbys].into_iter().flatten().collect();
+    findings.extend(horizon(facts, !findings.is_empty()));
+    findings.extend(hidden);
+    findings
+}
+
+/// What the holders cost. It also notices hidden ones, and those in other databases.
+fn horizon(facts: &Facts, is_explained: bool) -> Option<Finding> {
+    let evidence = format!(
+        "vacuum has to keep the dead rows of the last {} transactions, and `live` takes {} MB with its indexes",
+        facts.horizon,
+        facts.bytes.saturating_add(facts.index_bytes) / 1_000_000
+    );
+    if is_explained {
+        let remedy = "Jobs go on at their usual speed, but the disk fills. Another finding names the cause.";
+        return Some(found(Severity::Note, "old_horizon", evidence, remedy));
+    }
+    let remedy = "Jobs go on at their usual speed, but the disk fills. End the session with the oldest backend_xmin or \
+                  backend_xid in pg_stat_activity, or the oldest entry of pg_prepared_xacts, also in other databases.";
+    (facts.horizon >= OLD_HORIZON).then(|| found(Severity::Warning, "old_horizon", evidence, remedy))
 }
 
 fn storage(facts: &Facts) -> Vec<Finding> {
@@ -96,7 +118,7 @@ fn storage(facts: &Facts) -> Vec<Finding> {
     });
     let off = (!facts.autovacuum).then(|| {
         let evidence = "autovacuum is off on the whole server, or can't work because track_counts is off".to_owned();
-        let remedy = "Set autovacuum = on and track_counts = on: claims slow down without it.";
+        let remedy = "Set autovacuum = on and track_counts = on: `live` fills the disk without it.";
         found(Severity::Error, "autovacuum_off", evidence, remedy)
     });
     let off_here = (!facts.autovacuum_live).then(|| {
@@ -327,6 +349,7 @@ mod tests {
         Facts {
             at: SystemTime::UNIX_EPOCH,
             version: latest(),
+            horizon: OLD_HORIZON - 1,
             transaction: Some((1.0, "a session".to_owned())),
             hidden: 0,
             slots: None,
@@ -372,6 +395,17 @@ mod tests {
     #[test]
     fn a_healthy_queue_has_no_findings() {
         assert_eq!(codes(&healthy()), Vec::<&str>::new());
+    }
+
+    #[test]
+    fn an_old_horizon_is_shown_with_the_size_of_live_also_if_its_holder_is_hidden() {
+        let hidden = Facts { horizon: 2_000_000, bytes: 7_000_000, index_bytes: 2_000_000, ..healthy() };
+        let [finding] = &of(&hidden, SystemTime::UNIX_EPOCH)[..] else { panic!("one finding") };
+        assert_eq!((finding.code, finding.severity), ("old_horizon", Severity::Warning));
+        assert!(finding.evidence.contains("last 2000000 transactions, and `live` takes 9 MB"), "{finding:?}");
+
+        let seen = Facts { horizon: 5, transaction: Some((OLD, "a session".to_owned())), ..healthy() };
+        assert_eq!(codes(&seen), ["old_transaction", "old_horizon"]);
     }
 
     #[test]
@@ -484,10 +518,13 @@ mod tests {
         assert_eq!(codes(&full), ["slots_taken"]);
         let unserved = vec!["a".to_owned()];
         assert_eq!(codes(&Facts { unserved, ..full }), ["slots_taken", "kind_unserved"]);
-        assert_eq!(codes(&Facts { standbys: Some("s".to_owned()), ..healthy() }), ["standby_feedback"]);
+        assert_eq!(codes(&Facts { standbys: Some("s".to_owned()), ..healthy() }), ["standby_feedback", "old_horizon"]);
         assert_eq!(codes(&Facts { commits: "off".to_owned(), ..healthy() }), ["synchronous_commit_off"]);
-        assert_eq!(codes(&Facts { slots: Some("s".to_owned()), ..healthy() }), ["replication_slot"]);
-        assert_eq!(codes(&Facts { prepared: Some((61.0, "p".to_owned())), ..healthy() }), ["prepared_transaction"]);
+        assert_eq!(codes(&Facts { slots: Some("s".to_owned()), ..healthy() }), ["replication_slot", "old_horizon"]);
+        assert_eq!(
+            codes(&Facts { prepared: Some((61.0, "p".to_owned())), ..healthy() }),
+            ["prepared_transaction", "old_horizon"]
+        );
         assert_eq!(codes(&Facts { version: latest() + 1, ..healthy() }), ["schema_newer"]);
     }
 }

@@ -12,7 +12,8 @@ pub struct ScheduledCounts {
     pub sleeping: u64,
     /// Workflows that wait for a signal or for children.
     pub waiting: u64,
-    /// `false` means that the count has reached its limit, so each number may be too low.
+    /// `false` means that the count has reached its limit, or has
+    /// [left out later jobs](crate::Stats::lacks_later_jobs). So each number may be too low.
     pub is_exact: bool,
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::job::id::JobId;
-use crate::job::stats::{KindStats, OldestRun, Stats, WorkerClaims};
+use crate::job::stats::{DeadSpace, KindStats, OldestRun, Stats, WorkerClaims};
 use crate::sql::prelude::*;
 use crate::time;
 
@@ -30,7 +30,7 @@ impl Operation for WatchJobs {
     const DOING: &'static str = CountJobs::DOING;
 
     fn commands(&self) -> Vec<Command<'_>> {
-        vec![Command::new(sql!("any_runnable"), Vec::new()), Command::new(Self::TEXT, Vec::new())]
+        [sql!("any_runnable"), sql!("dead_space"), Self::TEXT].map(|text| Command::new(text, Vec::new())).into()
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
@@ -38,11 +38,23 @@ impl Operation for WatchJobs {
     }
 
     fn read_all(&self, results: &[Vec<Row>]) -> Result<Self::Output, ReadError> {
-        let [runnable, counts] = results else {
+        let [runnable, space, counts] = results else {
             return Err(ReadError::new(format!("{} results for the counts", results.len())));
         };
-        Ok(Stats { has_runnable_jobs: get(only(runnable)?, "found")?, ..self.read(counts)? })
+        Ok(Stats {
+            has_runnable_jobs: get(only(runnable)?, "found")?,
+            dead_space: Some(dead_space(only(space)?)?),
+            ..self.read(counts)?
+        })
     }
+}
+
+fn dead_space(row: &Row) -> Result<DeadSpace, ReadError> {
+    Ok(DeadSpace {
+        horizon_transactions: count(row, "transactions")?,
+        horizon_age: time::seconds(get(row, "seconds")?),
+        live_bytes: count(row, "bytes")?,
+    })
 }
 
 /// Each count stops at this number.
@@ -65,7 +77,14 @@ impl Operation for CountJobsUpTo {
 
 fn stats(rows: &[Row]) -> Result<Stats, ReadError> {
     let first = rows.first().ok_or_else(|| ReadError::new("no instant"))?;
-    let mut stats = Stats { at: get(first, "at")?, kinds: BTreeMap::new(), has_runnable_jobs: None };
+    let mut stats = Stats {
+        at: get(first, "at")?,
+        kinds: BTreeMap::new(),
+        lacks_older_jobs: get(first, "lacks_older")?,
+        lacks_later_jobs: get(first, "lacks_later")?,
+        has_runnable_jobs: None,
+        dead_space: None,
+    };
     for row in rows {
         let kind = kind_stats(row)?;
         // The row that brings the instant has no jobs, nor has a kind whose jobs were all cancelled.

@@ -7,13 +7,18 @@
 --   waits_for_worker float8   the same among the jobs that nothing else holds back
 --   stopped_lanes bigint  ordered lanes that a dead job has stopped
 --   paused bool
+--   lacks_older bool      the mark is incomplete, so any unfinished jobs may be missing
+--   lacks_later bool      `scheduled` and `retrying` may be too low: see bounds_of_counts
 --   at timestamptz        the instant
 --   One more row has the kind '', which no job has. So there is an instant even when there is no job.
--- Locks: none.  Index: live_ready, live_lanes, live_scheduled, live_lease and finished_failed, all of them; finished_age for the last minute;
---   kind_state_pkey.
+-- Locks: none.  Index: live_ready, live_lanes, live_scheduled, live_running and finished_failed,
+--   all of them; finished_age for the last minute; kind_state_pkey.
 -- So the cost grows with live, dead, cancelled and recent jobs, not with the history.
 -- Due jobs count as ready, promoted or not.
 WITH
+{known},
+{counted_kinds},
+{running},
 {claims},
 {retrying}
 SELECT s.kind, sum(s.ready)::bigint AS ready, sum(s.scheduled)::bigint AS scheduled, sum(s.claimed)::bigint AS claimed,
@@ -25,17 +30,14 @@ SELECT s.kind, sum(s.ready)::bigint AS ready, sum(s.scheduled)::bigint AS schedu
   -- The function is STRICT, so a kind without dead jobs skips it.
   (SELECT count(*) FROM {schema}.stopped_lanes(CASE WHEN sum(s.dead) > 0 THEN s.kind END))
     AS stopped_lanes,
+  (SELECT (known.mark).pages_left IS NOT NULL FROM known) AS lacks_older,
+  (SELECT bounds.is_cut FROM bounds) AS lacks_later,
   now() AS at
 FROM (
-  SELECT r.kind, count(*) AS ready, 0 AS scheduled, 0 AS claimed, 0 AS dead, 0 AS finished,
-    min(r.visible_at) AS ready_since, false AS paused
-  FROM {schema}.live r WHERE r.state = {state.ready} GROUP BY r.kind
-  UNION ALL
-  SELECT w.kind, count(*), 0, 0, 0, 0, min(w.visible_at), false FROM {schema}.live w WHERE w.state = {state.ready_in_lane} GROUP BY w.kind
-  UNION ALL
-  SELECT l.kind, count(*) FILTER (WHERE l.visible_at <= now()), count(*) FILTER (WHERE l.visible_at > now()), 0, 0, 0,
-    min(l.visible_at) FILTER (WHERE l.visible_at <= now()), false
-  FROM {schema}.live l WHERE l.state = {state.scheduled} GROUP BY l.kind
+  SELECT kinds.kind, pending.ready, pending.scheduled, 0 AS claimed, 0 AS dead, 0 AS finished,
+    pending.since AS ready_since, false AS paused
+  FROM known, kinds,
+    {schema}.count_pending(known.mark, kinds.kind, kinds.last_due, most => NULL) pending
   UNION ALL
   SELECT c.kind, 0, 0, c.jobs, 0, 0, NULL, false FROM claims c
   UNION ALL

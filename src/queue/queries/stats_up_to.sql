@@ -3,11 +3,15 @@
 -- Rows: as stats.
 --   finished: exact if fewer than 10,000 jobs have completed in two minutes, and they are kept. Otherwise an estimate from throughput.
 --   is_estimate bool: `finished` may be wrong
---   waits: exact if the longest waiting job is among the 10,000 oldest ones, or among the first of its kind
--- Locks: none.  Index: live_ready, live_lanes and live_scheduled, a part of each; live_pkey; live_lease and finished_failed, all of
---   them; a part of finished_age; throughput_pkey; kind_state_pkey.
-WITH RECURSIVE
-{pending_kinds},
+--   waits: exact if the longest waiting job is among the first of its kind. While few rows are
+--     dead, also if it is among the 10,000 oldest ones
+-- Locks: none.  Index: live_ready, live_lanes and live_scheduled, a part of each; live_pkey;
+--   live_running and finished_failed, all of them; a part of finished_age; throughput_pkey;
+--   kind_state_pkey.
+WITH
+{known},
+{counted_kinds},
+{running},
 {claims},
 {retrying},
 recent AS MATERIALIZED (
@@ -32,33 +36,22 @@ SELECT s.kind, least(sum(s.ready), $1::int)::bigint AS ready, least(sum(s.schedu
   -- The function is STRICT, so a kind without dead jobs skips it.
   (SELECT count(*) FROM {schema}.stopped_lanes(CASE WHEN sum(s.dead) > 0 THEN s.kind END))
     AS stopped_lanes,
+  (SELECT (known.mark).pages_left IS NOT NULL FROM known) AS lacks_older,
+  (SELECT bounds.is_cut FROM bounds) AS lacks_later,
   now() AS at
 FROM (
-  SELECT k.kind, c.jobs AS ready, 0 AS scheduled, 0 AS claimed, 0 AS dead, 0 AS finished, c.since AS ready_since, false AS paused
-  FROM ready k CROSS JOIN LATERAL (
-    SELECT count(*) AS jobs, min(f.visible_at) AS since FROM (
-      SELECT l.visible_at FROM {schema}.live l WHERE l.state = {state.ready} AND l.kind = k.kind
-      ORDER BY l.kind, l.priority, l.created_at LIMIT $1::int) f) c
-  UNION ALL
-  SELECT k.kind, c.jobs, 0, 0, 0, 0, c.since, false
-  FROM in_lanes k CROSS JOIN LATERAL (
-    SELECT count(*) AS jobs, min(f.visible_at) AS since FROM (
-      SELECT l.visible_at FROM {schema}.live l WHERE l.state = {state.ready_in_lane} AND l.kind = k.kind
-      ORDER BY l.kind, l.priority, l.lane LIMIT $1::int) f) c
-  UNION ALL
-  SELECT k.kind, c.due, c.later, 0, 0, 0, c.since, false
-  FROM scheduled k CROSS JOIN LATERAL (
-    SELECT count(*) FILTER (WHERE f.is_due) AS due, count(*) FILTER (WHERE NOT f.is_due) AS later,
-      min(f.visible_at) FILTER (WHERE f.is_due) AS since
-    FROM (
-      (SELECT l.visible_at, true AS is_due FROM {schema}.live l WHERE l.state = {state.scheduled} AND l.kind = k.kind AND l.visible_at <= now()
-       ORDER BY l.kind, l.visible_at LIMIT $1::int)
-      UNION ALL
-      (SELECT l.visible_at, false FROM {schema}.live l WHERE l.state = {state.scheduled} AND l.kind = k.kind AND l.visible_at > now()
-       ORDER BY l.kind, l.visible_at LIMIT $1::int)) f) c
+  SELECT kinds.kind, pending.ready, pending.scheduled, 0 AS claimed, 0 AS dead, 0 AS finished,
+    pending.since AS ready_since, false AS paused
+  FROM known, kinds,
+    {schema}.count_pending(known.mark, kinds.kind, kinds.last_due, most => $1::int) pending
   UNION ALL
   SELECT o.kind, 0, 0, 0, 0, 0, min(o.visible_at), false
-  FROM (SELECT l.kind, l.state, l.visible_at FROM {schema}.live l ORDER BY l.id LIMIT 10000) o
+  FROM (
+    SELECT l.kind, l.state, l.visible_at
+    FROM {schema}.live l
+    WHERE (SELECT (known.mark).xid IS NULL FROM known)
+    ORDER BY l.id
+    LIMIT 10000) o
   WHERE o.state < {state.claimed} AND o.visible_at <= now() GROUP BY o.kind
   UNION ALL
   SELECT c.kind, 0, 0, c.jobs, 0, 0, NULL, false FROM claims c

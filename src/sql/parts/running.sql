@@ -1,12 +1,13 @@
-{schema}.current_mark() mark_of_runs
-CROSS JOIN LATERAL {schema}.time_ranges(mark_of_runs, 'running') span_of_runs
-CROSS JOIN LATERAL (
-  SELECT run.ctid, run.*
-  FROM {schema}.live run
-  WHERE run.state = {state.claimed}
-    AND (coalesce(run.claimed_at, '-infinity'), run.id)
-      >= (span_of_runs.first_at, span_of_runs.first_id)
-    AND (coalesce(run.claimed_at, '-infinity'), run.id)
-      <= (span_of_runs.last_at, span_of_runs.last_id)
-  ORDER BY coalesce(run.claimed_at, '-infinity'), run.id
-  {hint.keep_subquery}) run
+-- The claimed jobs. It needs a mark in `known`, such as that of parts/known.sql.
+-- Index: live_running.
+running AS MATERIALIZED (
+  SELECT run.*
+  FROM known, {schema}.time_ranges(known.mark, 'running') span
+  CROSS JOIN LATERAL (
+    SELECT run.id, run.run_count, run.kind, run.claimed_by, run.claimed_at, run.claim_expires_at
+    FROM {schema}.live run
+    WHERE run.state = {state.claimed}
+      AND (coalesce(run.claimed_at, '-infinity'), run.id) >= (span.first_at, span.first_id)
+      AND (coalesce(run.claimed_at, '-infinity'), run.id) <= (span.last_at, span.last_id)
+    ORDER BY coalesce(run.claimed_at, '-infinity'), run.id
+    {hint.keep_subquery}) run)

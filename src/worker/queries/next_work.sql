@@ -19,7 +19,8 @@
 -- Locks: none.
 -- Index: live_scheduled (two probes per kind), live_running, wake_order (one probe),
 --   live_unreadable (one probe per kind).
-WITH known AS MATERIALIZED (SELECT {schema}.current_mark() AS mark)
+WITH known AS MATERIALIZED (SELECT {schema}.current_mark() AS mark),
+{running}
 SELECT EXISTS (
     SELECT 1
     FROM known
@@ -79,5 +80,5 @@ SELECT EXISTS (
 FROM (
   SELECT bool_or(run.claim_expires_at < now()) IS TRUE AS stale,
     min(run.claim_expires_at) FILTER (WHERE run.claim_expires_at >= now()) AS next_end
-  FROM {running}
+  FROM running run
   WHERE run.claimed_by <> $2::text) leases

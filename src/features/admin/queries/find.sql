@@ -23,7 +23,7 @@
 --   $23 chains bigint[]         also the current jobs of these chains, even if their ids are smaller than `from`
 --   $24 may_go_on bool          no job fits that was cancelled, unless it may come back with its parent
 --                               Without a kind or a parent, no follow-up or its descendant fits
---   $25 abandoned bool          no job fits whose worker is live. It reads all of live_lease
+--   $25 abandoned bool          no job fits whose worker is live. It reads all of live_running
 --   $26 may_have_run bool       despite $20, a job fits that has fitted then and has run since. But
 --                               none fits that has only become due or was claimed since then
 -- Locks: none.  Index: live_pkey, or live_again with has_run; finished_pkey, or finished_failed when no completed jobs are wanted;
@@ -32,6 +32,14 @@
 -- The order is that of the ids, because a job keeps its id. So pages neither skip nor repeat a job that moves between tables.
 WITH asked (most, content, preview, max_bytes) AS (
   SELECT $10::int, $11::bool, $19::bool, $12::bigint),
+{known},
+{running},
+-- Beside very many dead rows, the primary key would have to step over them. So it looks up these.
+few AS MATERIALIZED (
+  SELECT CASE
+    WHEN $1::smallint[] && '{{status.pending},{status.claimed}}' AND $15::bigint IS NULL
+    THEN {schema}.few_unfinished_jobs(with_pending => {status.pending} = ANY ($1::smallint[]))
+  END AS ids),
 latest AS MATERIALIZED (
   SELECT job.id FROM unnest($23::bigint[]) chain (id), {schema}.current_job(chain.id) job (id)
   WHERE job.id < $2::bigint AND $15::bigint IS NULL),
@@ -106,19 +114,33 @@ look AS MATERIALIZED (
       (SELECT l.*, 0 AS scan FROM {schema}.live l
        WHERE $1::smallint[] && '{{status.pending},{status.claimed}}' AND $15::bigint IS NULL
          AND NOT $18::bool AND NOT $25::bool AND l.id >= $22::bigint AND l.id < $2::bigint
+         AND (SELECT few.ids IS NULL FROM few)
        ORDER BY l.id DESC LIMIT $9::int)
       UNION ALL
+      (SELECT l.*, 0
+       FROM (
+         SELECT own.id FROM few, unnest(few.ids) own (id)
+         WHERE own.id >= $22::bigint AND own.id < $2::bigint AND ($18::bool OR NOT $25::bool)
+         ORDER BY own.id DESC {hint.keep_subquery}) own
+       CROSS JOIN LATERAL (
+         SELECT l.* FROM {schema}.live l WHERE l.id = own.id {hint.keep_subquery}) l
+       WHERE NOT $18::bool OR l.run_count > (l.state = {state.claimed})::int
+       ORDER BY own.id DESC LIMIT $9::int)
+      UNION ALL
       -- Abandoned jobs are old, so the primary key would find them only behind the backlog.
-      (SELECT l.*, 0 FROM {schema}.live l
-       WHERE $25::bool AND $15::bigint IS NULL AND NOT $18::bool AND l.state = {state.claimed}
-         AND l.id {hint.no_index} >= $22::bigint AND l.id {hint.no_index} < $2::bigint
-       ORDER BY l.id {hint.no_index} DESC LIMIT $9::int)
+      (SELECT l.*, 0 FROM running run
+       CROSS JOIN LATERAL (
+         SELECT l.* FROM {schema}.live l WHERE l.id = run.id {hint.keep_subquery}) l
+       WHERE $25::bool AND $15::bigint IS NULL AND NOT $18::bool
+         AND run.id >= $22::bigint AND run.id < $2::bigint
+       ORDER BY run.id DESC LIMIT $9::int)
       UNION ALL
       SELECT l.*, p.has_failed::int FROM (VALUES (true), (false)) p (has_failed) CROSS JOIN LATERAL (
         SELECT l.*
         {again}
           AND $1::smallint[] && '{{status.pending},{status.claimed}}' AND $15::bigint IS NULL
          AND $18::bool AND l.id >= $22::bigint AND l.id < $2::bigint
+         AND (SELECT few.ids IS NULL FROM few)
         ORDER BY l.failure_count > 0 DESC, l.id DESC LIMIT $9::int) l
       UNION ALL
       (SELECT l.*, 0 FROM {schema}.live l, generate_series(1, (SELECT 1)) in_order

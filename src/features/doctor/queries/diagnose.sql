@@ -1,11 +1,47 @@
 -- diagnose: read what the server shows of its own state and the queue's.
 -- Rows: one, whose columns are the facts in src/features/doctor/queries/facts.rs.
--- Locks: none.  Index: live_ready, live_again, live_scheduled, live_lease, finished_age, live_pkey, finished_pkey, journal_pkey,
---   throughput_pkey.
+-- Locks: none.  Index: live_ready, live_again, live_scheduled, live_running, finished_age,
+--   live_pkey, finished_pkey, journal_pkey, throughput_pkey.
 -- For an operator's call, not for a loop. Every role can read the views here. Without pg_read_all_stats the server hides what other
 -- users' sessions do; these sessions are counted.
-WITH RECURSIVE
-{pending_kinds},
+WITH
+{known},
+{counted_kinds},
+{running},
+-- The first jobs of each kind that are due. The kinds share what the doctor reads.
+share AS MATERIALIZED (SELECT greatest(25000 / greatest(count(*), 1), 200)::int AS most FROM kinds),
+due AS MATERIALIZED (
+  SELECT job.*
+  FROM known, kinds, share, {schema}.first_due_now(known.mark, kinds.kind, share.most) found
+  CROSS JOIN LATERAL (
+    SELECT job.id, job.kind, job.state, job.lane, job.created_at, job.visible_at, job.claimed_at
+    FROM {schema}.live job
+    WHERE job.id = found.id
+    {hint.keep_subquery}) job),
+due_kinds AS MATERIALIZED (
+  SELECT job.kind,
+    min(job.visible_at) FILTER (WHERE job.state = {state.ready}) AS plain_since,
+    min(job.visible_at) FILTER (WHERE job.state = {state.ready} OR NOT EXISTS (
+      SELECT FROM {schema}.lane cooling
+      WHERE cooling.kind IN (job.kind, '') AND cooling.lane = job.lane
+        AND cooling.cools_until > now()
+      {hint.keep_subquery})) AS uncooled_since,
+    array_agg(DISTINCT job.lane) FILTER (WHERE job.lane > '') AS lanes,
+    (array_agg(job.id) FILTER (WHERE job.state = {state.ready}))[1:1]
+      || (array_agg(job.id) FILTER (WHERE job.state = {state.ready_in_lane}))[1:100]
+      || (array_agg(job.id) FILTER (WHERE job.state = {state.scheduled}))[1:1] AS first_jobs,
+    count(*) >= (SELECT share.most FROM share) AS is_cut
+  FROM due job
+  GROUP BY job.kind),
+-- The oldest jobs of all kinds. Beside many dead rows, those above stand in for them.
+oldest AS MATERIALIZED (
+  (SELECT job.id, job.kind, job.state, job.lane, job.created_at, job.visible_at, job.claimed_at
+   FROM {schema}.live job
+   WHERE (SELECT (known.mark).xid IS NULL FROM known)
+   ORDER BY job.id
+   LIMIT 25000)
+  UNION ALL
+  SELECT * FROM due WHERE (SELECT (known.mark).xid IS NOT NULL FROM known)),
 served_lanes AS MATERIALIZED (
   SELECT f.kind, f.lane FROM {schema}.finished f
   WHERE f.status = ANY ('{{status.completed},{status.dead},{status.cancelled}}'::smallint[]) AND f.finished_at > now() - interval '10 minutes' AND f.lane > ''
@@ -13,6 +49,7 @@ served_lanes AS MATERIALIZED (
   GROUP BY f.kind, f.lane)
 SELECT now() AS at,
   (SELECT max(m.version) FROM {schema}.migration m) AS version,
+  (SELECT held.transactions FROM {schema}.horizon_age() held) AS horizon_transactions,
   x.seconds AS transaction_seconds, x.who AS transaction_who,
   (SELECT count(*) FROM pg_catalog.pg_stat_activity a
    WHERE a.query = '<insufficient privilege>' AND a.datname = current_database()) AS hidden,
@@ -32,35 +69,32 @@ SELECT now() AS at,
   coalesce(c.reloptions, '{}') AS options,
   coalesce((SELECT o.option_value::bool FROM pg_catalog.pg_options_to_table(c.reloptions) o
             WHERE o.option_name = 'autovacuum_enabled'), true) AS autovacuum_live,
-  (SELECT count(*) FROM {schema}.live l WHERE l.state = {state.claimed} AND l.claim_expires_at < now()) AS expired,
+  (SELECT count(*) FROM running l WHERE l.claim_expires_at < now()) AS expired,
   ARRAY(
     SELECT format('%s (jobs: %s)', run.claimed_by, count(*))
-    FROM {schema}.live run
-    WHERE run.state = {state.claimed} AND run.claim_expires_at >= now()
+    FROM running run
+    WHERE run.claim_expires_at >= now()
     GROUP BY run.claimed_by
     HAVING NOT {schema}.is_live_worker(run.claimed_by)
     ORDER BY run.claimed_by
     LIMIT 20) AS lost_workers,
-  ARRAY(SELECT k.kind FROM (SELECT kind FROM ready UNION SELECT kind FROM in_lanes UNION SELECT kind FROM scheduled) k
-    WHERE (
-        EXISTS (SELECT FROM {schema}.live r WHERE r.state = {state.ready} AND r.kind = k.kind AND r.visible_at < now() - interval '1 minute' OFFSET 0)
-        OR EXISTS (SELECT FROM {schema}.live w WHERE w.state = {state.ready_in_lane} AND w.kind = k.kind AND w.visible_at < now() - interval '1 minute'
-          AND NOT EXISTS (SELECT FROM {schema}.lane c WHERE c.kind IN (k.kind, '') AND c.lane = w.lane AND c.cools_until > now() OFFSET 0) OFFSET 0)
-        OR EXISTS (SELECT FROM {schema}.live d WHERE d.state = {state.scheduled} AND d.kind = k.kind AND d.visible_at < now() - interval '1 minute'
-          AND NOT EXISTS (SELECT FROM {schema}.lane c WHERE c.kind IN (k.kind, '') AND c.lane = d.lane AND c.cools_until > now() OFFSET 0) OFFSET 0))
+  ARRAY(SELECT k.kind FROM due_kinds k
+    WHERE k.uncooled_since < now() - interval '1 minute'
       AND NOT EXISTS (SELECT FROM {schema}.kind_state s WHERE s.kind = k.kind AND (s.paused_at IS NOT NULL OR s.cools_until > now()))
-      AND NOT EXISTS (SELECT FROM {schema}.live h WHERE h.state = {state.claimed} AND h.kind = k.kind AND h.claim_expires_at >= now())
-      AND NOT EXISTS (SELECT FROM {schema}.live b
-        WHERE b.state = {state.scheduled} AND b.kind = k.kind AND b.claimed_at > now() - interval '10 minutes' OFFSET 0)
+      AND NOT EXISTS (SELECT FROM running h WHERE h.kind = k.kind AND h.claim_expires_at >= now())
+      AND NOT EXISTS (SELECT FROM due b
+        WHERE b.state = {state.scheduled} AND b.kind = k.kind
+          AND b.claimed_at > now() - interval '10 minutes' {hint.keep_subquery})
+      AND NOT EXISTS (
+        SELECT
+        FROM known, kinds,
+          {schema}.first_due_later(known.mark, kinds.kind, kinds.last_due, most => NULL) b
+        WHERE kinds.kind = k.kind AND b.claimed_at > now() - interval '10 minutes'
+        {hint.keep_subquery})
       AND NOT EXISTS (SELECT FROM {schema}.throughput t WHERE t.minute > now() - interval '10 minutes' AND t.kind = k.kind)
       -- A live worker is not to blame if limits hold back the first jobs.
       AND CASE WHEN EXISTS (SELECT FROM {schema}.worker w WHERE w.expires_at > now() AND k.kind = ANY (w.kinds)) THEN EXISTS (
-        SELECT FROM (
-          (SELECT r.id FROM {schema}.live r WHERE r.state = {state.ready} AND r.kind = k.kind LIMIT 1)
-          UNION ALL
-          (SELECT w.id FROM {schema}.live w WHERE w.state = {state.ready_in_lane} AND w.kind = k.kind LIMIT 100)
-          UNION ALL
-          (SELECT d.id FROM {schema}.live d WHERE d.state = {state.scheduled} AND d.kind = k.kind AND d.visible_at < now() LIMIT 1)) j
+        SELECT FROM unnest(k.first_jobs) j (id)
         WHERE ({schema}.waits_for(j.id)).reason IN ('free worker', 'newer worker')) ELSE true END
     ORDER BY k.kind) AS unserved,
   ARRAY(SELECT s.kind || s.remark FROM (
@@ -68,28 +102,24 @@ SELECT now() AS at,
       UNION ALL
       SELECT p.kind, ' (it cools down)' FROM {schema}.kind_state p WHERE p.cools_until > now()
       UNION ALL
-      SELECT k.kind, ' (its limit is 0)' FROM (SELECT kind FROM ready UNION SELECT kind FROM in_lanes UNION SELECT kind FROM scheduled) k
+      SELECT k.kind, ' (its limit is 0)' FROM due_kinds k
       CROSS JOIN LATERAL (SELECT coalesce((SELECT n.names FROM {schema}.kind_state n WHERE n.kind = k.kind), ARRAY[k.kind])) n (names)
       CROSS JOIN LATERAL {schema}.limits_of_kind(k.kind) c
       WHERE c.in_all = 0 OR c.per_lane = 0 AND EXISTS (
-        SELECT FROM (
-          SELECT w.lane FROM {schema}.live w WHERE w.state = {state.ready_in_lane} AND w.kind = k.kind
-          UNION ALL
-          SELECT d.lane FROM {schema}.live d WHERE d.state = {state.scheduled} AND d.kind = k.kind AND d.visible_at < now()) j
-        WHERE j.lane > '' AND NOT EXISTS (
+        SELECT FROM unnest(k.lanes) j (lane)
+        WHERE NOT EXISTS (
           SELECT FROM {schema}.limits o
           WHERE o.kind = ANY (n.names) AND o.lane = j.lane AND o.per_lane IS NOT NULL OFFSET 0))) s
-    WHERE s.kind IN (SELECT kind FROM ready UNION ALL SELECT kind FROM in_lanes)
-      OR EXISTS (SELECT FROM {schema}.live l WHERE l.state = {state.scheduled} AND l.kind = s.kind AND l.visible_at < now() OFFSET 0)
+    WHERE s.kind IN (SELECT kind FROM due_kinds)
     ORDER BY s.kind) AS paused,
   o.seconds AS run_seconds, o.who AS run_who,
   -- Workers that seem to have no free slot: it would have taken the job that waits.
   ARRAY(SELECT format('%s (%s jobs)', w.worker, w.jobs) FROM (
       SELECT l.claimed_by AS worker, count(*) AS jobs, max(l.claimed_at) AS latest
-      FROM {schema}.live l WHERE l.state = {state.claimed} AND l.claim_expires_at >= now() GROUP BY l.claimed_by) w
+      FROM running l WHERE l.claim_expires_at >= now() GROUP BY l.claimed_by) w
     LEFT JOIN {schema}.worker d ON d.name = w.worker
     WHERE w.latest < now() - interval '1 minute' AND w.jobs >= coalesce(d.slots, 0)
-      AND EXISTS (SELECT FROM {schema}.live r WHERE r.state = {state.ready} AND r.visible_at < now() - interval '1 minute'
+      AND EXISTS (SELECT FROM due_kinds r WHERE r.plain_since < now() - interval '1 minute'
         AND (d.name IS NULL OR r.kind = ANY (d.kinds))
         AND NOT EXISTS (SELECT FROM {schema}.kind_state s WHERE s.kind = r.kind AND (s.paused_at IS NOT NULL OR s.cools_until > now())))
     ORDER BY w.worker LIMIT 20) AS full_workers,
@@ -98,13 +128,15 @@ SELECT now() AS at,
       CASE WHEN g.is_cut THEN '+' END, g.newest, g.error)
     FROM (
       SELECT j.kind, count(*) AS jobs, max(j.id) AS newest,
-        (array_agg(left(r.error, 200) ORDER BY j.id DESC))[1] AS error, bool_or(j.is_cut) AS is_cut
-      FROM (VALUES (true), (false)) p (has_failed)
+        (array_agg(left(r.error, 200) ORDER BY j.id DESC))[1] AS error,
+        bool_or(j.is_cut OR bounds.is_cut) AS is_cut
+      FROM bounds, (VALUES (true), (false)) p (has_failed)
       CROSS JOIN LATERAL (
         SELECT l.*, count(*) OVER () = 10000 AS is_cut
         FROM (
           SELECT l.id, l.kind, l.state, l.run_count, l.failure_count, l.visible_at
           {again}
+            AND l.id BETWEEN bounds.first_id AND bounds.last_id
           ORDER BY l.failure_count > 0, l.id LIMIT 10000) l) j
       CROSS JOIN LATERAL (
         {last_run}
@@ -158,17 +190,26 @@ SELECT now() AS at,
     WHERE s.problem IS NULL AND s.retired_at IS NULL ORDER BY s.name, t.nth) AS schedule_times,
   -- Lanes that have not started a job for 10 minutes, each with the reason. Their jobs are among the oldest ones.
   ARRAY(SELECT format('%s of %s (jobs: %s%s; the oldest waits for: %s)', w.lane, w.kind, w.jobs,
-      (SELECT '+' FROM {schema}.live l ORDER BY l.id OFFSET 25000 LIMIT 1),
+      (SELECT '+' FROM known
+       WHERE CASE
+         WHEN (known.mark).xid IS NULL THEN (SELECT count(*) FROM oldest) = 25000
+         ELSE (SELECT k.is_cut FROM due_kinds k WHERE k.kind = w.kind)
+       END),
       ({schema}.waits_for(w.oldest)).reason)
     FROM (
       SELECT r.kind, r.lane, count(*) AS jobs, min(r.visible_at) AS since, max(r.claimed_at) AS claimed_at,
         (array_agg(r.id ORDER BY r.created_at, r.id))[1] AS oldest
-      FROM (SELECT l.* FROM {schema}.live l ORDER BY l.id LIMIT 25000) r
+      FROM oldest r
       WHERE r.state = {state.ready_in_lane} AND r.lane IS NOT NULL GROUP BY r.kind, r.lane) w
     WHERE greatest(w.since, w.claimed_at) < now() - interval '10 minutes'
       AND NOT EXISTS (SELECT FROM {schema}.kind_state s WHERE s.kind = w.kind AND s.paused_at IS NOT NULL)
-      AND NOT EXISTS (SELECT FROM {schema}.live b
-        WHERE b.state > {state.ready} AND b.run_count > 0 AND b.kind = w.kind AND b.lane = w.lane AND b.claimed_at > now() - interval '10 minutes' OFFSET 0)
+      AND NOT EXISTS (
+        SELECT FROM {schema}.live b
+        WHERE b.state > {state.ready} AND b.run_count > 0 AND b.kind = w.kind AND b.lane = w.lane
+          -- With the list of states, the time bounds the scan of live_begun.
+          AND b.state = ANY ('{{state.scheduled},{state.claimed}}')
+          AND b.claimed_at > now() - interval '10 minutes'
+        {hint.keep_subquery})
       AND NOT EXISTS (SELECT FROM served_lanes s WHERE s.kind = w.kind AND s.lane = w.lane)
     ORDER BY w.since LIMIT 20) AS waiting_lanes,
   -- Ordered lanes that a dead job has stopped. Only a kind with limits can have any.
@@ -202,7 +243,7 @@ LEFT JOIN LATERAL (
 LEFT JOIN LATERAL (
   SELECT extract(epoch FROM now() - l.claimed_at)::float8 AS seconds,
     format('job %s (%s) on worker %s', l.id, l.kind, l.claimed_by) AS who
-  FROM {schema}.live l WHERE l.state = {state.claimed} AND l.claim_expires_at >= now() AND l.claimed_at IS NOT NULL
+  FROM running l WHERE l.claim_expires_at >= now() AND l.claimed_at IS NOT NULL
   ORDER BY l.claimed_at LIMIT 1) o ON true
 -- The server hides the type of a session if it hides everything else of it.
 CROSS JOIN LATERAL (

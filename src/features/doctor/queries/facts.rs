@@ -6,6 +6,8 @@ use std::time::SystemTime;
 pub(crate) struct Facts {
     pub(crate) at: SystemTime,
     pub(crate) version: i32,
+    /// How many transactions have written since the oldest snapshot, transaction or slot.
+    pub(crate) horizon: u64,
     /// The oldest transaction of another session in this database: its age in seconds, and its owner.
     pub(crate) transaction: Option<(f64, String)>,
     /// How many sessions this role may not see.

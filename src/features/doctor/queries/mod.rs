@@ -29,6 +29,7 @@ fn facts(row: &Row) -> Result<Facts, ReadError> {
     Ok(Facts {
         at: get(row, "at")?,
         version: get::<Option<i32>>(row, "version")?.unwrap_or_default(),
+        horizon: count(row, "horizon_transactions")?,
         transaction: aged("transaction_seconds", "transaction_who")?,
         hidden: count(row, "hidden")?,
         slots: get(row, "slots")?,

@@ -13,12 +13,14 @@
 --   is_covered bool    the sample is taken from all such jobs
 --   Without any jobs, one row has only is_dead, is_exact and is_covered.
 -- Locks: none.  Index: live_again, finished_age, finished_failed, finished_pkey, journal_run.
-WITH begun AS MATERIALIZED (
-  SELECT l.*, p.has_failed FROM (VALUES (true), (false)) p (has_failed) CROSS JOIN LATERAL (
+WITH bounds AS MATERIALIZED (SELECT * FROM {schema}.bounds_of_counts({schema}.mark_for_counts())),
+begun AS MATERIALIZED (
+  SELECT l.*, p.has_failed FROM bounds, (VALUES (true), (false)) p (has_failed) CROSS JOIN LATERAL (
     SELECT l.*, row_number() OVER () > $1::int AS is_older
     FROM (
       SELECT l.id, l.kind, l.lane, l.state, l.run_count, l.failure_count, l.visible_at
       {again}
+        AND l.id BETWEEN bounds.first_id AND bounds.last_id
       ORDER BY l.failure_count > 0 DESC, l.id DESC LIMIT $1::int::bigint + $3::int) l) l),
 latest AS MATERIALIZED (
   SELECT f.id, f.kind, f.lane, left(coalesce(f.note, ''), $2::int) AS error, f.finished_at
@@ -34,9 +36,10 @@ deaths AS MATERIALIZED (
   ORDER BY f.id DESC LIMIT $1::int::bigint + $4::int),
 -- Of the older rows of a part, one in `stride` is read.
 part AS MATERIALIZED (
-  SELECT p.is_dead, p.has_failed, p.jobs < $1::int::bigint + p.older AS is_covered,
+  SELECT p.is_dead, p.has_failed,
+    p.jobs < $1::int::bigint + p.older AND (p.is_dead OR NOT bounds.is_cut) AS is_covered,
     greatest((p.jobs - 1) / $1::int, 1) AS stride
-  FROM (VALUES
+  FROM bounds, (VALUES
     (false, true, $3::int, (SELECT count(*) FROM begun l WHERE l.has_failed)),
     (false, false, $3::int, (SELECT count(*) FROM begun l WHERE NOT l.has_failed)),
     (true, NULL, $4::int, greatest((SELECT count(*) FROM latest), (SELECT count(*) FROM deaths))))

@@ -4,31 +4,26 @@
 -- Rows: id bigint.
 -- Locks: none.  Index: live_ready, live_lanes, live_scheduled and live_pkey, a part of each.
 -- No index orders ready jobs by their due time. So it reads those from which `stats_up_to` takes
--- the longest wait: the first ones of each kind, and the oldest of all.
-WITH RECURSIVE
-{pending_kinds}
+-- the longest wait: the first ones of each kind, and the oldest of all unless many rows are dead.
+WITH
+{known}
 SELECT job.id
 FROM (
-  SELECT l.* FROM ready k CROSS JOIN LATERAL (
-    SELECT l.id, l.visible_at FROM {schema}.live l
-    WHERE l.state = {state.ready} AND l.kind = k.kind
-    ORDER BY l.kind, l.priority, l.created_at LIMIT 1000) l
-  WHERE k.kind = coalesce($1::text, k.kind)
-  UNION
-  SELECT l.* FROM in_lanes k CROSS JOIN LATERAL (
-    SELECT l.id, l.visible_at FROM {schema}.live l
-    WHERE l.state = {state.ready_in_lane} AND l.kind = k.kind
-    ORDER BY l.kind, l.priority, l.lane LIMIT 1000) l
-  WHERE k.kind = coalesce($1::text, k.kind)
-  UNION
-  SELECT l.* FROM scheduled k CROSS JOIN LATERAL (
-    SELECT l.id, l.visible_at FROM {schema}.live l
-    WHERE l.state = {state.scheduled} AND l.kind = k.kind AND l.visible_at <= now()
-    ORDER BY l.kind, l.visible_at LIMIT $2::int) l
-  WHERE k.kind = coalesce($1::text, k.kind)
+  SELECT due.id, due.visible_at
+  FROM known,
+    unnest(CASE
+      WHEN $1::text IS NULL THEN {schema}.kinds_to_count(known.mark, most => NULL)
+      ELSE ARRAY[$1::text]
+    END) own (kind),
+    {schema}.first_due_now(known.mark, own.kind, most => greatest($2::int, 1000)) due
   UNION
   SELECT l.id, l.visible_at
-  FROM (SELECT l.id, l.kind, l.state, l.visible_at FROM {schema}.live l ORDER BY l.id LIMIT 10000) l
+  FROM (
+    SELECT l.id, l.kind, l.state, l.visible_at
+    FROM {schema}.live l
+    WHERE (SELECT (known.mark).xid IS NULL FROM known)
+    ORDER BY l.id
+    LIMIT 10000) l
   WHERE l.state < {state.claimed} AND l.kind = coalesce($1::text, l.kind)) job
 WHERE job.visible_at <= now()
 ORDER BY job.visible_at, job.id

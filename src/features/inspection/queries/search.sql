@@ -7,9 +7,17 @@
 -- Locks: none.  Index: live_pkey, finished_pkey, payload_pkey.
 -- Trap: the sum is computed row by row, so LIMIT 1 keeps it from reading the payloads behind the edge.
 WITH asked (most, content, preview, max_bytes) AS (SELECT $6::int, false, $2::bool, $5::bigint),
+few AS MATERIALIZED (SELECT {schema}.few_unfinished_jobs(with_pending => true) AS ids),
 look AS MATERIALIZED (
   (SELECT l.id, 1 AS part, l.dedup_key, l.unique_key, l.lane, l.trace, l.payload FROM {schema}.live l
-   WHERE l.id < $3::bigint ORDER BY l.id DESC LIMIT $4::int)
+   WHERE l.id < $3::bigint AND (SELECT few.ids IS NULL FROM few) ORDER BY l.id DESC LIMIT $4::int)
+  UNION ALL
+  (SELECT l.id, 1, l.dedup_key, l.unique_key, l.lane, l.trace, l.payload
+   FROM (
+     SELECT own.id FROM few, unnest(few.ids) own (id)
+     WHERE own.id < $3::bigint ORDER BY own.id DESC LIMIT $4::int) own
+   CROSS JOIN LATERAL (SELECT l.* FROM {schema}.live l WHERE l.id = own.id {hint.keep_subquery}) l
+   ORDER BY l.id DESC)
   UNION ALL
   (SELECT f.id, 2, f.dedup_key, f.unique_key, f.lane, f.trace, f.payload FROM {schema}.finished f
    WHERE f.id < $3::bigint ORDER BY f.id DESC LIMIT $4::int)

@@ -8,7 +8,16 @@ use super::*;
 const DEAD: &str = include_str!("dead.sql");
 
 /// These read all of an index by design, and nothing calls them regularly.
-const READ_ALL: [&str; 0] = [];
+const READ_ALL: [&str; 5] = [
+    // An operator's lists must miss no job. So they read the entries of waits that have ended
+    // early, and those of deleted history among the IDs that they ask for.
+    "find",
+    "present",
+    "search",
+    "window_end",
+    // The dashboard's search box has to find each job with a dedup key.
+    "look_up",
+];
 
 #[test]
 fn no_statement_reads_more_beside_20_000_dead_rows_of_each_sort_than_beside_2_000() {

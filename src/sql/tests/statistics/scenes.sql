@@ -1,5 +1,5 @@
 -- This part comes before each of the scenes below. The samples are about job 1, its child 2, the key "k" and the name "s".
-SELECT setval('{schema}.job_id', 100);
+SELECT setval('{schema}.job_id', greatest(nextval('{schema}.job_id'), 100));
 INSERT INTO {schema}.live (id, kind, state, lane, dedup_key, run_count)
   VALUES (3, 'a', -1, 'x', 'k', 1), (4, 'a', -1, '/x', NULL, 0), (5, 'a', 1, NULL, NULL, 0), (6, 'b', 0, NULL, NULL, 0);
 INSERT INTO {schema}.payload SELECT generate_series(1, 6), '1';

@@ -11,16 +11,18 @@
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits. Locked rows do not count, so they hide no
 --   other claims. It finds those that only signals or steps hold, so that recover.sql can make
 --   their senders give way.
--- Index: live_running, then TIDs; policy_pkey; journal_step for such kinds.
+-- Index: live_running, live_pkey, policy_pkey; journal_step for such kinds.
+WITH known AS MATERIALIZED (SELECT {schema}.current_mark() AS mark),
+{running}
 SELECT s.id, s.run_count, s.kind, f.failure_count, s.claimed_by, now() AS at, r.resets,
   s.losses >= {losses.of_suspect} AS was_suspect, p.in_a_row,
   p.attempts, p.delays[least(greatest(f.failure_count, 0), cardinality(p.delays) - 1) + 1] AS delay, p.least_delay, p.jitter
 FROM (
   SELECT s.id, s.run_count, s.kind, s.failure_count, s.claimed_by, s.losses
   FROM {schema}.live s
-  WHERE s.ctid = ANY (ARRAY(
-      SELECT run.ctid
-      FROM {running}
+  WHERE s.id = ANY (ARRAY(
+      SELECT run.id
+      FROM running run
       WHERE run.claim_expires_at < now() AND run.claimed_by <> $2::text))
     -- Its worker may have renewed or ended it meanwhile.
     AND s.state {hint.no_index} = {state.claimed} AND s.claim_expires_at < now()
