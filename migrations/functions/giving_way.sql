@@ -64,18 +64,6 @@ BEGIN
   END IF;
   PERFORM set_config('venturi.wants', (notes + 1)::text, true);
 
-  -- Only the first note of a minute deletes the old ones, because a dump keeps their index entries.
-  IF (SELECT date_trunc('minute', max(note.until)) FROM wanted_lock note)
-     < date_trunc('minute', at + lasts)
-  THEN
-    DELETE FROM wanted_lock note
-    WHERE note.ctid = ANY (ARRAY(
-      SELECT expired.ctid
-      FROM wanted_lock expired
-      WHERE expired.until < at
-      FOR UPDATE SKIP LOCKED));
-  END IF;
-
   -- Holders give up 3 seconds after the first miss, because one transaction may keep the lock for
   -- an hour. They are asked again when all transactions of that time have ended. One of those may
   -- have nothing to do with the lock, so they are also asked after half a minute.

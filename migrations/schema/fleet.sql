@@ -116,3 +116,21 @@ CREATE TABLE {schema}.throughput (
 
 COMMENT ON TABLE {schema}.throughput IS
   'How many runs of each kind ended in each minute. Workers count them. Rows of more than a day ago are deleted.';
+
+-- Where retention goes on beside an old snapshot. functions/retention.sql explains it.
+CREATE TABLE {schema}.cleanup_position (
+  -- When it was stored. It grows, so a scan from the end finds the row before deleted ones.
+  at         timestamptz NOT NULL,
+  -- The rows before this time have been read.
+  until      timestamptz NOT NULL,
+  -- It counts while a snapshot is open that is older than this transaction, which was the next one
+  -- at this time.
+  held_xid   bigint      NOT NULL,
+  held_since timestamptz NOT NULL,
+  -- What is deleted.
+  part       text        COLLATE "C" NOT NULL,
+  CONSTRAINT cleanup_position_pkey PRIMARY KEY (part, at)
+) WITH (vacuum_truncate = off);
+
+COMMENT ON TABLE {schema}.cleanup_position IS
+  'How far the retention of workers has come beside an old snapshot. Deleting a row is safe.';

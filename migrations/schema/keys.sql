@@ -20,6 +20,60 @@ CREATE TRIGGER keyed_run_ended AFTER UPDATE OF failure_count ON {schema}.live
   WHEN (NEW.dedup_key IS NOT NULL AND OLD.state = 2 AND NEW.state < 2)
   EXECUTE FUNCTION {schema}.keyed_run_ended();
 
+-- The marks of dedup keys whose searches have read many entries, as they do beside an old snapshot.
+-- functions/enqueue/key_marks.sql explains them. Workers delete one after a day.
+CREATE TABLE {schema}.key_mark (
+  -- The transaction that has stored it. It grows, so a scan from the end finds the current mark.
+  xid        bigint         NOT NULL,
+  -- When that transaction began.
+  at         timestamptz    NOT NULL,
+  -- A hash of the kind and the key.
+  digest     bytea          NOT NULL,
+  -- When its unfinished jobs can have been created.
+  times      tstzmultirange NOT NULL,
+  -- The earlier transactions that were open, and the earliest time that each may have written.
+  open_xids  bigint[]       NOT NULL,
+  open_since timestamptz[]  NOT NULL,
+  CONSTRAINT key_mark_pkey PRIMARY KEY (digest, xid)
+) WITH (vacuum_truncate = off);
+
+COMMENT ON TABLE {schema}.key_mark IS
+  'Where the unfinished jobs of a busy dedup key are in its index. Deleting a row is safe.';
+
+-- For retention.
+CREATE INDEX key_mark_age ON {schema}.key_mark (at);
+
+-- The jobs with a dedup key that were older than half a second when they were written.
+CREATE TABLE {schema}.late_dedup (
+  -- The writer's transaction.
+  xid        bigint      NOT NULL,
+  job_id     bigint      NOT NULL,
+  created_at timestamptz NOT NULL,
+  -- Workers delete the row then, unless its job is unfinished.
+  check_at   timestamptz NOT NULL,
+  -- As in `key_mark`.
+  digest     bytea       NOT NULL,
+  CONSTRAINT late_dedup_pkey PRIMARY KEY (digest, xid, job_id, created_at)
+) WITH (vacuum_truncate = off);
+
+COMMENT ON TABLE {schema}.late_dedup IS
+  'Jobs that the mark of their dedup key may lack. Triggers add the rows. Never change it.';
+
+-- For retention.
+CREATE INDEX late_dedup_check ON {schema}.late_dedup (check_at);
+
+CREATE TRIGGER late_dedup_added AFTER INSERT ON {schema}.live
+  FOR EACH ROW
+  WHEN (NEW.dedup_key IS NOT NULL AND NEW.created_at < clock_timestamp() - interval '0.5 s')
+  EXECUTE FUNCTION {schema}.note_late_dedup();
+
+-- An update by hand, or a merge that makes a job a microsecond older.
+CREATE TRIGGER late_dedup_moved AFTER UPDATE OF kind, dedup_key, created_at ON {schema}.live
+  FOR EACH ROW
+  WHEN (NEW.dedup_key IS NOT NULL AND (NEW.kind, NEW.dedup_key, NEW.created_at)
+    IS DISTINCT FROM (OLD.kind, OLD.dedup_key, OLD.created_at))
+  EXECUTE FUNCTION {schema}.note_late_dedup();
+
 -- Once keys. A row may outlast its job, and the end of a job writes nothing here.
 CREATE TABLE {schema}.once (
   kind       text        COLLATE "C" NOT NULL,
@@ -62,7 +116,7 @@ COMMENT ON TABLE {schema}.wanted_job IS
   'Pending jobs that a worker could not claim, because an enqueue held them. They take no further task.';
 
 -- Signals and enqueues that overlap could keep a row or a key locked for ever. Whoever needs it
--- says so here, and they wait for a moment. functions/giving_way.sql writes and deletes the rows.
+-- says so here, and they wait for a moment. functions/giving_way.sql writes the rows.
 CREATE TABLE {schema}.wanted_lock (
   -- The row counts until then. It comes first in the key, so that readers skip all old rows.
   until     timestamptz NOT NULL,

@@ -578,6 +578,64 @@ DROP FUNCTION IF EXISTS
   {schema}.turns_of_lanes({schema}.held_lane[]),
   {schema}.turns_of_lanes_on_node({schema}.held_lane[]);
 
+-- Dedup keys and retention beside an old snapshot
+
+-- It gets its body with the other functions.
+CREATE FUNCTION {schema}.note_late_dedup() RETURNS trigger
+LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+
+CREATE TABLE {schema}.key_mark (
+  xid        bigint         NOT NULL,
+  at         timestamptz    NOT NULL,
+  digest     bytea          NOT NULL,
+  times      tstzmultirange NOT NULL,
+  open_xids  bigint[]       NOT NULL,
+  open_since timestamptz[]  NOT NULL,
+  CONSTRAINT key_mark_pkey PRIMARY KEY (digest, xid)
+) WITH (vacuum_truncate = off);
+
+COMMENT ON TABLE {schema}.key_mark IS
+  'Where the unfinished jobs of a busy dedup key are in its index. Deleting a row is safe.';
+
+CREATE INDEX key_mark_age ON {schema}.key_mark (at);
+
+CREATE TABLE {schema}.late_dedup (
+  xid        bigint      NOT NULL,
+  job_id     bigint      NOT NULL,
+  created_at timestamptz NOT NULL,
+  check_at   timestamptz NOT NULL,
+  digest     bytea       NOT NULL,
+  CONSTRAINT late_dedup_pkey PRIMARY KEY (digest, xid, job_id, created_at)
+) WITH (vacuum_truncate = off);
+
+COMMENT ON TABLE {schema}.late_dedup IS
+  'Jobs that the mark of their dedup key may lack. Triggers add the rows. Never change it.';
+
+CREATE INDEX late_dedup_check ON {schema}.late_dedup (check_at);
+
+CREATE TRIGGER late_dedup_added AFTER INSERT ON {schema}.live
+  FOR EACH ROW
+  WHEN (NEW.dedup_key IS NOT NULL AND NEW.created_at < clock_timestamp() - interval '0.5 s')
+  EXECUTE FUNCTION {schema}.note_late_dedup();
+
+CREATE TRIGGER late_dedup_moved AFTER UPDATE OF kind, dedup_key, created_at ON {schema}.live
+  FOR EACH ROW
+  WHEN (NEW.dedup_key IS NOT NULL AND (NEW.kind, NEW.dedup_key, NEW.created_at)
+    IS DISTINCT FROM (OLD.kind, OLD.dedup_key, OLD.created_at))
+  EXECUTE FUNCTION {schema}.note_late_dedup();
+
+CREATE TABLE {schema}.cleanup_position (
+  at         timestamptz NOT NULL,
+  until      timestamptz NOT NULL,
+  held_xid   bigint      NOT NULL,
+  held_since timestamptz NOT NULL,
+  part       text        COLLATE "C" NOT NULL,
+  CONSTRAINT cleanup_position_pkey PRIMARY KEY (part, at)
+) WITH (vacuum_truncate = off);
+
+COMMENT ON TABLE {schema}.cleanup_position IS
+  'How far the retention of workers has come beside an old snapshot. Deleting a row is safe.';
+
 -- For workers of schema 50, until the next upgrade
 
 CREATE FUNCTION {schema}.schedule_50() RETURNS trigger

@@ -94,7 +94,14 @@ mod tests {
         // Nothing waits for these. The minute is a key, and a new `paused_at` would restart the schedule.
         // Of the migrations, only the first one moves.
         let expected = [
+            "cleanup_position.at",
+            "cleanup_position.held_since",
+            "cleanup_position.until",
             "id_range.begun_at",
+            "key_mark.at",
+            "key_mark.open_since",
+            "late_dedup.check_at",
+            "late_dedup.created_at",
             "limits.changed_at",
             "mark.at",
             "migration.applied_at",

@@ -222,12 +222,14 @@ fn a_call_reads_few_of_the_equal_jobs_that_have_ended_during_a_dump() {
         schema.name()
     );
     transaction.batch_execute(&ended).unwrap();
+    // The first call meets them all, and marks the key for the others.
+    let first = queue.enqueue_with(&mut transaction, refresh("a")).unwrap().effect;
     let read = "SELECT pg_stat_get_xact_tuples_returned('live_dedup'::regclass)";
     let before: i64 = transaction.query_one(read, &[]).unwrap().get(0);
     let effects = [(); 2].map(|()| queue.enqueue_with(&mut transaction, refresh("a")).unwrap().effect);
-    assert_eq!(effects, [Effect::Inserted, Effect::Kept]);
+    assert_eq!((first, effects), (Effect::Inserted, [Effect::Kept; 2]));
     let entries = transaction.query_one(read, &[]).unwrap().get::<_, i64>(0) - before;
-    assert!((20..200).contains(&entries), "{entries}");
+    assert!((1..200).contains(&entries), "{entries}");
 }
 
 #[derive(Serialize, Deserialize, Task)]

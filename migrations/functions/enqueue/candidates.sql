@@ -56,14 +56,25 @@ $venturi_lock_task_keys$;
 -- The pending job that a task with a dedup key meets. Its id is NULL if there is none.
 -- Only the newest job of the key can be that. An older one would get a later task than the newest
 -- has, and then run before it, or be replaced by it.
+-- Without a candidate, `state` is still that of the newest job. So NULL says that the key has no
+-- unfinished job, which spares most enqueues their further searches.
 CREATE OR REPLACE FUNCTION {schema}.find_candidate(task {schema}.new_task, skip bigint[])
 RETURNS {schema}.merge_candidate
 LANGUAGE plpgsql VOLATILE
 AS $venturi_find_candidate$
 DECLARE
   pending merge_candidate;
+  nobody  merge_candidate;
 BEGIN
-  SELECT job.id,
+  SELECT
+    CASE
+      WHEN job.state < {state.claimed}
+        AND job.id <> ALL (coalesce(skip, '{}'))
+        -- A job has only one unique key.
+        AND (job.unique_key IS NULL OR task.until_ended IS NOT TRUE)
+        AND takes_tasks(job.id, job.run_count)
+      THEN job.id
+    END,
     -- The version. One transaction never gives two versions of a row the same ctid.
     format('%s.%s.%s.%s', job.id, job.run_count, job.xmin, job.ctid),
     job.state, job.priority, job.lane,
@@ -73,16 +84,21 @@ BEGIN
     job.deferred_run = job.run_count  -- is_deferred
   INTO pending
   FROM (
-    SELECT newest.*, newest.xmin, newest.ctid
-    FROM live newest, {hint.in_index_order}
-    WHERE newest.kind = task.kind AND newest.dedup_key = task.dedup_key
-    ORDER BY newest.created_at DESC, newest.id DESC
-    LIMIT 1) job
-  WHERE job.state < {state.claimed}
-    AND job.id <> ALL (coalesce(skip, '{}'))
-    -- A job has only one unique key.
-    AND (job.unique_key IS NULL OR task.until_ended IS NOT TRUE)
-    AND takes_tasks(job.id, job.run_count);
+    SELECT newest.*
+    FROM key_ranges(task.kind, task.dedup_key) span
+    CROSS JOIN LATERAL (
+      SELECT newest.*, newest.xmin, newest.ctid
+      FROM live newest, {hint.in_index_order}
+      WHERE newest.kind = task.kind AND newest.dedup_key = task.dedup_key
+        AND newest.created_at BETWEEN span.first_at AND span.last_at
+      ORDER BY newest.created_at DESC, newest.id DESC
+      LIMIT 1) newest
+    LIMIT 1) job;
+
+  IF pending.id IS NULL THEN
+    nobody.state := pending.state;
+    RETURN nobody;
+  END IF;
   RETURN pending;
 END
 $venturi_find_candidate$;
@@ -196,8 +212,16 @@ BEGIN
         WHEN holds_key(call.job_id, task.once_key, task.until_ended) THEN 'repeated'
       END
     INTO earlier_job, answer
-    FROM once call
-    WHERE call.kind = ANY (names COLLATE "C") AND call.key = task.once_key
+    FROM unnest(names) known (name)
+    CROSS JOIN LATERAL (
+      SELECT call.job_id, call.expires_at, call.is_over
+      FROM once call
+      -- From the end, it mostly finds the row before the versions that an old snapshot keeps.
+      -- Unlike `=`, BETWEEN keeps the key in the order.
+      WHERE call.kind = known.name COLLATE "C"
+        AND call.key BETWEEN task.once_key AND task.once_key
+      ORDER BY call.key DESC
+      LIMIT 1) call
     -- A renamed kind may have the key under several names. One that still counts decides.
     ORDER BY 2 NULLS LAST
     LIMIT 1;

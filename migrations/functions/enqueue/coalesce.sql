@@ -26,34 +26,6 @@ BEGIN
 END
 $venturi_coalescing_key$;
 
--- From when on to look for an equal job. An old snapshot, such as that of pg_dump, keeps an index
--- entry for each job that has started, and a key that all requests share gets thousands. While that
--- many start, an older one is unlikely to be pending, and missing it only costs a second job.
-CREATE OR REPLACE FUNCTION {schema}.look_back_for_equal(task {schema}.new_task, at timestamptz)
-RETURNS timestamptz
-LANGUAGE plpgsql VOLATILE
-AS $venturi_look_back_for_equal$
-DECLARE
-  lately  CONSTANT timestamptz := at - interval '2 s';
-  entries CONSTANT bigint := pg_stat_get_xact_tuples_returned(to_regclass('live_dedup'));
-  pending bigint;
-BEGIN
-  SELECT count(*) INTO pending
-  FROM live job
-  WHERE job.kind = task.kind
-    AND job.dedup_key = task.dedup_key
-    AND job.state < {state.claimed}
-    AND job.created_at >= lately;
-
-  RETURN CASE
-    -- The count has read more than 8 entries of jobs that are no longer pending.
-    WHEN pg_stat_get_xact_tuples_returned(to_regclass('live_dedup')) - entries - pending > 8
-      THEN lately
-    ELSE '-infinity'
-  END;
-END
-$venturi_look_back_for_equal$;
-
 -- True if this job is in an ordered lane, and not its last one. Of the tasks on, off and on, the
 -- third must not be dropped for the first. SQL callers may not read the limits themselves.
 CREATE OR REPLACE FUNCTION {schema}.is_followed_in_order(job bigint) RETURNS boolean
@@ -107,39 +79,46 @@ RETURNS {schema}.stored_task
 LANGUAGE plpgsql VOLATILE
 AS $venturi_coalesce_task$
 DECLARE
-  pending merge_candidate;
-  stored  stored_task;
-  since   timestamptz;
+  read_before CONSTANT bigint := key_entries_read();
+  pending     merge_candidate;
+  stored      stored_task;
+  -- An assignment costs much less than PERFORM.
+  ignored     text;
 BEGIN
   task.dedup_key := coalescing_key(task, at);
   -- With an older snapshot, the lock would fail the transaction if the job has started since.
   IF sees_new_commits() THEN
-    since := look_back_for_equal(task, at);
     SELECT job.id, job.priority, job.visible_at, job.start_by
     INTO pending.id, pending.priority, pending.visible_at, pending.start_by
-    FROM live job
-    WHERE job.kind = task.kind
-      AND job.dedup_key = task.dedup_key
-      AND job.state < {state.claimed}
-      AND job.created_at >= since
-      AND job.cancel_requested_at IS NULL
-      -- An operator may have postponed it.
-      AND (job.run_count > 0
-        OR job.visible_at <= due_time(task, clock_timestamp(), job => NULL, keeps => false))
-      AND (job.unique_key IS NULL OR task.until_ended IS NOT TRUE)
-      -- With a carry, it would skip a part of the work.
-      AND coalesce(job.carry::text, 'null') = 'null'
-      AND takes_tasks(job.id, job.run_count)
-      -- This call never waits, so it gives way by storing a job.
-      AND NOT is_lock_wanted(job.id, key_lock => NULL)
-      AND (task.lane IS NULL OR NOT is_followed_in_order(job.id))
-      -- A repair may have changed the payload.
-      AND is_same_json(task.payload,
-        coalesce(job.payload, (SELECT large.body FROM payload large WHERE large.job_id = job.id)))
-    -- The newest, so that the older ones are free for the workers.
-    ORDER BY job.created_at DESC
-    LIMIT 1
-    FOR UPDATE OF job SKIP LOCKED;
+    FROM key_ranges(task.kind, task.dedup_key) span
+    CROSS JOIN LATERAL (
+      SELECT job.id, job.priority, job.visible_at, job.start_by
+      FROM live job
+      WHERE job.kind = task.kind
+        AND job.dedup_key = task.dedup_key
+        AND job.state < {state.claimed}
+        AND job.created_at BETWEEN span.first_at AND span.last_at
+        AND job.cancel_requested_at IS NULL
+        -- An operator may have postponed it.
+        AND (job.run_count > 0
+          OR job.visible_at <= due_time(task, clock_timestamp(), job => NULL, keeps => false))
+        AND (job.unique_key IS NULL OR task.until_ended IS NOT TRUE)
+        -- With a carry, it would skip a part of the work.
+        AND coalesce(job.carry::text, 'null') = 'null'
+        AND takes_tasks(job.id, job.run_count)
+        -- This call never waits, so it gives way by storing a job.
+        AND NOT is_lock_wanted(job.id, key_lock => NULL)
+        AND (task.lane IS NULL OR NOT is_followed_in_order(job.id))
+        -- A repair may have changed the payload.
+        AND is_same_json(task.payload,
+          coalesce(
+            job.payload, (SELECT large.body FROM payload large WHERE large.job_id = job.id)))
+      -- The newest, so that the older ones are free for the workers.
+      ORDER BY job.created_at DESC
+      LIMIT 1
+      FOR UPDATE OF job SKIP LOCKED) job
+    LIMIT 1;
+    ignored := review_key_marks(ARRAY[task.kind], task.dedup_key, read_before);
   END IF;
 
   -- A run may have come and stored a step between the snapshot and the lock.

@@ -156,6 +156,7 @@ DECLARE
   pending merge_candidate;
   stored  stored_task;
   at      timestamptz;
+  entries bigint := key_entries_read();
   -- An assignment costs much less than PERFORM.
   ignored text := check_task(task, decision, expected);
 BEGIN
@@ -215,8 +216,11 @@ BEGIN
   wakes  := stored.wakes;
   due_in := greatest(extract(epoch FROM stored.due) - extract(epoch FROM at), 0);
   -- A caller that does not wait is a queue's own connection, which announces only the new job.
-  IF answer = 'inserted' AND dedup_key IS NOT NULL AND (notify OR NOT wait) THEN
+  IF answer = 'inserted' AND pending.state IS NOT NULL AND (notify OR NOT wait) THEN
     ignored := announce_wanted(task);
+  END IF;
+  IF dedup_key IS NOT NULL THEN
+    ignored := review_key_marks(kind || formerly, dedup_key, read_before => entries);
   END IF;
   IF notify AND wakes THEN
     ignored := announce_ids(

@@ -61,24 +61,44 @@ $venturi_is_replaceable$;
 CREATE OR REPLACE FUNCTION {schema}.jobs_with_key(names text[], of_key text)
 RETURNS TABLE (
   id bigint, kind text, lane text, state smallint, run_count int, visible_at timestamptz,
-  replaces_earlier boolean)
+  replaces_earlier boolean, priority smallint)
 LANGUAGE sql STABLE
 AS $venturi_jobs_with_key$
   SELECT job.*
   FROM unnest(names) known (name)
+  CROSS JOIN LATERAL {schema}.key_ranges(known.name, of_key) span
   CROSS JOIN LATERAL (
     SELECT job.id, job.kind, job.lane, job.state, job.run_count, job.visible_at,
-      job.replaces_earlier
+      job.replaces_earlier, job.priority
     FROM live job, {hint.in_index_order}
     WHERE job.kind = known.name COLLATE "C" AND job.dedup_key = of_key COLLATE "C"
+      AND job.created_at BETWEEN span.first_at AND span.last_at
     ORDER BY job.created_at DESC
     LIMIT {hint.all_rows}) job
 $venturi_jobs_with_key$;
 
+-- The jobs that the markers of a dedup key name, under each name of its kind.
+CREATE OR REPLACE FUNCTION {schema}.marked_jobs(names text[], of_key text) RETURNS TABLE (id bigint)
+LANGUAGE sql STABLE
+AS $venturi_marked_jobs$
+  SELECT marker.job_id
+  FROM unnest(names) known (name)
+  CROSS JOIN LATERAL (
+    SELECT marker.job_id
+    FROM requeue_marker marker
+    -- From the end, it mostly finds the row before the versions that an old snapshot keeps.
+    -- Unlike `=`, BETWEEN keeps the key in the order.
+    WHERE marker.kind = known.name COLLATE "C"
+      AND marker.dedup_key BETWEEN (of_key COLLATE "C") AND (of_key COLLATE "C")
+    ORDER BY marker.dedup_key DESC
+    LIMIT 1) marker
+$venturi_marked_jobs$;
+
 -- True if a new job with this key has to take it over from another one, which is unfinished or may
 -- be retried. It is one statement, so a job that dies meanwhile is seen in one of the two tables.
+--   has_jobs  false: the caller has locked the key, and has found no unfinished job of `kind`
 CREATE OR REPLACE FUNCTION {schema}.follows_earlier_task(
-  kind text, names text[], dedup_key text, lane text)
+  kind text, names text[], dedup_key text, lane text, has_jobs boolean)
 RETURNS boolean
 LANGUAGE plpgsql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -94,16 +114,16 @@ BEGIN
   END IF;
 
   RETURN EXISTS (
-    SELECT FROM jobs_with_key(names, dedup_key) other
+    SELECT
+    FROM jobs_with_key(
+      CASE WHEN has_jobs THEN names ELSE array_remove(names, kind) END, dedup_key) other
     WHERE is_replaceable(other.id, other.kind, dedup_key, other.lane, other.run_count)
     UNION ALL
-    SELECT FROM requeue_marker marker
-    WHERE marker.kind = ANY (names COLLATE "C")
-      AND marker.dedup_key = dedup_key COLLATE "C"
-      AND EXISTS (
-        SELECT FROM finished ended
-        WHERE ended.id = marker.job_id AND ended.status {hint.no_index} > {status.completed}
-        {hint.keep_subquery}));
+    SELECT FROM marked_jobs(names, dedup_key) marked
+    WHERE EXISTS (
+      SELECT FROM finished ended
+      WHERE ended.id = marked.id AND ended.status {hint.no_index} > {status.completed}
+      {hint.keep_subquery}));
 END
 $venturi_follows_earlier_task$;
 
@@ -182,9 +202,10 @@ SET enable_bitmapscan = off
 SET jit = off
 AS $venturi_take_over_key$
 DECLARE
-  own     record;
-  names   text[];
-  earlier bigint;
+  read_before CONSTANT bigint := key_entries_read();
+  own         record;
+  names       text[];
+  earlier     bigint;
 BEGIN
   SELECT stored.kind, stored.dedup_key, stored.lane, stored.run_count INTO own
   FROM live stored
@@ -212,6 +233,7 @@ BEGIN
   END IF;
 
   obstacle := earlier_run(job, names, own.dedup_key);
+  PERFORM review_key_marks(names, own.dedup_key, read_before);
   IF obstacle IS NOT NULL THEN
     RETURN;
   END IF;
@@ -230,10 +252,16 @@ BEGIN
     replaced := replaced || earlier;
   END LOOP;
 
-  -- Most keys have no job that could be retried, and need no marker.
+  -- Most keys have no job that could be retried, and need no marker. One that names a
+  -- completed or deleted job keeps all older ones back already. If it moved on, an old snapshot
+  -- would keep a version for each job of a busy key.
   IF EXISTS (
-    SELECT FROM requeue_marker marker
-    WHERE marker.kind = ANY (names COLLATE "C") AND marker.dedup_key = own.dedup_key)
+    SELECT FROM marked_jobs(names, own.dedup_key) marked
+    WHERE EXISTS (SELECT FROM live other WHERE other.id = marked.id {hint.keep_subquery})
+      OR EXISTS (
+        SELECT FROM finished ended
+        WHERE ended.id = marked.id AND ended.status {hint.no_index} > {status.completed}
+        {hint.keep_subquery}))
   THEN
     PERFORM mark_newest_tasks(ARRAY[job]);
   END IF;
@@ -249,11 +277,14 @@ SET enable_seqscan = off
 SET enable_bitmapscan = off
 SET jit = off
 AS $venturi_keyed_run_ended$
+DECLARE
+  read_before CONSTANT bigint := key_entries_read();
 BEGIN
   IF kind_replaces(NEW.kind)
     AND is_replaceable(NEW.id, NEW.kind, NEW.dedup_key, NEW.lane, NEW.run_count)
   THEN
     PERFORM replace_job(NEW.id, with_declared_names(ARRAY[NEW.kind]), NEW.dedup_key);
+    PERFORM review_key_marks(ARRAY[NEW.kind], NEW.dedup_key, read_before);
   END IF;
   RETURN NULL;
 END

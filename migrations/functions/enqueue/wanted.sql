@@ -59,10 +59,8 @@ BEGIN
     AND (own.visible_at < clock_timestamp() - interval '0.5 s') IS TRUE
     -- One job at a time, or a key would get more and more of them while workers prefer other work.
     AND NOT EXISTS (
-      SELECT FROM live other
-      WHERE other.kind = own.kind
-        AND other.dedup_key = own.dedup_key
-        AND other.state < {state.claimed}
+      SELECT FROM jobs_with_key(ARRAY[own.kind], own.dedup_key) other
+      WHERE other.state < {state.claimed}
         AND coalesce(other.lane, '') = coalesce(own.lane, '')
         AND other.priority <= own.priority
         AND other.visible_at < clock_timestamp()
@@ -79,15 +77,9 @@ CREATE OR REPLACE FUNCTION {schema}.announce_wanted(task {schema}.new_task) RETU
 LANGUAGE plpgsql VOLATILE
 AS $venturi_announce_wanted$
 BEGIN
-  IF (SELECT max(wanted.job_id) FROM wanted_job wanted) IS NULL THEN
-    RETURN;
-  END IF;
-
   PERFORM announce_ids(news_of_kind(task.kind, due_in => 0, due => NULL), jobs => NULL)
-  FROM live job
-  WHERE job.kind = task.kind
-    AND job.dedup_key = task.dedup_key
-    AND job.state < {state.claimed}
+  FROM jobs_with_key(ARRAY[task.kind], task.dedup_key) job
+  WHERE job.state < {state.claimed}
     AND is_wanted(job.id, job.run_count)
   LIMIT 1;
 END

@@ -229,7 +229,7 @@ BEGIN
         -- The payload of 'with' has the earlier task already.
         AND decision <> 'with'
       THEN
-        pending := NULL;
+        pending.id := NULL;
       END IF;
     END IF;
   END IF;
@@ -250,7 +250,8 @@ BEGIN
     names := with_declared_names(task.kind || formerly);
     RETURN insert_task(
       task, at,
-      replaces_earlier => follows_earlier_task(task.kind, names, task.dedup_key, task.lane));
+      replaces_earlier => follows_earlier_task(
+        task.kind, names, task.dedup_key, task.lane, has_jobs => pending.state IS NOT NULL));
   END IF;
   RETURN insert_task(task, at, replaces_earlier => false);
 END

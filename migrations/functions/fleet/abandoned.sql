@@ -32,18 +32,20 @@ AS $venturi_counted_runs$
 BEGIN
   IF of_lane IS NULL THEN
     RETURN ARRAY(SELECT unnest(runs.ids) FROM unnest(names) own (kind), runs_of_kind(own.kind, 0) runs);
-  ELSIF of_lane ^@ '/' THEN
-    RETURN ARRAY(
-      SELECT run.id
-      FROM live run, generate_series(1, (SELECT 1)) in_order
-      WHERE run.lane = of_lane AND run.state = {state.claimed} AND run.lane >= '/' AND run.lane < '0'
-      ORDER BY run.claimed_at
-      LIMIT (SELECT NULL::int));
   END IF;
+
+  -- The indexes by lane have no ranges, and so would read each run that an old snapshot keeps.
   RETURN ARRAY(
     SELECT run.id
-    FROM live run
-    WHERE run.kind = ANY (names) AND run.lane = of_lane AND run.run_count > 0
-      AND run.state > {state.ready} AND run.state = (SELECT {state.claimed}::smallint));
+    FROM current_mark() known,
+      time_ranges(known, 'running') span,
+      LATERAL (
+        SELECT run.id, run.kind, run.lane
+        FROM live run
+        WHERE run.state = {state.claimed}
+          AND (coalesce(run.claimed_at, '-infinity'), run.id) >= (span.first_at, span.first_id)
+          AND (coalesce(run.claimed_at, '-infinity'), run.id) <= (span.last_at, span.last_id)
+        {hint.keep_subquery}) run
+    WHERE run.lane = of_lane AND (of_lane ^@ '/' OR run.kind = ANY (names)));
 END
 $venturi_counted_runs$;

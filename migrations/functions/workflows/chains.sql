@@ -124,7 +124,8 @@ $venturi_open_families$;
 -- Deletes the rows of `chain_link` whose jobs are gone, and returns how many rows it has checked.
 -- A row that stays is checked again at four times its age, so the cost does not grow with the
 -- history.
-CREATE OR REPLACE FUNCTION {schema}.forget_links(most int) RETURNS bigint
+--   since  it leaves the rows that were due before this time
+CREATE OR REPLACE FUNCTION {schema}.forget_links(most int, since timestamptz) RETURNS bigint
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
@@ -144,7 +145,7 @@ BEGIN
           SELECT FROM finished child WHERE child.parent = member.job_id {hint.keep_subquery})
       ) AS stays
     FROM chain_link member
-    WHERE member.check_at < now()
+    WHERE member.check_at >= since AND member.check_at < now()
     ORDER BY member.check_at
     LIMIT most
     FOR UPDATE OF member SKIP LOCKED),

@@ -11,6 +11,9 @@
 //! index leads past them. So a round that meets very many jobs which have to stay *skips* to the
 //! point up to which any worker has read, and goes on from there. Jobs before that point may have
 //! been locked or needed then. To find those, each round begins one batch further than the last.
+//!
+//! Beside an old snapshot, the server lets each round begin where the last one of any worker has
+//! ended: see `migrations/functions/retention.sql`.
 
 use std::time::{Duration, Instant};
 
@@ -34,10 +37,6 @@ const PAUSE: Duration = Duration::from_millis(50);
 /// number of journal entries.
 const BATCH: i32 = 500;
 
-/// A batch that begins at the oldest row steps over all deleted ones that an old snapshot keeps. If that is slow, this many rounds
-/// continue where the last one ended. They miss the rows that were locked or still needed then.
-const SHORT_ROUNDS: u8 = 9;
-
 /// What a part of a round deletes.
 #[derive(Clone, Copy, Debug)]
 enum OldRows {
@@ -51,8 +50,6 @@ struct Part {
     rows: OldRows,
     /// How far its batches have come, in seconds since 1970.
     from: f64,
-    /// How many more rounds begin there.
-    short_rounds: u8,
     /// This round has skipped.
     has_skipped: bool,
     /// How far the batches behind a skip have come.
@@ -79,24 +76,22 @@ impl Duty for Retention {
             return None;
         }
         let &Part { rows, from, has_skipped, skipped_to, .. } = self.parts.get(self.current)?;
-        let (most, sent_at) = (self.most, cx.now);
+        let most = self.most;
         Some(match rows {
             OldRows::Jobs(status, age) => {
                 let from = if has_skipped { skipped_to.unwrap_or(f64::NEG_INFINITY) } else { from };
                 let (age, kinds) = (age.as_secs_f64(), cx.rules.names());
                 let batch = Sweep { status, age, from, most, kinds, resumes: has_skipped };
-                Call::new(batch, move |it: &mut Self, cx, _, reply| it.swept(cx, sent_at, reply)).named("cleanup")
+                Call::new(batch, |it: &mut Self, cx, _, reply| it.swept(cx, reply)).named("cleanup")
             }
             OldRows::OnceKeys => {
                 let batch = CleanupOnce { from, most };
-                Call::new(batch, move |it: &mut Self, cx, _, reply| it.replied(cx, sent_at, reply)).named("cleanup")
+                Call::new(batch, |it: &mut Self, cx, _, reply| it.replied(cx, reply)).named("cleanup")
             }
             OldRows::UnreadReports => {
                 let batch = TakeUnreadReports { kinds: cx.rules.names(), most };
-                Call::new(batch, move |it: &mut Self, cx, _, reply| {
-                    it.replied(cx, sent_at, reply.map(|taken| pass_on(cx, &taken)))
-                })
-                .named("cleanup")
+                Call::new(batch, |it: &mut Self, cx, _, reply| it.replied(cx, reply.map(|taken| pass_on(cx, &taken))))
+                    .named("cleanup")
             }
         })
     }
@@ -112,7 +107,6 @@ impl Retention {
         let parts = jobs.chain([OldRows::OnceKeys, OldRows::UnreadReports]).map(|rows| Part {
             rows,
             from: f64::NEG_INFINITY,
-            short_rounds: 0,
             has_skipped: false,
             skipped_to: None,
             has_jumped: false,
@@ -123,10 +117,10 @@ impl Retention {
         new
     }
 
-    fn swept(&mut self, cx: &WorkerContext, sent_at: Instant, reply: Replied<'_, Sweep>) -> Handled {
+    fn swept(&mut self, cx: &WorkerContext, reply: Replied<'_, Sweep>) -> Handled {
         let part = self.parts.get_mut(self.current);
         let (Ok(Swept { deleted, is_cut }), Some(part)) = (reply, part) else {
-            return self.replied(cx, sent_at, reply.map(|swept| swept.deleted));
+            return self.replied(cx, reply.map(|swept| swept.deleted));
         };
         if part.has_skipped {
             part.skipped_to = deleted.reached.or(part.skipped_to);
@@ -139,16 +133,16 @@ impl Retention {
             // Where it still finds jobs to delete, it is worth going on.
             part.has_skipped = deleted.jobs == 0;
         } else {
-            return self.replied(cx, sent_at, Ok(deleted));
+            return self.replied(cx, Ok(deleted));
         }
         self.most = self.most.saturating_mul(2).min(BATCH);
         self.due.set(cx.after(PAUSE));
         Ok(())
     }
 
-    fn replied(&mut self, cx: &WorkerContext, sent_at: Instant, reply: Replied<'_, CleanupOnce>) -> Handled {
+    fn replied(&mut self, cx: &WorkerContext, reply: Replied<'_, CleanupOnce>) -> Handled {
         let wait = match reply {
-            Ok(deleted) => self.deleted(deleted, cx.on_server(Self::CONNECTION, sent_at)),
+            Ok(deleted) => self.deleted(deleted),
             Err(fault) => self.failed(fault),
         };
         self.due.set(cx.after(wait));
@@ -163,13 +157,10 @@ impl Retention {
     }
 
     /// Returns the time until the next batch.
-    fn deleted(&mut self, deleted: Deleted, took: Duration) -> Duration {
+    fn deleted(&mut self, deleted: Deleted) -> Duration {
         let was_full = deleted.jobs >= u64::from(self.most.unsigned_abs());
         self.most = self.most.saturating_mul(2).min(BATCH);
         if let Some(part) = self.parts.get_mut(self.current) {
-            if part.from.is_infinite() && took > SLOW {
-                part.short_rounds = SHORT_ROUNDS;
-            }
             part.from = deleted.reached.unwrap_or(part.from);
         }
         if !was_full {
@@ -181,10 +172,7 @@ impl Retention {
     fn end_part(&mut self, has_reports: bool) {
         if let Some(part) = self.parts.get_mut(self.current) {
             part.has_skipped = false;
-            match part.short_rounds.checked_sub(1) {
-                Some(left) => part.short_rounds = left,
-                None => part.from = f64::NEG_INFINITY,
-            }
+            part.from = f64::NEG_INFINITY;
         }
         self.current = match self.parts.get(self.current + 1) {
             Some(Part { rows: OldRows::UnreadReports, .. }) if !has_reports => 0,

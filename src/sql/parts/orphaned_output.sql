@@ -4,7 +4,7 @@ checked AS MATERIALIZED (
   SELECT e.ctid AS tid, e.job_id,
     EXISTS (SELECT FROM {schema}.live l WHERE l.id = e.job_id OFFSET 0) OR EXISTS (SELECT FROM {schema}.finished f WHERE f.id = e.job_id OFFSET 0) AS stays
   FROM {schema}.output e
-  WHERE e.check_at < now()
+  WHERE e.check_at >= (TABLE start) AND e.check_at < now()
   ORDER BY e.check_at
   LIMIT $2::int
   FOR UPDATE OF e SKIP LOCKED),

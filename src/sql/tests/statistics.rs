@@ -3,9 +3,11 @@
 //! A healthy queue is almost empty when autovacuum looks at it. The planner then takes a scan of a whole index for as cheap as one
 //! probe, however much the table has grown since.
 
+mod busy_keys;
 mod counting;
 mod due;
 mod night;
+mod positions;
 
 use super::*;
 use crate::job::id::JobId;

@@ -7,7 +7,6 @@ use test_support::dice::Dice;
 use super::server::new_job;
 use super::world::{Behaviour, World, config, kind, ms};
 use crate::job::batch::Batch;
-use crate::job::filter::Cleanup;
 use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
@@ -131,17 +130,6 @@ fn announced_jobs_of_any_age_need_no_search() {
     world.run_until(S(40));
     assert!(waits(&world, S(8)).iter().all(|wait| *wait < ms(5)), "{:?}", waits(&world, S(8)));
     assert_eq!(searches(&world, S(8)), 0);
-}
-
-#[test]
-fn few_rounds_of_a_slow_cleanup_begin_at_the_oldest_job() {
-    let mut world = held(1);
-    world.add(Config { retention: Cleanup::new().completed(S(10)), ..config(4) }, vec![kind("a")]);
-    (0..150).for_each(|nth| world.at(S(10 * nth), |world| world.enqueue_many("a", 1)));
-    world.run_until(S(1_700));
-    let from_oldest = world.server.sweeps.iter().filter(|(_, batch)| batch.from.is_infinite()).count();
-    assert!((3..=5).contains(&from_oldest), "{from_oldest} of {}", world.server.sweeps.len());
-    assert_eq!((world.server.finished.len(), world.server.discarded.len()), (0, 150));
 }
 
 #[test]

@@ -241,9 +241,9 @@ fn only_the_chain_rows_of_deleted_jobs_are_forgotten() {
     let first = fixture.start(&in_month_3(&[Op::Nap(90 * DAY)]));
     fixture.work();
     fixture.delete_completed();
-    assert_eq!(fixture.value("SELECT forget_links(10)"), "0");
+    assert_eq!(fixture.value("SELECT forget_links(10, '-infinity')"), "0");
     fixture.pass(2 * DAY);
-    assert_eq!([0; 2].map(|_| fixture.value("SELECT forget_links(10)")), ["3", "0"]);
+    assert_eq!([0; 2].map(|_| fixture.value("SELECT forget_links(10, '-infinity')")), ["3", "0"]);
     assert_eq!(fixture.value("SELECT count(*) FROM chain_link"), "1");
     assert_eq!(call!(fixture.cancel(first)), CancelOutcome::Cancelled);
 }

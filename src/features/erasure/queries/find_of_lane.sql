@@ -19,39 +19,16 @@
 --   needed_by bigint         as the function family_in_lane has it
 --   Each row also has these. Without a job, there is one row that has only these:
 --   floor bigint             jobs below this ID were not read. NULL: there are none
---   lowest, highest bigint   among the IDs of all jobs
+--   lowest, highest bigint   bounds for the IDs of all jobs. Only a first step has them
 --   namesakes text[]         the shared lanes of other jobs that end in the lane's name
 -- Locks: none.
 -- Index: live_pkey, finished_pkey, once_job, output_pkey, payload_pkey, policy_pkey.
 WITH
--- The kinds, and the lowest ID of this step. The table with the densest IDs decides, so that the
--- step reads about `look` rows of each table at most.
+-- The kinds, and the lowest ID of this step.
 asked AS MATERIALIZED (
   SELECT
     {erased_kinds} AS kinds,
-    greatest(
-      (SELECT job.id
-       FROM {schema}.live job
-       WHERE job.id < $4::bigint
-       ORDER BY job.id DESC
-       OFFSET $6::int LIMIT 1),
-      (SELECT job.id
-       FROM {schema}.finished job
-       WHERE $5::bool AND job.id < $4::bigint
-       ORDER BY job.id DESC
-       OFFSET $6::int LIMIT 1),
-      (SELECT call.job_id
-       FROM {schema}.once call
-       WHERE $5::bool AND call.job_id < $4::bigint AND call.job_id > 0
-       ORDER BY call.job_id DESC
-       OFFSET $6::int LIMIT 1),
-      (SELECT written.job_id
-       FROM {schema}.output written
-       WHERE $5::bool AND written.job_id < $4::bigint
-       ORDER BY written.job_id DESC
-       OFFSET $6::int LIMIT 1),
-      $3::bigint,
-      1) AS lower_bound),
+    {schema}.end_of_erasure_step($3::bigint, $4::bigint, $5::bool, $6::int) AS lower_bound),
 
 -- All jobs of this step, whatever their lanes are.
 jobs_in_range AS MATERIALIZED (
@@ -183,12 +160,15 @@ SELECT page.id, page.kind, page.is_unfinished,
   (SELECT count(*) FROM {schema}.once call WHERE call.job_id = page.id) AS once_keys,
   -- NULL if the step has reached `from`, and has returned all that it has found.
   coalesce((TABLE end_of_full_page), nullif(asked.lower_bound, greatest($3::bigint, 1))) AS floor,
-  least(
-    (SELECT job.id FROM {schema}.live job ORDER BY job.id LIMIT 1),
-    (SELECT job.id FROM {schema}.finished job ORDER BY job.id LIMIT 1)) AS lowest,
-  greatest(
-    (SELECT job.id FROM {schema}.live job ORDER BY job.id DESC LIMIT 1),
-    (SELECT job.id FROM {schema}.finished job ORDER BY job.id DESC LIMIT 1)) AS highest,
+  CASE
+    WHEN $4::bigint < 9223372036854775807 THEN NULL
+    -- It only serves to show the progress, which is not worth a scan of a night's deleted rows.
+    WHEN {schema}.cleanup_start(ARRAY['notes']) > '-infinity' THEN 1
+    ELSE least(
+      (SELECT job.id FROM {schema}.live job ORDER BY job.id LIMIT 1),
+      (SELECT job.id FROM {schema}.finished job ORDER BY job.id LIMIT 1))
+  END AS lowest,
+  coalesce((SELECT max(job.id) FROM jobs_in_range job), asked.lower_bound - 1) AS highest,
   ARRAY(SELECT namesake.lane FROM namesakes namesake ORDER BY namesake.lane) AS namesakes
 FROM asked
 LEFT JOIN page ON true

@@ -40,7 +40,7 @@ pub(crate) struct FoundOfLane {
     pub(crate) jobs: Vec<OfLane>,
     /// Jobs below this ID were not read. `None` means that there are none.
     pub(crate) lower_bound: Option<i64>,
-    /// The lowest and the highest ID of all jobs.
+    /// Bounds for the IDs of all jobs, if the range had no end.
     pub(crate) ids: Option<(i64, i64)>,
     /// The shared lanes of other jobs that end in the lane's name.
     pub(crate) namesakes: Vec<String>,

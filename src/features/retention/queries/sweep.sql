@@ -10,11 +10,21 @@
 --   $7 resumes bool     skip what other workers have read for all these kinds, and tell them how
 --                       far it has come. `from` must then have no unread jobs before it
 -- Rows: one: deleted bigint, reached float8 (`from` for the next batch; NULL: it has read nothing),
---   is_cut bool (it has stopped at `most_read`).
+--   is_cut bool (it has stopped at `most_read`), position timestamptz, which is not read.
 -- Locks: FOR UPDATE SKIP LOCKED; waits only for the rows of kind_state that it writes.
 -- Index: finished_age, then finished_pkey, payload_pkey, journal_pkey; kind_state_pkey.
-WITH start AS MATERIALIZED (
-  SELECT greatest(to_timestamp($3::float8), min(coalesce(stored.until, '-infinity'))) AS at
+WITH
+-- The names of its position beside an old snapshot: for these kinds, and for any.
+parts AS MATERIALIZED (
+  SELECT ARRAY[
+    format('jobs %s %s', $1::smallint, sum(hashtext(own.kind))),
+    format('jobs %s', $1::smallint)] AS names
+  FROM unnest($5::text[]) own (kind)),
+start AS MATERIALIZED (
+  SELECT greatest(
+    to_timestamp($3::float8),
+    min(coalesce(stored.until, '-infinity')),
+    {schema}.cleanup_start((TABLE parts))) AS at
   FROM unnest($5::text[]) own (kind)
   LEFT JOIN LATERAL (
     SELECT state.swept_until[$1::smallint - {status.completed} + 1] AS until
@@ -67,5 +77,11 @@ noted AS (
 SELECT count(*) AS deleted,
   extract(epoch FROM coalesce((SELECT until FROM passed), max(gone.finished_at)))::float8
     AS reached,
-  coalesce((SELECT is_cut FROM passed), false) AS is_cut
+  coalesce((SELECT is_cut FROM passed), false) AS is_cut,
+  {schema}.store_cleanup_position(
+    (TABLE parts),
+    coalesce(
+      (SELECT CASE WHEN is_cut THEN until ELSE now() - make_interval(secs => $2::float8) END
+       FROM passed),
+      max(gone.finished_at))) AS position
 FROM gone

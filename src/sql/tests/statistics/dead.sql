@@ -55,4 +55,26 @@ INSERT INTO {schema}.once (kind, key, job_id, expires_at) SELECT 'a', 'key ' || 
 
 DELETE FROM {schema}.once;
 
+INSERT INTO {schema}.lane (kind, lane, next_start) SELECT 'a', 'lane ' || n, at FROM night;
+INSERT INTO {schema}.rate_state (version, expires_at, kind, lane)
+SELECT 1, at, 'a', 'lane ' || n FROM night;
+INSERT INTO {schema}.kept_signal_id (kind, digest, binds_next_job, expires_at)
+SELECT 'a', int4send(n), false, at FROM night;
+INSERT INTO {schema}.wanted_job (job_id, xid, run_no) SELECT 1000000 + n, n, 0 FROM night;
+INSERT INTO {schema}.wanted_lock (until, lock_id, since, since_xid) SELECT at, n, at, n FROM night;
+
+DELETE FROM {schema}.lane;
+DELETE FROM {schema}.rate_state;
+DELETE FROM {schema}.kept_signal_id;
+DELETE FROM {schema}.wanted_job;
+DELETE FROM {schema}.wanted_lock;
+
+-- Where retention has come to.
+INSERT INTO {schema}.cleanup_position (part, at, until, held_xid, held_since)
+SELECT part, now(), now() - interval '1 min', txid_current(), now() - interval '1 hour'
+FROM unnest('{notes,jobs 3,jobs 4,jobs 5}'::text[]) part;
+
+-- The mark of the key, as the last enqueue has left it.
+SELECT {schema}.renew_key_marks('{a}', 'k');
+
 DROP TABLE night;

@@ -8,7 +8,7 @@ use super::*;
 const DEAD: &str = include_str!("dead.sql");
 
 /// These read all of an index by design, and nothing calls them regularly.
-const READ_ALL: [&str; 5] = [
+const READ_ALL: [&str; 8] = [
     // An operator's lists must miss no job. So they read the entries of waits that have ended
     // early, and those of deleted history among the IDs that they ask for.
     "find",
@@ -17,6 +17,10 @@ const READ_ALL: [&str; 5] = [
     "window_end",
     // The dashboard's search box has to find each job with a dedup key.
     "look_up",
+    // No index has the lanes or the kinds of the history. So these read all IDs, in bounded steps.
+    "cleanup_kind",
+    "cleanup_kind_count",
+    "find_of_lane",
 ];
 
 #[test]
