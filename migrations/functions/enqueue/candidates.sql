@@ -65,35 +65,36 @@ AS $venturi_find_candidate$
 DECLARE
   pending merge_candidate;
   nobody  merge_candidate;
+  span    tstzrange;
 BEGIN
-  SELECT
-    CASE
-      WHEN job.state < {state.claimed}
-        AND job.id <> ALL (coalesce(skip, '{}'))
-        -- A job has only one unique key.
-        AND (job.unique_key IS NULL OR task.until_ended IS NOT TRUE)
-        AND takes_tasks(job.id, job.run_count)
-      THEN job.id
-    END,
-    -- The version. One transaction never gives two versions of a row the same ctid.
-    format('%s.%s.%s.%s', job.id, job.run_count, job.xmin, job.ctid),
-    job.state, job.priority, job.lane,
-    coalesce(job.payload, (SELECT large.body FROM payload large WHERE large.job_id = job.id)),
-    job.payload IS NULL,  -- is_large
-    job.carry, job.created_at, job.visible_at, job.start_by, job.run_count, job.failure_count,
-    job.deferred_run = job.run_count  -- is_deferred
-  INTO pending
-  FROM (
-    SELECT newest.*
-    FROM key_ranges(task.kind, task.dedup_key) span
-    CROSS JOIN LATERAL (
+  -- A loop costs less than a join with key_ranges.
+  FOREACH span IN ARRAY times_of_key(task.kind, task.dedup_key) LOOP
+    SELECT
+      CASE
+        WHEN job.state < {state.claimed}
+          AND job.id <> ALL (coalesce(skip, '{}'))
+          -- A job has only one unique key.
+          AND (job.unique_key IS NULL OR task.until_ended IS NOT TRUE)
+          AND takes_tasks(job.id, job.run_count)
+        THEN job.id
+      END,
+      -- The version. One transaction never gives two versions of a row the same ctid.
+      format('%s.%s.%s.%s', job.id, job.run_count, job.xmin, job.ctid),
+      job.state, job.priority, job.lane,
+      coalesce(job.payload, (SELECT large.body FROM payload large WHERE large.job_id = job.id)),
+      job.payload IS NULL,  -- is_large
+      job.carry, job.created_at, job.visible_at, job.start_by, job.run_count, job.failure_count,
+      job.deferred_run = job.run_count  -- is_deferred
+    INTO pending
+    FROM (
       SELECT newest.*, newest.xmin, newest.ctid
       FROM live newest, {hint.in_index_order}
       WHERE newest.kind = task.kind AND newest.dedup_key = task.dedup_key
-        AND newest.created_at BETWEEN span.first_at AND span.last_at
+        AND newest.created_at BETWEEN lower(span) AND upper(span)
       ORDER BY newest.created_at DESC, newest.id DESC
-      LIMIT 1) newest
-    LIMIT 1) job;
+      LIMIT 1) job;
+    EXIT WHEN FOUND;
+  END LOOP;
 
   IF pending.id IS NULL THEN
     nobody.state := pending.state;
