@@ -11,6 +11,29 @@
 -- A transaction locks the row of a worker before it changes that worker's declarations. Then it
 -- calls apply_declarations. schema/fleet.sql describes the tables.
 
+-- All rows of `worker`. An old snapshot keeps a version for each heartbeat. So this steps from name
+-- to name, and from the end, where it mostly finds each row before its old versions.
+CREATE OR REPLACE FUNCTION {schema}.listed_workers() RETURNS SETOF {schema}.worker
+LANGUAGE plpgsql STABLE ROWS 10
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+AS $venturi_listed_workers$
+DECLARE
+  member worker;
+BEGIN
+  SELECT own.* INTO member FROM worker own ORDER BY own.name DESC LIMIT 1;
+  WHILE FOUND LOOP
+    RETURN NEXT member;
+    SELECT own.* INTO member
+    FROM worker own
+    WHERE own.name < member.name
+    ORDER BY own.name DESC
+    LIMIT 1;
+  END LOOP;
+END
+$venturi_listed_workers$;
+
 -- The strictest of the declarations of live workers, field by field.
 --   all_names  the names of one kind. Only a renamed kind has several
 CREATE OR REPLACE FUNCTION {schema}.strictest_limits(all_names text[]) RETURNS record
@@ -222,11 +245,14 @@ AS $venturi_expire_workers$
 DECLARE
   grace   CONSTANT interval := '45 seconds';
   expired CONSTANT text[] := ARRAY(
-    SELECT member.name FROM worker member WHERE member.expires_at <= now() ORDER BY member.name);
+    SELECT member.name
+    FROM listed_workers() member
+    WHERE member.expires_at <= now()
+    ORDER BY member.name);
   -- This is seldom true, so most workers start and stop without compiling the functions for it.
   has_doubts_or_names CONSTANT boolean := EXISTS (
     SELECT
-    FROM worker caller, unnest(caller.kinds) served (kind)
+    FROM listed_workers() caller, unnest(caller.kinds) served (kind)
     -- The caller's statement has just written its row, and now() is the same in a transaction.
     WHERE caller.seen_at = now()
       AND (EXISTS (

@@ -8,7 +8,7 @@ SELECT concat_ws(' ', workers.digest, workers.is_listed, schedules.digest) AS di
 FROM (
   SELECT sum(DISTINCT hashtext(concat(alive.kinds, alive.schedules))) AS digest,
     bool_or(alive.schedules IS NOT NULL) FILTER (WHERE alive.name = $1::text) AS is_listed
-  FROM (SELECT * FROM {schema}.worker listed ORDER BY listed.name) alive
+  FROM {schema}.listed_workers() alive
   WHERE coalesce(alive.remove_at > now(), true)) workers, (
   SELECT sum(hashtext(concat_ws(' ', own.name, own.declared, own.revision,
     isfinite(own.retired_at)::text, own.declared_at = own.confirmed_at, {is_overdue}))) AS digest
