@@ -8,9 +8,6 @@ use crate::job::policy::Policy;
 /// The most claims that one statement recovers. If there are more, it is sent again.
 pub(crate) const PASS: i32 = 500;
 
-/// Seconds to look back when there is no limit.
-pub(crate) const UNBOUNDED: f64 = f64::INFINITY;
-
 #[derive(Debug, PartialEq)]
 pub(crate) struct LostClaim {
     pub(crate) id: RunId,

@@ -188,11 +188,6 @@ pub(crate) fn seconds(value: f64) -> f64 {
     if value.is_nan() { 0.0 } else { value.clamp(0.0, MAX_DELAY.as_secs_f64()) }
 }
 
-/// How far a statement looks back. `None` means without bound.
-pub(crate) fn look_back(value: f64) -> Option<f64> {
-    Some(seconds(value)).filter(|seconds| *seconds < MAX_DELAY.as_secs_f64())
-}
-
 /// Parameters as a client takes them together with a text that it has not prepared.
 pub(crate) fn typed<'a>(params: &'a [Param<'_>]) -> Vec<(&'a (dyn ToSql + Sync), Type)> {
     params.iter().map(|param| (param.as_sql(), param.ty())).collect()

@@ -1,7 +1,7 @@
 //! The usual imports of a statement.
 
 pub(crate) use crate::connection::fault::ReadError;
-pub(crate) use crate::sql::param::{Param, codes, column, look_back, param, runs, seconds};
+pub(crate) use crate::sql::param::{Param, codes, column, param, runs, seconds};
 pub(crate) use crate::sql::pending_notifications::PendingNotifications;
 pub(crate) use crate::sql::rows::{
     Row, count, each, get, json, only, payload, priority, run_id, status, unsigned, wait,

@@ -17,7 +17,7 @@ use crate::connection::database::SchemaName;
 pub(crate) const KNOWN_NEEDS: i32 = 0;
 
 /// Parts that several texts have. A part may contain those below it.
-const PARTS: [(&str, &str); 25] = [
+const PARTS: [(&str, &str); 24] = [
     // It has other parts in it, so it comes before them.
     ("{retrying}", include_str!("parts/retrying.sql")),
     ("{erased_kinds}", include_str!("parts/erased_kinds.sql")),
@@ -38,7 +38,6 @@ const PARTS: [(&str, &str); 25] = [
     ("{counted_kinds}", include_str!("parts/counted_kinds.sql")),
     ("{running}", include_str!("parts/running.sql")),
     ("{claims}", include_str!("parts/claims.sql")),
-    ("{pending_kinds}", include_str!("parts/pending_kinds.sql")),
     ("{ready}", include_str!("parts/ready.sql")),
     ("{fleet_state}", include_str!("parts/fleet_state.sql")),
     ("{declared_in_lane}", include_str!("parts/declared_in_lane.sql")),

@@ -43,8 +43,6 @@ struct Connection {
     /// Each attempt to connect may take another way to the server.
     route: Route,
     used_at: Instant,
-    /// The time of its quickest reply.
-    round_trip: Duration,
 }
 
 pub(crate) struct Connections {
@@ -68,7 +66,6 @@ impl Connections {
                 state,
                 route: Route::Direct,
                 used_at: now,
-                round_trip: Duration::MAX,
             }),
             statements: 0,
             wants_to_listen: rules.listen,
@@ -105,10 +102,6 @@ impl Connections {
         self.get(connection).state.sent_at()
     }
 
-    pub(super) fn round_trip(&self, connection: ConnectionId) -> Duration {
-        self.get(connection).round_trip
-    }
-
     /// When it came up, or sent its last statement.
     pub(crate) fn used_at(&self, connection: ConnectionId) -> Instant {
         self.get(connection).used_at
@@ -141,7 +134,7 @@ impl Connections {
             return;
         }
         it.state.up();
-        (it.route, it.used_at, it.round_trip) = (route, now, Duration::MAX);
+        (it.route, it.used_at) = (route, now);
         match (connection, it.state.proven) {
             (ConnectionId::Work, true) => self.out.notice(Notice::Rescan),
             (_, true) => self.outage(Outage::Suspected(now)),
@@ -216,7 +209,6 @@ impl Connections {
             Ok(reply) => {
                 let it = self.get_mut(connection);
                 it.state.healthy(&sent);
-                it.round_trip = it.round_trip.min(now.saturating_duration_since(sent_at));
                 if connection == ConnectionId::Work && self.is_outage {
                     self.outage(Outage::Ended);
                 }

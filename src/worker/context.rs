@@ -49,11 +49,6 @@ impl WorkerContext {
         self.now.saturating_duration_since(earlier)
     }
 
-    /// About how long the server has worked on a statement whose reply has just come.
-    pub(crate) fn on_server(&self, connection: ConnectionId, sent_at: Instant) -> Duration {
-        self.since(sent_at).saturating_sub(self.connections.round_trip(connection))
-    }
-
     /// The first of these timers that is still to expire. The others have had their effect, or wait for something to happen.
     pub(crate) fn soonest(&self, timers: impl IntoIterator<Item = Timer>) -> Option<Instant> {
         timers.into_iter().filter_map(|timer| timer.after(self.now)).min()

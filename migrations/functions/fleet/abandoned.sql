@@ -37,15 +37,7 @@ BEGIN
   -- The indexes by lane have no ranges, and so would read each run that an old snapshot keeps.
   RETURN ARRAY(
     SELECT run.id
-    FROM current_mark() known,
-      time_ranges(known, 'running') span,
-      LATERAL (
-        SELECT run.id, run.kind, run.lane
-        FROM live run
-        WHERE run.state = {state.claimed}
-          AND (coalesce(run.claimed_at, '-infinity'), run.id) >= (span.first_at, span.first_id)
-          AND (coalesce(run.claimed_at, '-infinity'), run.id) <= (span.last_at, span.last_id)
-        {hint.keep_subquery}) run
+    FROM complete_mark() known, runs_within(known) run
     WHERE run.lane = of_lane AND (of_lane ^@ '/' OR run.kind = ANY (names)));
 END
 $venturi_counted_runs$;

@@ -22,7 +22,6 @@ use crate::connection::fault::{Fault, FaultKind};
 use crate::job::backoff::mix;
 use crate::job::info::JobStatus;
 use crate::worker::prelude::*;
-use crate::worker::promotion::look_back::SLOW;
 
 /// The average time between two rounds. The more workers there are, the sooner one of them starts the next round.
 const REST: Duration = Duration::from_secs(60);

@@ -11,7 +11,6 @@
 //! 6. Also take the jobs that other workers could not read, and this one has not tried. Take only
 //!    as many as it will start soon, because the workers that have failed would get the rest again.
 
-pub(crate) mod look_back;
 pub(crate) mod queries;
 
 use std::time::{Duration, Instant};
@@ -22,7 +21,6 @@ use crate::worker::claim::other_workers::contention::RETRY_LOCKED;
 use crate::worker::prelude::*;
 use crate::worker::promotion::queries::Promote;
 use crate::worker::time_slices::LONG_TIME_SLICE;
-use look_back::{LookBack, SLOW};
 
 /// The shortest time between two scans of a busy worker.
 const BUSY_INTERVAL: Duration = Duration::from_millis(500);

@@ -14,8 +14,6 @@
 --   has_rate bool            a rate may hold back the next batch
 --   ready bigint[]           the waiting jobs, as `ids` for the next call. NULL: there are too many
 --   needs_shared_lane bool   a job that has lingered waits for capacity in a shared lane
---   oldest timestamptz       no job without a lane that it could see is older. NULL: unknown
---   looked_for float8        the seconds that it took
 -- Locks: none.
 -- Index: live_pkey, live_ready, live_lanes, turn_pkey, turn_due, lane_change_pkey, and the keys of
 --   kind_state, limits and lane.
@@ -23,8 +21,6 @@ SELECT date_part('epoch', batch.due) - date_part('epoch', clock_timestamp()) AS 
   batch.has_rate,
   batch.ready,
   {schema}.has_lingered_in_shared_lane($1::text[], $2::int, $3::float8, batch.ready)
-    AS needs_shared_lane,
-  nullif(least(batch.oldest, now()), '-infinity') AS oldest,
-  date_part('epoch', clock_timestamp() - statement_timestamp()) AS looked_for
+    AS needs_shared_lane
 FROM {schema}.next_batch(
   kinds => $1::text[], size => $2::int, linger => $3::float8, ids => $4::bigint[]) batch

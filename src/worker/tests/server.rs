@@ -476,24 +476,23 @@ impl Server {
     }
 
     /// The jobs that other workers could not read, and this one has not tried.
-    fn untried(&self, kinds: &[&'static str], worker: &str, look_back: f64) -> Vec<i64> {
+    fn untried(&self, kinds: &[&'static str], worker: &str) -> Vec<i64> {
         let is_untried = |row: &Row| {
             let waits = kinds.contains(&row.kind) && row.state == State::Scheduled && row.visible > self.now;
             let mark = row.undecoded.as_ref().filter(|mark| waits && mark.until == row.visible);
-            mark.is_some_and(|mark| !mark.by.contains(worker) && seconds_to(self.now, mark.at) <= look_back)
+            mark.is_some_and(|mark| !mark.by.contains(worker))
         };
         self.live.loose().filter(|(_, row)| is_untried(row)).map(|(id, _)| *id).collect()
     }
 
     /// The due jobs of a kind that a search finds which looks back this many seconds.
     fn due<'a>(&'a self, kind: &'a str) -> impl Iterator<Item = (Duration, i64)> + use<'a> {
-        let of_kind = self.live.loose().filter(move |(_, row)| row.kind == kind && self.is_due(row, f64::INFINITY));
+        let of_kind = self.live.loose().filter(move |(_, row)| row.kind == kind && self.is_due(row));
         of_kind.map(|(id, row)| (row.visible, *id))
     }
 
-    /// Returns true if a search that looks back this many seconds finds that the row is due.
-    fn is_due(&self, row: &Row, look_back: f64) -> bool {
-        row.state == State::Scheduled && row.visible <= self.now && seconds_to(self.now, row.visible) <= look_back
+    fn is_due(&self, row: &Row) -> bool {
+        row.state == State::Scheduled && row.visible <= self.now
     }
 
     fn next_due(&self, kinds: &[&'static str]) -> Option<f64> {
@@ -515,8 +514,8 @@ impl Server {
         let is_scheduled = |id| self.live.get(id).is_some_and(|row| row.state == State::Scheduled);
         WorkAhead {
             wakes: self.waiting.intersection(&self.signalled).any(is_scheduled),
-            due: loose().any(|row| asked.kinds.contains(&row.kind) && self.is_due(row, f64::INFINITY))
-                || !self.untried(&asked.kinds, &asked.worker, f64::INFINITY).is_empty(),
+            due: loose().any(|row| asked.kinds.contains(&row.kind) && self.is_due(row))
+                || !self.untried(&asked.kinds, &asked.worker).is_empty(),
             stale: self.any_stale(&asked.worker),
             next_due: self.next_due(&asked.kinds).filter(|seconds| *seconds <= asked.horizon),
             next_expiry: loose().filter_map(expiry).min_by(f64::total_cmp),

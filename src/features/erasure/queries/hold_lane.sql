@@ -8,8 +8,8 @@
 -- Rows: none.
 -- Locks: the lane's rows, in the order of their kinds, once in ten seconds.
 -- Index: lane_pkey, live_ready, live_lanes, live_scheduled; declaration_pkey, all of it.
-WITH RECURSIVE
-{pending_kinds},
+WITH
+{known},
 
 asked AS MATERIALIZED (
   SELECT
@@ -17,14 +17,12 @@ asked AS MATERIALIZED (
 
 -- The kinds in which to hold the lane. A shared lane begins with a slash, and has an empty kind.
 held AS (
-  SELECT DISTINCT CASE WHEN $1::text ^@ '/' THEN '' ELSE known.kind END COLLATE "C" AS kind
+  SELECT DISTINCT CASE WHEN $1::text ^@ '/' THEN '' ELSE name.kind END COLLATE "C" AS kind
   FROM asked,
     unnest(coalesce(asked.kinds, ARRAY(
       (SELECT declared.kind FROM {schema}.declaration declared ORDER BY declared.kind)
-      UNION TABLE ready
-      UNION TABLE in_lanes
-      UNION TABLE scheduled))) known (kind)
-  WHERE known.kind IS NOT NULL)
+      UNION
+      SELECT unnest({schema}.kinds_to_count(known.mark, NULL)) FROM known))) name (kind))
 
 INSERT INTO {schema}.lane AS stored (kind, lane, cools_until, next_start)
 SELECT held.kind, $1::text, now() + interval '1 minute', now()

@@ -47,7 +47,7 @@ pub(super) enum Step {
     },
     Promote {
         kinds: u8,
-        look_back: u64,
+        horizon: u64,
         most: u8,
     },
     NextWork {
@@ -261,7 +261,7 @@ impl Author {
             29 => Step::OwnClaims { worker, runs: self.some(4, Self::run) },
             30 => Step::Cancellations { worker, runs: self.some(4, Self::run) },
             31..=33 => {
-                Step::Promote { kinds: self.kinds(), look_back: self.look_back(), most: self.dice.pick(&[1, 2, 100]) }
+                Step::Promote { kinds: self.kinds(), horizon: self.horizon(), most: self.dice.pick(&[1, 2, 100]) }
             }
             34..=35 => self.poll(worker),
             36 => Step::Stale { worker, most: self.dice.pick(&[1, 100, 100]) },
@@ -390,7 +390,7 @@ impl Author {
         UNIT * self.dice.roll(3) + UNIT * 2 / 5
     }
 
-    fn look_back(&mut self) -> u64 {
+    fn horizon(&mut self) -> u64 {
         if self.dice.one_in(4) { UNIT * self.dice.roll(4) } else { ALWAYS }
     }
 

@@ -93,10 +93,10 @@ impl Stage<'_> {
             },
             Step::Complete { worker, run } => self.complete(*worker, *run),
             Step::Checkpoint { worker, run, carry } => self.checkpoint(*worker, *run, *carry),
-            Step::Promote { kinds: bits, look_back, most } => self.both(
+            Step::Promote { kinds: bits, horizon, most } => self.both(
                 &Promote {
                     kinds: kinds(*bits),
-                    horizon: seconds(*look_back),
+                    horizon: seconds(*horizon),
                     most: (*most).into(),
                     ..Promote::default()
                 }
