@@ -32,9 +32,9 @@ CREATE TABLE {schema}.mark (
   -- The open transactions before `xids`, and the times that were on time for each.
   open_xids    bigint[]      NOT NULL,
   open_times   numrange[]    NOT NULL,
-  -- Not NULL: the mark is incomplete, until a survey has read so many more pages of each table.
+  -- Not NULL: the mark is incomplete, until a census has read so many more pages of each table.
   pages_left   bigint,
-  -- Earlier transactions have written before there was a mark, so the end of one needs a survey.
+  -- Earlier transactions have written before there was a mark, so the end of one needs a census.
   covers_from  bigint        NOT NULL,
   CONSTRAINT mark_pkey PRIMARY KEY (xid)
 ) WITH (
@@ -64,7 +64,7 @@ COMMENT ON TABLE {schema}.late_key IS
   'Index entries that the mark may lack. Triggers add the rows, and workers delete them. Never change it.';
 
 -- These also fire if an update leaves the key as it is. The row may then have moved to a page that
--- a survey has read already.
+-- a census has read already.
 CREATE TRIGGER late_job AFTER INSERT OR UPDATE ON {schema}.live
   FOR EACH ROW
   WHEN (NEW.state >= 0 AND (

@@ -62,11 +62,7 @@ impl Connections {
     pub(super) fn new(rules: &Rules, out: &Mailbox, now: Instant) -> Self {
         let states = [0, 16, 32].map(|bits| ConnectionState::new(rules.seed.rotate_left(bits), now));
         Self {
-            all: states.map(|state| Connection {
-                state,
-                route: Route::Direct,
-                used_at: now,
-            }),
+            all: states.map(|state| Connection { state, route: Route::Direct, used_at: now }),
             statements: 0,
             wants_to_listen: rules.listen,
             is_outage: false,

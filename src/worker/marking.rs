@@ -7,7 +7,7 @@
 //! 1. before its first search, because there may be none for its kinds;
 //! 2. after each few hundred jobs that it has claimed;
 //! 3. after each `poll_max`, when it also looks for rows that were written without triggers;
-//! 4. at once, while the server says that a survey goes on.
+//! 4. at once, while the server says that a census goes on.
 //!
 //! Only the first uses the work connection, so neither claims nor results wait for the others.
 
@@ -26,8 +26,8 @@ const JOBS_FOR_EACH_KIND: usize = 25;
 /// The shortest time between two marks.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// The same during a survey. It is only there to let the other duties have the connection.
-const PAUSE_IN_SURVEY: Duration = Duration::from_millis(1);
+/// The same during a census. It is only there to let the other duties have the connection.
+const PAUSE_IN_CENSUS: Duration = Duration::from_millis(1);
 
 /// The bounds for the time between two marks of an idle worker. The server takes a mark of five
 /// minutes ago for a sign that only workers of an older release have run since.
@@ -113,9 +113,9 @@ impl Marking {
 
     fn stored(&mut self, cx: &WorkerContext, sent: &AdvanceMark, reply: Replied<'_, AdvanceMark>) -> Handled {
         self.goes_on = reply.unwrap_or(true);
-        self.pause.set(cx.after(if self.goes_on { PAUSE_IN_SURVEY } else { PAUSE }));
+        self.pause.set(cx.after(if self.goes_on { PAUSE_IN_CENSUS } else { PAUSE }));
         if let Err(fault) = reply {
-            // After a timeout, too many entries have died since the last mark. A survey reads them
+            // After a timeout, too many entries have died since the last mark. A census reads them
             // in parts.
             self.restarts |= sent.restarts || fault.code == Some(SqlState::QUERY_CANCELED);
             return Err(Resend::WithBackoff);

@@ -31,7 +31,7 @@ BEGIN
 END
 $venturi_replace_future_mark$;
 
--- The current mark, for a reader that must miss no entry. During a survey, it has all keys.
+-- The current mark, for a reader that must miss no entry. During a census, it has all keys.
 CREATE OR REPLACE FUNCTION {schema}.complete_mark(OUT known {schema}.mark)
 LANGUAGE plpgsql STABLE
 AS $venturi_complete_mark$

@@ -5,7 +5,7 @@
 -- No worker leads: whichever has started some hundred jobs tries it, and one of them gets the lock.
 
 -- A mark that follows no other. It can't know what open transactions have written. So it has all
--- keys if that is cheap, and else only those from now on, and a survey begins with the next mark.
+-- keys if that is cheap, and else only those from now on, and a census begins with the next mark.
 CREATE OR REPLACE FUNCTION {schema}.first_mark(kinds text[], own_xid bigint, OUT next {schema}.mark)
 LANGUAGE plpgsql STABLE
 AS $venturi_first_mark$
@@ -14,7 +14,7 @@ BEGIN
   IF NOT has_few_dead_rows() THEN
     next.times       := multirange(numrange(on_time_from(now()), NULL));
     next.xids        := multirange(numrange(own_xid, NULL));
-    next.pages_left  := pages_to_survey() + 1;
+    next.pages_left  := pages_of_census() + 1;
     next.covers_from := own_xid;
   END IF;
 END
@@ -32,7 +32,7 @@ $venturi_on_time_from$;
 --   rereads    read each index from its beginning, if that is quick
 -- Returns
 --   taken      the transactions whose late keys the mark has taken over
---   has_found  a survey has found entries that `last` lacks
+--   has_found  a census has found entries that `last` lacks
 CREATE OR REPLACE FUNCTION {schema}.next_mark(
   last {schema}.mark, kinds text[], rereads boolean, own_xid bigint,
   OUT next {schema}.mark, OUT taken nummultirange, OUT has_found boolean)
@@ -48,7 +48,7 @@ DECLARE
   has_gap   CONSTANT boolean := NOT kinds <@ last.kinds OR EXISTS (
     SELECT FROM unnest(last.open_xids) open (xid)
     WHERE open.xid < last.covers_from AND txid_visible_in_snapshot(open.xid, seen));
-  surveyed  record;
+  counted  record;
 BEGIN
   -- A snapshot lists only the open transactions before the latest one that has ended. That is sure
   -- to hold for those before `last`. So all later ones stay recent, with all that they may write.
@@ -78,14 +78,14 @@ BEGIN
     known.kinds      := ARRAY(
       SELECT unnest(last.kinds) INTERSECT SELECT unnest(other.kinds) FROM worker other);
   ELSIF has_gap THEN
-    known.pages_left := pages_to_survey() + 1;
+    known.pages_left := pages_of_census() + 1;
   END IF;
   known.kinds := ARRAY(SELECT DISTINCT unnest(known.kinds || kinds) ORDER BY 1);
 
   IF known.pages_left IS NOT NULL THEN
-    surveyed  := go_on_with_survey(known);
-    known     := surveyed.known;
-    has_found := surveyed.has_found;
+    counted  := go_on_with_census(known);
+    known     := counted.known;
+    has_found := counted.has_found;
   END IF;
 
   next.kinds      := known.kinds;

@@ -294,7 +294,7 @@ BEGIN
           SELECT noted.ctid
           FROM wake noted
           -- A parent has had a row for each of its children. The bound steps over those, but over
-          -- no cancel, which should not wait for a survey. No row stays long, so one bound will do.
+          -- no cancel, which should not wait for a census. No row stays long, so one bound will do.
           WHERE noted.job_id = given.id AND (noted.cancels, noted.xid) >= (false, oldest)
           FOR UPDATE SKIP LOCKED) locked))
       RETURNING target.*)

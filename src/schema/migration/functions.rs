@@ -8,7 +8,7 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/marks/reading.sql"),
     include_str!("../../../migrations/functions/marks/late_keys.sql"),
     include_str!("../../../migrations/functions/marks/trimming.sql"),
-    include_str!("../../../migrations/functions/marks/survey.sql"),
+    include_str!("../../../migrations/functions/marks/census.sql"),
     include_str!("../../../migrations/functions/marks/advance.sql"),
     include_str!("../../../migrations/functions/enqueue/single.sql"),
     include_str!("../../../migrations/functions/enqueue/several.sql"),

@@ -43,7 +43,7 @@ impl Night {
         );
     }
 
-    /// Stores a mark, and ends its survey if it has one.
+    /// Stores a mark, and ends its census if it has one.
     fn mark(&mut self, kinds: &[&'static str]) {
         while self.db.ask(AdvanceMark { kinds: kinds.to_vec(), rereads: true, restarts: false }) {}
     }
@@ -227,7 +227,7 @@ fn rows_that_were_written_without_triggers_are_found_by_a_repair_or_when_few_row
 }
 
 #[test]
-fn without_a_mark_new_jobs_start_at_once_and_a_survey_finds_the_old_ones() {
+fn without_a_mark_new_jobs_start_at_once_and_a_census_finds_the_old_ones() {
     test_support::not_on_citus!("it replaces a function, and counts buffers");
     let mut night = Night::without_mark();
     night.ends_jobs_of_three_hours();
@@ -245,7 +245,7 @@ fn without_a_mark_new_jobs_start_at_once_and_a_survey_finds_the_old_ones() {
     night.mark_all();
     night.assert_finds(&[old, new]);
 
-    // It has written before there was a mark, and has committed after the survey.
+    // It has written before there was a mark, and has committed after the census.
     open.batch_execute("COMMIT").unwrap();
     night.mark_all();
     night.assert_finds(&[old, unseen, new]);

@@ -9,5 +9,5 @@
 -- Rows: one: goes_on bool   the mark is incomplete, so the next call should follow at once
 -- Locks: an advisory one. It waits for that only if the mark lacks one of the kinds.
 -- Index: mark_pkey, late_key_pkey; for each kind and priority, one range of live_ready, turn_due and
---   lane_change_pkey; live_scheduled, live_running, wake_order. A survey reads pages of the tables.
+--   lane_change_pkey; live_scheduled, live_running, wake_order. A census reads pages of the tables.
 SELECT {schema}.advance_mark($1::text[], $2::bool, $3::bool) AS goes_on

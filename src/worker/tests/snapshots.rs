@@ -75,9 +75,9 @@ fn a_new_worker_stores_a_mark_before_it_searches() {
 }
 
 #[test]
-fn jobs_start_during_a_survey_and_other_duties_go_on() {
+fn jobs_start_during_a_census_and_other_duties_go_on() {
     let mut world = busy(Config { poll_max: S(1_000), ..config(16) });
-    world.server.marks.survey_steps = 15_000;
+    world.server.marks.census_steps = 15_000;
     world.run_until(S(40));
     assert_eq!(world.server.marks.steps_left, 0);
     assert!(waits(&world, ms(100))[0] < ms(5), "{:?}", waits(&world, ms(100)));

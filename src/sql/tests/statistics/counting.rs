@@ -185,7 +185,7 @@ fn counts_that_leave_out_jobs_among_dead_rows_say_so_and_demand_is_not_too_low()
     assert_eq!(["a", "b", "z"].map(|kind| later[kind].is_exact), [false, false, true]);
     assert_eq!(night.answer(|db| demand(db, "")), 22);
 
-    // The mark begins again, so a survey has to find the older jobs.
+    // The mark begins again, so a census has to find the older jobs.
     night.db.run("SELECT {schema}.advance_mark('{a,b}', false, restarts => true)");
     assert!(night.cheaply(|db| ask(db, CountJobs)).lacks_older_jobs);
     assert_eq!(night.cheaply(|db| demand(db, "up_to => 50")), 50);

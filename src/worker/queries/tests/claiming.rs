@@ -128,9 +128,8 @@ fn a_claim_in_a_backlog_locks_no_row_that_was_claimed_after_its_snapshot() {
         let sql = sql.replace(filter, &format!("(SELECT pg_advisory_xact_lock({key})) IS NOT NULL AND {filter}"));
         slow.batch_execute(&format!("PREPARE it AS {sql}; BEGIN")).unwrap();
         db.run(&format!("SELECT pg_advisory_lock({key})"));
-        let execute = format!(
-            "EXECUTE it('w', '{{60,60}}', '{kinds}', '{{9,9}}', 0, 2, 0, '{{}}', true, 0, true, true, false)"
-        );
+        let execute =
+            format!("EXECUTE it('w', '{{60,60}}', '{kinds}', '{{9,9}}', 0, 2, 0, '{{}}', true, 0, true, true, false)");
         let claimed = std::thread::scope(|scope| {
             let claiming = scope.spawn(|| slow.query(&execute, &[]).unwrap());
             let waits =

@@ -13,8 +13,8 @@ pub(crate) struct Marks {
     pub(crate) earlier_jobs: u32,
     /// How many claims there were before the stored mark. `None` if there is none.
     pub(crate) claims: Option<usize>,
-    /// How many statements a survey takes, and how many are left.
-    pub(crate) survey_steps: u32,
+    /// How many statements a census takes, and how many are left.
+    pub(crate) census_steps: u32,
     pub(crate) steps_left: u32,
     pub(crate) restarts: usize,
 }
@@ -30,7 +30,7 @@ impl Server {
     pub(super) fn advance_mark(&mut self, mark: &AdvanceMark) -> bool {
         let marks = &mut self.marks;
         let is_first = marks.claims.is_none() || mark.restarts;
-        marks.steps_left = if is_first { marks.survey_steps } else { marks.steps_left.saturating_sub(1) };
+        marks.steps_left = if is_first { marks.census_steps } else { marks.steps_left.saturating_sub(1) };
         marks.restarts += usize::from(mark.restarts);
         marks.claims = Some(self.claims.len());
         marks.steps_left > 0

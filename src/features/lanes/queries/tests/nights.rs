@@ -94,7 +94,7 @@ fn assert_long_run_counts(limits: Limits, lane: &str) {
     assert_eq!(dump.claims(&by_id(jobs[1])), [0; 0]);
     assert_ne!(dump.db.waits_for(jobs[1]), Some(WaitsFor::FreeWorker));
 
-    // The mark of a survey that has not reached the long run yet.
+    // The mark of a census that has not reached the long run yet.
     dump.db.run("UPDATE {schema}.mark SET older = '{}', pages_left = 1, xid = txid_current()");
     for claim in [&by_id(jobs[1]), SEARCH] {
         assert_eq!(dump.db.value::<i64>(&format!("SELECT count(*) FROM ({claim}) claimed")), 0);

@@ -21,7 +21,7 @@ impl Db {
             "SELECT coalesce(cardinality(
                serve_short_round(claim, survey.queues[1], 6, statement_timestamp(), clock_timestamp())), 0)
              FROM unnest(ARRAY[('{a}', '{6}', 0, 6, 0, '{}', true)::claim_request]) request,
-               LATERAL (SELECT request) one (claim), survey_queues(claim, clock_timestamp()) survey",
+               LATERAL (SELECT request) one (claim), survey_queues(claim, clock_timestamp()) census",
         );
         self.run("ROLLBACK");
         jobs

@@ -2,7 +2,7 @@
 --
 -- Usually few rows are dead, and a scan of each index from its beginning does it. Late in a long
 -- transaction that scan would take minutes, and nothing can limit the dead entries that it reads.
--- A survey reads the tables instead, a few pages with each mark, and the newest first. Meanwhile
+-- A census reads the tables instead, a few pages with each mark, and the newest first. Meanwhile
 -- the mark has all that is written, so new jobs start as usual.
 
 -- How many pages the table with this primary key has. The names of keys also work on Citus.
@@ -14,13 +14,13 @@ AS $venturi_pages_of_table$
   WHERE own.indexrelid = key
 $venturi_pages_of_table$;
 
--- How many pages a survey has to read.
-CREATE OR REPLACE FUNCTION {schema}.pages_to_survey() RETURNS bigint
+-- How many pages a census has to read.
+CREATE OR REPLACE FUNCTION {schema}.pages_of_census() RETURNS bigint
 LANGUAGE sql VOLATILE
-AS $venturi_pages_to_survey$
+AS $venturi_pages_of_census$
   SELECT max(pages_of_table(key))
   FROM unnest(ARRAY['live_pkey', 'turn_pkey', 'lane_change_pkey', 'wake_pkey']::regclass[]) key
-$venturi_pages_to_survey$;
+$venturi_pages_of_census$;
 
 -- True if a scan of the indexes from their beginning is quick. Claims ask this, and the server would
 -- plan a function in SQL again for each of them.
@@ -39,12 +39,12 @@ END
 $venturi_has_few_dead_rows$;
 
 -- The keys of the living rows in these pages of each table, by the parts of their indexes.
-CREATE OR REPLACE FUNCTION {schema}.survey_pages(first_page bigint, end_page bigint)
+CREATE OR REPLACE FUNCTION {schema}.census_pages(first_page bigint, end_page bigint)
 RETURNS TABLE (part text, keys nummultirange)
 LANGUAGE plpgsql STABLE
 SET enable_indexscan = off
 SET enable_tidscan = on
-AS $venturi_survey_pages$
+AS $venturi_census_pages$
 DECLARE
   first  CONSTANT tid := format('(%s,0)', first_page);
   behind CONSTANT tid := format('(%s,0)', end_page);
@@ -97,13 +97,13 @@ BEGIN
     GROUP BY entry.name, trunc(entry.key, entry.digits)) cell
   GROUP BY cell.name;
 END
-$venturi_survey_pages$;
+$venturi_census_pages$;
 
--- Takes the next step of a survey, and adds what it finds to the mark.
-CREATE OR REPLACE FUNCTION {schema}.go_on_with_survey(
+-- Takes the next step of a census, and adds what it finds to the mark.
+CREATE OR REPLACE FUNCTION {schema}.go_on_with_census(
   INOUT known {schema}.mark, OUT has_found boolean)
 LANGUAGE plpgsql STABLE
-AS $venturi_go_on_with_survey$
+AS $venturi_go_on_with_census$
 DECLARE
   -- 32 MB of each table
   first_page CONSTANT bigint := greatest(known.pages_left - 4000, 0);
@@ -111,11 +111,11 @@ DECLARE
   before     nummultirange;
 BEGIN
   has_found := false;
-  FOR entries IN SELECT * FROM survey_pages(first_page, known.pages_left) LOOP
+  FOR entries IN SELECT * FROM census_pages(first_page, known.pages_left) LOOP
     before      := coalesce(known.older ->> entries.part, '{}');
     has_found   := has_found OR NOT entries.keys <@ (before + known.times);
     known.older := known.older || jsonb_build_object(entries.part, (before + entries.keys)::text);
   END LOOP;
   known.pages_left := nullif(first_page, 0);
 END
-$venturi_go_on_with_survey$;
+$venturi_go_on_with_census$;
