@@ -40,6 +40,7 @@ use crate::sql::session::LockWait;
 use crate::sql::statement::AnyStatement;
 use crate::worker::engine::Engine;
 use crate::worker::kinds::KindRule;
+use crate::worker::promotion::queries::Promote;
 use crate::worker::queries::any_startable::AnyStartable;
 use crate::worker::queries::cancellations::Cancellations;
 use crate::worker::queries::claim::Claim;
