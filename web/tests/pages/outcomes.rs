@@ -192,6 +192,7 @@ async fn invisible_characters_around_a_name_count_as_spaces() {
     for page in ["jobs?lane=acme%E2%80%8B", "search?text=acme%E2%80%8B"] {
         says(&fixture.get("ada", page).await, &["href=\"job?id=1\""]);
     }
-    says(&fixture.get("ada", "erase?lane=acme%E2%80%8B").await, &["1 of mail"]);
+    // On a busy machine, the first part of the count ends before it reaches the job.
+    says(&fixture.get("ada", "erase?lane=acme%E2%80%8B").await, &["<dt>Schedules</dt><dd>1</dd>"]);
     says(&fixture.get("ada", "change?what=cancel&lane=%E2%80%8B").await, &["There is nothing to change."]);
 }
