@@ -15,7 +15,7 @@ permissions:
 
 env:
   # Each new Rust has new warnings, so the jobs that deny them use this one. The others use the runner's stable Rust.
-  RUST_OF_LINTS: "1.95.0"
+  RUST_OF_LINTS: "1.100.1"
   # The runner also has Chromium, but AppArmor keeps that from starting its sandbox.
   VENTURI_CHROMIUM: /usr/bin/google-chrome
 

@@ -173,7 +173,7 @@ impl fmt::Display for Table {
         let shown = || head.iter().zip(&widths).filter_map(|((nth, name), width)| Some((*nth, *name, (*width)?)));
 
         let mut table = comfy_table::Table::new();
-        table.load_preset(presets::NOTHING).enforce_styling();
+        table.load_style(presets::NOTHING).enforce_styling();
         table.set_header(shown().map(|(_, name, _)| Cell::new(name).add_attribute(Attribute::Bold)));
         for row in &self.rows {
             table.add_row(shown().filter_map(|(nth, name, width)| Some(cell(name, row.get(nth)?, width))));

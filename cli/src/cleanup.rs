@@ -18,7 +18,7 @@ pub(crate) fn cleanup(queues: &Schemas<Queue>, ages: &Ages, as_json: bool) -> Re
     if criteria == Cleanup::new() {
         return Err(Failure::Usage("no age is given; add --completed-older-than or another age".to_owned()));
     }
-    let criteria = ages.kind.iter().fold(criteria, |it, kind| it.kind(kind));
+    let criteria = ages.kind.as_ref().map_or(criteria, |kind| criteria.kind(kind));
     // Counting takes time, so count only if the number is shown.
     let watched = io::stdin().is_terminal() || io::stderr().is_terminal();
     let count = |queue: &Queue| watched.then(|| queue.cleanup_count(criteria).ok()).flatten().map(Cleaned::total);
@@ -48,8 +48,8 @@ fn delete(queue: &Queue, criteria: Cleanup, total: Option<u64>, as_json: bool) -
 
 fn criteria(ages: &Ages) -> Cleanup {
     let criteria = ages.completed_older_than.iter().fold(Cleanup::new(), |it, age| it.completed(*age));
-    let criteria = ages.cancelled_older_than.iter().fold(criteria, |it, age| it.cancelled(*age));
-    ages.dead_older_than.iter().fold(criteria, |it, age| it.dead(*age))
+    let criteria = ages.cancelled_older_than.as_ref().map_or(criteria, |age| criteria.cancelled(*age));
+    ages.dead_older_than.as_ref().map_or(criteria, |age| criteria.dead(*age))
 }
 
 fn style() -> ProgressStyle {

@@ -198,6 +198,7 @@ pub(super) fn provider() -> Result<Arc<CryptoProvider>, Error> {
 
 /// The provider that the process has installed, or else the one that rustls was built with. Without one, rustls panics.
 #[cfg(all(feature = "tls", not(feature = "tls-ring")))]
+#[allow(deprecated, reason = "only `builder` finds the provider that rustls was built with")]
 pub(super) fn provider() -> Result<Arc<CryptoProvider>, Error> {
     crate::panic_boundary::guarded(|| Arc::clone(rustls::ClientConfig::builder().crypto_provider())).map_err(|_| {
         super::refused(

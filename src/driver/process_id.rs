@@ -18,8 +18,8 @@ const CANCEL: [u8; 4] = 80_877_102_i32.to_be_bytes();
 pub(super) fn announced(client: &Client) -> Option<i32> {
     let mut written = Vec::new();
     client.cancel_token().cancel_query_raw(Memory(&mut written), NoHandshake).now_or_never()?.ok()?;
-    let id = written.chunks_exact(CANCEL.len()).skip_while(|word| *word != CANCEL).nth(1)?;
-    id.try_into().ok().map(i32::from_be_bytes)
+    let (words, _) = written.as_chunks();
+    words.iter().copied().skip_while(|word| *word != CANCEL).nth(1).map(i32::from_be_bytes)
 }
 
 struct Memory<'a>(&'a mut Vec<u8>);

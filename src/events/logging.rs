@@ -339,7 +339,7 @@ impl Source for EventFields<'_> {
             }
             Event::Missed { events } => pair("events", Some((*events).into())),
             Event::WorkerStarted { worker, slots } => {
-                pair("worker", Some(worker.as_str().into()).filter(|_| sender.is_none()))?;
+                pair("worker", sender.is_none().then(|| worker.as_str().into()))?;
                 pair("slots", Some((*slots).into()))
             }
             _ => Ok(()),

@@ -293,17 +293,17 @@ impl QueueEngine {
         self.outbox.extend(self.cancels.take_due(now));
         self.retry_blocked(now);
         self.give_up_late_calls(now);
-        if self.wants_connection() {
-            if let Some(epoch) = self.connection.connect(now) {
-                self.outbox.push_back(QueueOutput::Connect(epoch));
-            }
+        if self.wants_connection()
+            && let Some(epoch) = self.connection.connect(now)
+        {
+            self.outbox.push_back(QueueOutput::Connect(epoch));
         }
-        if self.connection.is_idle() {
-            if let Some((statement, purpose)) = self.next(now) {
-                let id = self.execute(statement, self.lock_wait(&purpose));
-                let purpose = self.notify_behind(purpose);
-                self.connection.sent(id, purpose, now);
-            }
+        if self.connection.is_idle()
+            && let Some((statement, purpose)) = self.next(now)
+        {
+            let id = self.execute(statement, self.lock_wait(&purpose));
+            let purpose = self.notify_behind(purpose);
+            self.connection.sent(id, purpose, now);
         }
         let is_done = !self.has_work() && self.connection.sent_at().is_none() && self.cancels.is_empty();
         if self.state == QueueState::Closing && is_done {

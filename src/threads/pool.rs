@@ -72,15 +72,16 @@ impl<S: Send + Sync + 'static> Pool<S> {
 
     fn put(&mut self, work: Work) {
         let busy = self.shared.busy.fetch_add(1, Ordering::AcqRel) + 1;
-        if busy > self.started && self.started < self.most {
-            if let Err(error) = self.add_thread() {
-                self.shared.busy.fetch_sub(1, Ordering::AcqRel);
-                let runs = match work {
-                    Work::Job(run) => vec![run],
-                    Work::Batch(runs) => runs,
-                };
-                return runs.into_iter().for_each(|run| release(run, &error));
-            }
+        if busy > self.started
+            && self.started < self.most
+            && let Err(error) = self.add_thread()
+        {
+            self.shared.busy.fetch_sub(1, Ordering::AcqRel);
+            let runs = match work {
+                Work::Job(run) => vec![run],
+                Work::Batch(runs) => runs,
+            };
+            return runs.into_iter().for_each(|run| release(run, &error));
         }
         self.backlog.put(work);
     }

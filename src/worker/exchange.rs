@@ -242,13 +242,13 @@ impl Exchanger {
     fn failed(&mut self, cx: &WorkerContext, connection: ConnectionId, sent: &SettleAndClaim, fault: &Fault) -> Resend {
         let is_rejected = fault.kind == FaultKind::Statement;
         if let Some(claim) = &sent.claim {
-            self.claimer.failed(cx, connection, claim, Some(fault).filter(|_| is_rejected && sent.settle.is_none()));
+            self.claimer.failed(cx, connection, claim, (is_rejected && sent.settle.is_none()).then_some(fault));
             if !cx.connections.is_up(connection) {
                 cx.out.notice(Notice::ClaimInDoubt);
             }
         }
         if let Some(settle) = &sent.settle {
-            self.settler.failed(cx, &settle.rows, Some(fault).filter(|_| is_rejected && sent.claim.is_none()));
+            self.settler.failed(cx, &settle.rows, (is_rejected && sent.claim.is_none()).then_some(fault));
             if let ([only], None, true) = (&*settle.rows, &sent.claim, fault.code == Some(SqlState::QUERY_CANCELED)) {
                 self.settler.give_up_handover(cx, only.id, fault);
             }

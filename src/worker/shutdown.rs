@@ -107,10 +107,11 @@ impl Shutdown {
                 self.tell(runs, "grace");
             }
             runs.abort_all();
-        } else if let Phase::Forced { grace, .. } = &mut self.phase {
-            if grace.take(now) && runs.threads() > 0 {
-                self.tell(runs, "waiting_for_thread");
-            }
+        } else if let Phase::Forced { grace, .. } = &mut self.phase
+            && grace.take(now)
+            && runs.threads() > 0
+        {
+            self.tell(runs, "waiting_for_thread");
         }
     }
 

@@ -213,10 +213,10 @@ impl Scene {
         for nth in SEATS {
             let mut seat = self.seat(*nth)?;
             let name = seat.orders.name.clone();
-            if let Some(member) = seat.member.as_mut() {
-                if member.has_ended()? {
-                    return Err(format!("{name} has ended by itself:\n{}", member.last_words()).into());
-                }
+            if let Some(member) = seat.member.as_mut()
+                && member.has_ended()?
+            {
+                return Err(format!("{name} has ended by itself:\n{}", member.last_words()).into());
             }
         }
         Ok(())

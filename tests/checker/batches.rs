@@ -84,7 +84,7 @@ fn end<const KIND: usize, const NAMES: u8>(
     let ends_itself = job.task().0.program.iter().any(|op| matches!(op, Op::CompleteIn | Op::ContinueAs(_)));
     if fails_calls && result.as_ref().is_err_and(|error| error.to_string() == IT_FAILS) {
         lock(&state.history).failed_calls.insert(call);
-    } else if result.is_err() || call % 3 != 0 || ends_itself {
+    } else if result.is_err() || !call.is_multiple_of(3) || ends_itself {
         job.end(result);
     }
 }

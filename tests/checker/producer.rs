@@ -27,7 +27,7 @@ pub(super) fn enqueue(stage: &mut Stage<'_>, batch: &Batch) -> Outcomes {
     };
     let (batch, ended, mut history) = (Arc::new(batch.clone()), now(), stage.history());
     for nth in 0..batch.count {
-        let job = Some(*jobs.get(nth).ok_or("a task has no answer")?).filter(|_| batch.via != Some(Via::Rollback));
+        let job = (batch.via != Some(Via::Rollback)).then_some(*jobs.get(nth).ok_or("a task has no answer")?);
         let repeats = batch.once_key(nth).and_then(|key| {
             let has_key =
                 |it: &Enqueue| it.batch.kind == batch.kind && it.batch.once_key(it.nth).as_ref() == Some(&key);

@@ -560,7 +560,7 @@ impl Batch {
     pub(super) fn name_if_renamed(&self, nth: usize) -> &'static str {
         // No other task has the key of a conversation, so it can't be missed under the other name.
         let is_free = self.dedup_key(nth).is_none() && (self.once_key(nth).is_none() || listens(&self.program));
-        (if self.via == Some(Via::Sql) && nth % 2 == 0 && is_free { FORMER } else { KINDS })[self.kind]
+        (if self.via == Some(Via::Sql) && nth.is_multiple_of(2) && is_free { FORMER } else { KINDS })[self.kind]
     }
 
     /// The bound, if this task is debounced.

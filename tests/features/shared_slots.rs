@@ -1,5 +1,4 @@
 //! Two schemas, each with a worker, and common slots, on both front-ends.
-#![expect(clippy::expect_used, reason = "a test fails by panicking")]
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};

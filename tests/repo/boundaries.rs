@@ -2,7 +2,6 @@
 //!
 //! All of `src/` but `driver/`, `threads/` and `testing/` decides and never waits: it has no socket, thread, sleep or clock. A
 //! folder imports only from those below it. No front-end names the other. Only the dev-dependencies have an executor.
-#![expect(clippy::expect_used, reason = "a broken checkout fails the test")]
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -1,5 +1,4 @@
 //! Checks that each command, link, program and manifest in the documents works.
-#![expect(clippy::expect_used, reason = "a broken checkout fails the test")]
 
 use std::collections::BTreeSet;
 use std::fs;

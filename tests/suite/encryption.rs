@@ -91,8 +91,14 @@ fn trusting(authority: &str) -> RootCertStore {
     trusted
 }
 
+#[allow(deprecated, reason = "rustls deprecates the provider ring, but the other one needs cmake")]
 fn settings(trusted: RootCertStore) -> ClientConfig {
-    ClientConfig::builder().with_root_certificates(trusted).with_no_client_auth()
+    let builder = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    builder
+        .with_safe_default_protocol_versions()
+        .expect("ring has these versions")
+        .with_root_certificates(trusted)
+        .with_no_client_auth()
 }
 
 fn database(fixture: &Fixture, dsn: &str) -> Database {

@@ -151,7 +151,7 @@ pub(crate) fn a_panic_in_merge_fails_only_its_caller(front: &dyn Front) {
     let queue = stage.queue();
     let outcomes: Vec<Result<Enqueued, ErrorKind>> = thread::scope(|scope| {
         let call = |nth: usize| {
-            let manner = if nth % 3 == 0 { Manner::Panic } else { Manner::Sum };
+            let manner = if nth.is_multiple_of(3) { Manner::Panic } else { Manner::Sum };
             let enqueue = move || queue.enqueue(job("add").keyed("k", manner)).map_err(|error| error.kind());
             scope.spawn(enqueue)
         };

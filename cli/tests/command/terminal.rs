@@ -1,6 +1,6 @@
 //! Questions and progress on a terminal.
 
-use rexpect::process::wait::WaitStatus;
+use rexpect::process::WaitStatus;
 use rexpect::session::{PtySession, spawn_command};
 
 use super::fixture::Fixture;
@@ -21,7 +21,7 @@ pub(crate) fn expect_words(session: &mut PtySession, text: &str) {
 }
 
 pub(crate) fn code(session: PtySession) -> i32 {
-    match session.process.wait() {
+    match session.process().wait() {
         Ok(WaitStatus::Exited(_, code)) => code,
         other => panic!("{other:?}"),
     }

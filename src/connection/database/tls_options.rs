@@ -57,10 +57,14 @@ impl Database {
     /// use rustls::{ClientConfig, RootCertStore};
     /// use venturi::Database;
     ///
+    /// # fn with(provider: std::sync::Arc<rustls::crypto::CryptoProvider>) -> anyhow::Result<()> {
     /// let trusted = RootCertStore::empty(); // and the certificates of the authorities that you trust
-    /// let settings = ClientConfig::builder().with_root_certificates(trusted).with_no_client_auth();
+    /// let settings = ClientConfig::builder_with_provider(provider)
+    ///     .with_safe_default_protocol_versions()?
+    ///     .with_root_certificates(trusted)
+    ///     .with_no_client_auth();
     /// let database = Database::new("postgres://worker@db.example.org/app?sslmode=require")?.tls(settings);
-    /// # Ok::<(), venturi::Error>(())
+    /// # Ok(()) }
     /// ```
     #[must_use]
     pub fn tls(mut self, settings: impl Into<Arc<ClientConfig>>) -> Self {

@@ -31,13 +31,13 @@ pub(crate) async fn change(queue: &impl Runner, name: &str, change: &ScheduleCha
     if change.is_new && (change.kind.is_none() || change.times.is_none()) {
         return Err(refused(name, "a new schedule needs a kind and times"));
     }
-    if let (Some(kind), Some(_), None | Some(None)) = (&change.kind, &change.times, &change.dedup_key) {
-        if needs_key(queue, kind).await? {
-            let stored = queue.run(ListSchedules).await?;
-            let has_key = stored.iter().any(|it| it.name == name && it.dedup_key.is_some());
-            if !has_key || change.dedup_key.is_some() {
-                return Err(missing_key(name, kind));
-            }
+    if let (Some(kind), Some(_), None | Some(None)) = (&change.kind, &change.times, &change.dedup_key)
+        && needs_key(queue, kind).await?
+    {
+        let stored = queue.run(ListSchedules).await?;
+        let has_key = stored.iter().any(|it| it.name == name && it.dedup_key.is_some());
+        if !has_key || change.dedup_key.is_some() {
+            return Err(missing_key(name, kind));
         }
     }
     match (queue.run(ChangeSchedule { given: change.clone(), whole }).await?, &change.kind, &change.times) {

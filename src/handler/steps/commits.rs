@@ -68,11 +68,12 @@ impl Commits {
                 let method = self.methods.get(&*name).unwrap_or(&"a step");
                 let what = format!("the handler called {method} for {name:?} and continued, but {why}");
                 return Err(Error::new(ErrorKind::Conflict, what));
-            } else if !is_open && !is_own {
-                if let Some((name, writer)) = self.steps.remove_entry(&*name) {
-                    self.set_last_durable(&name);
-                    self.committed.insert(name, writer);
-                }
+            } else if !is_open
+                && !is_own
+                && let Some((name, writer)) = self.steps.remove_entry(&*name)
+            {
+                self.set_last_durable(&name);
+                self.committed.insert(name, writer);
             }
         }
         Ok(())

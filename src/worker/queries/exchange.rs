@@ -81,11 +81,11 @@ impl Operation for SettleAndClaim {
     const WRITES: bool = true;
 
     fn commands(&self) -> Vec<Command<'_>> {
-        if let (Some(settle), Some(claim)) = (&self.settle, &self.claim) {
-            if let Some(text) = in_one(settle, claim) {
-                let params = claim.params().into_iter().chain(settle.params().into_iter().skip(1)).collect();
-                return vec![Command::new(text, params)];
-            }
+        if let (Some(settle), Some(claim)) = (&self.settle, &self.claim)
+            && let Some(text) = in_one(settle, claim)
+        {
+            let params = claim.params().into_iter().chain(settle.params().into_iter().skip(1)).collect();
+            return vec![Command::new(text, params)];
         }
         let settle = self.settle.as_ref().map(|settle| Command::new(settle.text(), settle.params()));
         let claim = self.claim.as_ref().map(|claim| Command::new(claim.text(), claim.params()));

@@ -55,11 +55,11 @@ impl Duty for FailureDetector {
                 self.0.entry(kind).or_insert_with(|| Period::new(cx.now, false)).failed += 1;
                 self.judge(cx, kind, run);
             }
-        } else if matches!(run.outcome, JournalEvent::Completed | JournalEvent::Paused) {
-            if let Some(period) = self.0.get_mut(&kind).filter(|_| is_call()) {
-                period.succeeded += 1;
-                self.judge(cx, kind, run);
-            }
+        } else if matches!(run.outcome, JournalEvent::Completed | JournalEvent::Paused)
+            && let Some(period) = self.0.get_mut(&kind).filter(|_| is_call())
+        {
+            period.succeeded += 1;
+            self.judge(cx, kind, run);
         }
     }
 }

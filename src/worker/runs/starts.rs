@@ -22,10 +22,10 @@ impl Runs {
     pub(in crate::worker) fn start(&mut self, now: Instant, sent_at: Instant, mut jobs: Vec<ClaimedJob>) {
         self.window.size.claimed(&jobs);
         // It goes first, so that the other jobs of its claim are given back.
-        if let Some(job) = jobs.iter().position(|job| self.needs_isolation(job)).map(|nth| jobs.remove(nth)) {
-            if let Some(kind) = self.admit(now, &job) {
-                self.isolate(now, kind, job);
-            }
+        if let Some(job) = jobs.iter().position(|job| self.needs_isolation(job)).map(|nth| jobs.remove(nth))
+            && let Some(kind) = self.admit(now, &job)
+        {
+            self.isolate(now, kind, job);
         }
         for job in jobs {
             let Some(kind) = self.admit(now, &job) else { continue };

@@ -129,7 +129,7 @@ impl Week {
             url: cluster::shared_url().unwrap(),
             schema: self.site.schema.name().to_owned(),
             version,
-            is_async: self.starts % 2 == 0,
+            is_async: self.starts.is_multiple_of(2),
             hourly: self.hourly.clone(),
         });
         let (new, known) = ("SELECT name FROM worker WHERE name <> ALL ($1) AND expires_at > now()", self.names());

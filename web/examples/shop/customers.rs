@@ -18,7 +18,7 @@ const SUPPLIERS: &[&str] = &["assam-estates", "kyoto-ceramics"];
 const ON_THE_ROAD: u64 = 15;
 
 pub(crate) async fn come_and_go(queue: &Queue) {
-    for order in 1.. {
+    for order in 1..=u64::MAX {
         // While the database is away, requests fail, but the shop stays open.
         if let Err(error) = visit(queue, order).await {
             eprintln!("A request has failed: {error}");

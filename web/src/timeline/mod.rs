@@ -27,7 +27,7 @@ const LONGEST_UNFOLDED: usize = 64;
 const NOTABLE_DELAY: f64 = 5.0;
 
 pub(crate) fn timeline(access: &Access, job: &JobInfo, past: &Timeline, is_first_page: bool) -> Markup {
-    let axis = Axis::new(&stretches(&past.spans, Some(job.created_at).filter(|_| is_first_page)));
+    let axis = Axis::new(&stretches(&past.spans, is_first_page.then_some(job.created_at)));
     html! {
         section #timeline {
             h2 { "Timeline" }

@@ -80,7 +80,9 @@ mod with_settings {
 
     fn encrypted(dsn: &str) -> Database {
         let trusted = RootCertStore::empty();
-        database(dsn).tls(ClientConfig::builder().with_root_certificates(trusted).with_no_client_auth())
+        let provider = crate::connection::certificates::provider().unwrap();
+        let builder = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions().unwrap();
+        database(dsn).tls(builder.with_root_certificates(trusted).with_no_client_auth())
     }
 
     #[test]

@@ -100,7 +100,7 @@ impl Table {
         if !row.claimed {
             row.claimed = true;
             row.runs += 1;
-        } else if random % 3 == 0 {
+        } else if random.is_multiple_of(3) {
             row.claimed = false;
             row.carry += 1_000;
         } else {

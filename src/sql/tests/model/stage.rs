@@ -348,7 +348,7 @@ impl Stage<'_> {
             sharers: Vec::new(),
             suspect: true,
             by_id: None,
-            purpose: if it.passes_busy && it.want % 2 == 0 { Purpose::Ahead } else { Purpose::Probe },
+            purpose: if it.passes_busy && it.want.is_multiple_of(2) { Purpose::Ahead } else { Purpose::Probe },
             bounds,
             kinds,
         };

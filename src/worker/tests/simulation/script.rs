@@ -257,7 +257,7 @@ impl From<Line> for ConnectionId {
 impl Job {
     /// Some jobs have the former name of their kind.
     pub(super) fn kind(&self) -> &'static str {
-        if self.slow && self.job % 3 == 0 { "slower" } else { kind(self.slow) }
+        if self.slow && self.job.is_multiple_of(3) { "slower" } else { kind(self.slow) }
     }
 
     pub(super) fn priority(&self) -> Priority {

@@ -183,10 +183,11 @@ impl World {
     fn deliver(&mut self, payload: &str) {
         for node in 0..self.nodes.len() {
             let listening = self.heard_by(node).is_some_and(|session| session.listening);
-            if listening && !self.chance(self.faults.notification_lost) {
-                if let Some(late) = self.mishaps.of_notification(node) {
-                    self.schedule(TRIP + late, Happening::Tell(node, Input::Notified(payload.to_owned())));
-                }
+            if listening
+                && !self.chance(self.faults.notification_lost)
+                && let Some(late) = self.mishaps.of_notification(node)
+            {
+                self.schedule(TRIP + late, Happening::Tell(node, Input::Notified(payload.to_owned())));
             }
         }
     }
