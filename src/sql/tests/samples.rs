@@ -83,7 +83,6 @@ pub(crate) use crate::worker::recovery::queries::*;
 
 pub(crate) const ME: &str = "here:1:me";
 pub(crate) const OTHER: &str = "there:2:other";
-pub(crate) const ALWAYS: f64 = 1e9;
 
 /// One statement per text at least, with rows in it.
 pub(crate) fn samples() -> Vec<AnyStatement> {

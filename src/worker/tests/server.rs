@@ -476,16 +476,16 @@ impl Server {
     }
 
     /// The jobs that other workers could not read, and this one has not tried.
-    fn untried(&self, kinds: &[&'static str], worker: &str) -> Vec<i64> {
+    fn untried(&self, kinds: &[&'static str], worker: &str, within: f64) -> Vec<i64> {
         let is_untried = |row: &Row| {
             let waits = kinds.contains(&row.kind) && row.state == State::Scheduled && row.visible > self.now;
             let mark = row.undecoded.as_ref().filter(|mark| waits && mark.until == row.visible);
-            mark.is_some_and(|mark| !mark.by.contains(worker))
+            mark.is_some_and(|mark| !mark.by.contains(worker) && seconds_to(self.now, mark.at) <= within)
         };
         self.live.loose().filter(|(_, row)| is_untried(row)).map(|(id, _)| *id).collect()
     }
 
-    /// The due jobs of a kind that a search finds which looks back this many seconds.
+    /// The due jobs of a kind.
     fn due<'a>(&'a self, kind: &'a str) -> impl Iterator<Item = (Duration, i64)> + use<'a> {
         let of_kind = self.live.loose().filter(move |(_, row)| row.kind == kind && self.is_due(row));
         of_kind.map(|(id, row)| (row.visible, *id))
@@ -515,7 +515,7 @@ impl Server {
         WorkAhead {
             wakes: self.waiting.intersection(&self.signalled).any(is_scheduled),
             due: loose().any(|row| asked.kinds.contains(&row.kind) && self.is_due(row))
-                || !self.untried(&asked.kinds, &asked.worker).is_empty(),
+                || !self.untried(&asked.kinds, &asked.worker, f64::INFINITY).is_empty(),
             stale: self.any_stale(&asked.worker),
             next_due: self.next_due(&asked.kinds).filter(|seconds| *seconds <= asked.horizon),
             next_expiry: loose().filter_map(expiry).min_by(f64::total_cmp),
