@@ -5,12 +5,12 @@
 //! ../../scripts/with-server cargo run --release            # all queues
 //! ../../scripts/with-server cargo run --release -- pgmq    # those with this text in their rows; commas part several
 //! ../../scripts/with-server cargo run --release -- empty 'batches,pgmq'   # only their backlogs of empty jobs
-//! ../../scripts/with-server cargo run --release -- soak    # a steady rate beside an open transaction; a name may follow
-//! ../../scripts/with-server cargo run --release -- dump    # the buffers for a job under limits, beside such a transaction
 //! cargo run --release -- service    # the cost of single jobs, on servers of its own; parts of the names of cases may follow
 //! cargo run --release -- service features    # the price of each feature; names of cases may follow
 //! cargo run --release -- service buffers     # the buffers for a job in a lane under strain; likewise
 //! cargo run --release -- commits    # the commits of 32 clients that enqueue
+//! cargo run --release -- night      # workers restart beside millions of dead jobs; names of routes may follow
+//! cargo run --release -- soak       # real minutes beside an open transaction; the name of a route may follow
 //! ```
 //!
 //! | variable | default | meaning |
@@ -21,14 +21,13 @@
 //! | `SAMPLES` | 70 | jobs that an idle worker gets in each round |
 //! | `ROUNDS` | 3 | the table has the medians of all rounds |
 //! | `CHART` | none | the file for a chart |
-//! | `RATE` | 1,000 or 20 | jobs a second in a soak or during a dump |
 //! | `BASELINE` | none | this program as built with another version of venturi, which then alternates with this one in the service |
 //! | `NO_TRANSACTION` | unset | the service enqueues over each queue's own connection |
 //! | `RIVER_COOLDOWN_MS` | 20 | the least time between two fetches of riverqueue in the service |
 //! | `DBOS_POLL_MS` | 200 | the time between two polls of a worker of DBOS |
-//! | `HELD`, `RECOVERY` | 1,800, 120 | the seconds of a soak with the transaction, and after it |
 //!
-//! `benches/README.md` has the cases of `service features` and `service buffers`, their own defaults, and further settings.
+//! `benches/README.md` has the cases of `service features`, `service buffers`, `night` and `soak`, their
+//! own defaults, and further settings.
 
 #![expect(clippy::disallowed_methods, reason = "a benchmark reads the clock")]
 
@@ -40,7 +39,6 @@ mod measure;
 mod queues;
 mod report;
 mod service;
-mod soak;
 
 use std::env;
 use std::error::Error;
@@ -62,8 +60,8 @@ async fn main() -> Result<()> {
         "service" => service::tables::print(&Vec::from_iter(env::args().skip(2))),
         service::run::COMMAND => service::run::print(&argument(2), &argument(3)).await,
         "commits" => service::commits::compare().await,
-        "soak" => soak::run(&Server::from_env().await?, &argument(2)).await,
-        "dump" => soak::limits::compare(&Server::from_env().await?).await,
+        "night" => service::night::restarts::compare(&Vec::from_iter(env::args().skip(2))).await,
+        "soak" => service::night::soak::run(&argument(2)).await,
         "empty" => compare_empty(&Server::from_env().await?, &argument(2)).await,
         filter => compare(&Server::from_env().await?, filter).await,
     }

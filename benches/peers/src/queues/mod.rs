@@ -137,31 +137,6 @@ pub(crate) fn contenders_with_slots(filter: &str) -> Vec<Contender> {
     named(all, filter)
 }
 
-/// For a steady rate.
-pub(crate) fn contenders_for_soak() -> Vec<Contender> {
-    let venturi = |lanes| move |url| Venturi::open(url, venturi::Mode::Soak { lanes }, true);
-    vec![
-        Contender::new("venturi", "2 × 16 slots", "kept", venturi(0)),
-        Contender::new("venturi", "the same in 100 lanes", "kept", venturi(100)),
-        Contender::new("graphile_worker", "500 fetched ahead", "deleted", |url| Graphile::open(url, 32, 250)),
-        Contender::new("pgmq", "2 × 250", "deleted", |url| Pgmq::open(url, 2, 250, false)),
-        Contender::new("riverqueue", "500 slots", "kept", |url| River::open(url, 500)),
-    ]
-}
-
-/// No limit is ever reached, so all of them run the same jobs.
-pub(crate) fn contenders_under_limits() -> [Contender; 3] {
-    use ::venturi::Limits;
-    let limited = |settings, limits: fn() -> Limits| {
-        Contender::new("venturi", settings, "kept", move |url| Venturi::open(url, venturi::Mode::Limited(limits), true))
-    };
-    [
-        limited("none", Limits::none),
-        limited("`in_all(40)`", || Limits::none().in_all(40)),
-        limited("`rate_in_all`", || Limits::none().rate_in_all(10_000, Duration::from_secs(1)).burst(100)),
-    ]
-}
-
 pub(crate) const BY_HAND: &str = "by hand";
 
 fn named(all: Vec<Contender>, filter: &str) -> Vec<Contender> {

@@ -1,11 +1,8 @@
 //! venturi, with futures on tokio. It keeps completed jobs, or deletes them if it is told to.
 
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
-
 use async_trait::async_trait;
 use venturi::r#async::{BatchHandler, Handler, Queue as Producer, Worker, WorkerBuilder, migrate};
-use venturi::{Batch, BatchJob, CancellationToken, Context, Database, Limits, Outcome, Submit, Task, TaskError};
+use venturi::{Batch, BatchJob, CancellationToken, Context, Database, Outcome, Task, TaskError};
 
 use super::{Handlers, Nothing, Queue, Stop};
 use crate::Result;
@@ -15,14 +12,8 @@ pub(super) enum Mode {
     Slots(usize),
     /// The slots, and the most jobs that are fetched ahead.
     Ahead(usize, usize),
-    /// One worker with 16 slots.
-    Limited(fn() -> Limits),
     /// A worker with batches has one connection for claims, so there is a worker for each of two cores.
     Batches,
-    /// Two small workers that delete jobs after a minute. Each lane runs 3 jobs at a time.
-    Soak {
-        lanes: usize,
-    },
 }
 
 pub(super) struct Venturi {
@@ -30,7 +21,6 @@ pub(super) struct Venturi {
     producer: Producer,
     mode: Mode,
     keeps_completed: bool,
-    enqueued: AtomicUsize,
 }
 
 impl Task for Nothing {
@@ -71,28 +61,14 @@ impl Venturi {
         let database = Database::new(&url)?;
         migrate(&database).await?;
         let producer = Producer::connect(&database).await?;
-        if let Mode::Soak { lanes: 1.. } = mode {
-            producer.set_limits(Nothing::KIND, None, Limits::none().per_lane(3)).await?;
-        }
-        if let Mode::Limited(limits) = mode
-            && limits() != Limits::none()
-        {
-            producer.set_limits(Nothing::KIND, None, limits()).await?;
-        }
-        Ok(Self { producer, database, mode, keeps_completed, enqueued: AtomicUsize::new(0) })
-    }
-
-    fn job(&self) -> Submit<'static, Nothing> {
-        let job = Submit::new(Nothing::new());
-        let Mode::Soak { lanes: lanes @ 1.. } = self.mode else { return job };
-        job.lane((self.enqueued.fetch_add(1, Ordering::Relaxed) % lanes).to_string())
+        Ok(Self { producer, database, mode, keeps_completed })
     }
 }
 
 #[async_trait]
 impl Queue for Venturi {
     async fn fill(&self, jobs: usize) -> Result<()> {
-        self.producer.enqueue_many::<Nothing, _>((0..jobs).map(|_| self.job())).await?;
+        self.producer.enqueue_many::<Nothing, _>((0..jobs).map(|_| Nothing::new())).await?;
         Ok(())
     }
 
@@ -106,11 +82,6 @@ impl Queue for Venturi {
         let workers = match self.mode {
             Mode::Slots(slots) => vec![worker().register::<Nothing>().concurrency(slots)],
             Mode::Ahead(slots, jobs) => vec![fetching_ahead(worker().register::<Nothing>().concurrency(slots), jobs)?],
-            Mode::Limited(_) => vec![worker().register::<Nothing>().concurrency(16)],
-            Mode::Soak { .. } => {
-                let small = || worker().register::<Nothing>().concurrency(16).retain_completed(Duration::from_secs(60));
-                vec![small(), small()]
-            }
             Mode::Batches => {
                 [worker(), worker()].map(|it| it.register_batch::<Nothing>(Batch::up_to(1_000)).concurrency(2)).into()
             }

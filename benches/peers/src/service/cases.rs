@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use super::kinds::{NAMES, PLAIN};
+use super::kinds::{IN_LANES, NAMES, PLAIN};
 
 /// The default `poll_max` of venturi. Each worker polls in a run of this length.
 pub(super) const POLL: Duration = Duration::from_secs(30);
@@ -34,6 +34,8 @@ pub(super) enum Work {
     AllKinds,
     /// The same, but some jobs fail once or are delayed, batches linger, and one kind is a workflow.
     Eventful,
+    /// The same, and each job of every second kind has a lane. Half of these kinds have `per_lane(3)`.
+    EventfulInLanes,
     /// Every job uses this feature, and no kind has another.
     Every(Feature),
     /// The same in the first kind. The others are plain, and get no jobs.
@@ -45,9 +47,23 @@ impl Work {
     pub(super) fn kinds(self) -> Range<usize> {
         match self {
             Self::Plain => PLAIN,
-            Self::AllKinds | Self::Eventful | Self::Every(_) => 0..NAMES.len(),
+            Self::AllKinds | Self::Eventful | Self::EventfulInLanes | Self::Every(_) => 0..NAMES.len(),
             Self::OneKind(_) => 0..1,
         }
+    }
+
+    pub(super) fn is_eventful(self) -> bool {
+        matches!(self, Self::Eventful | Self::EventfulInLanes)
+    }
+
+    /// For the mix of kinds: the jobs of this kind have lanes.
+    pub(super) fn has_lanes(self, kind: usize) -> bool {
+        kind == IN_LANES || self == Self::EventfulInLanes && kind.is_multiple_of(2)
+    }
+
+    /// For the mix of kinds: this kind has a limit for each lane.
+    pub(super) fn limits_lanes(self, kind: usize) -> bool {
+        kind == IN_LANES || self == Self::EventfulInLanes && kind.is_multiple_of(4)
     }
 }
 

@@ -59,6 +59,7 @@ impl Payload {
 /// The first run of a job has begun.
 pub(super) struct Start {
     pub(super) worker: usize,
+    pub(super) at: Instant,
     pub(super) wait_ms: Option<f64>,
 }
 
@@ -73,7 +74,7 @@ impl Handlers {
     pub(super) fn report_start(&self, payload: &Payload) {
         let wait_ms = payload.due.map(|due| (START.elapsed().as_micros() as f64 - due as f64) / 1e3);
         // Nobody listens once the measurement has ended.
-        _ = self.starts.send(Start { worker: self.worker, wait_ms });
+        _ = self.starts.send(Start { worker: self.worker, at: Instant::now(), wait_ms });
     }
 
     pub(super) async fn run(&self, payload: &Payload) {

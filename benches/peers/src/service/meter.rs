@@ -21,13 +21,15 @@ SELECT coalesce(sum(calls), 0)::float8, coalesce(sum(shared_blks_hit + shared_bl
        (pg_current_wal_insert_lsn() - '0/0')::float8, (SELECT dealloc > 0 FROM pg_stat_statements_info)
 FROM pg_stat_statements(false)";
 
-/// Lines of a table, for `$1` jobs. Statements that begin alike are one line.
+/// Lines of a table, for `$1` jobs. Statements that begin alike are one line. `$3` orders them by buffers.
 const DEAREST: &str = r"
 SELECT format('| %s | %s | %s | `%s` |',
               round(sum(calls) / $1::int8, 3), round(sum(total_exec_time)::numeric / $1, 3),
               round(sum(shared_blks_hit + shared_blks_read) / $1, 1), beginning)
 FROM pg_stat_statements, left(btrim(regexp_replace(query, '[\s|`]+', ' ', 'g')), 90) beginning
-GROUP BY beginning ORDER BY sum(total_exec_time) DESC LIMIT $2";
+GROUP BY beginning
+ORDER BY sum(CASE WHEN $3 THEN shared_blks_hit + shared_blks_read ELSE total_exec_time END) DESC
+LIMIT $2";
 
 pub(super) struct Meter {
     pub(super) server: Server,
@@ -44,6 +46,13 @@ pub(super) struct Cost {
     pub(super) wal_bytes: f64,
 }
 
+/// What makes a statement dear.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Order {
+    Time,
+    Buffers,
+}
+
 impl Meter {
     pub(super) async fn start() -> Result<Self> {
         let cluster = Cluster::start()?;
@@ -54,6 +63,10 @@ impl Meter {
         cluster.restart()?;
         cluster.psql("CREATE EXTENSION pg_stat_statements")?;
         Ok(Self { server: Server::at(cluster.url()).await?, client: connect(&cluster.url()).await?, cluster })
+    }
+
+    pub(super) fn set(&self, name: &str, value: &str) -> Result<()> {
+        Ok(self.cluster.set(name, value)?)
     }
 
     /// Begins a measurement. A full table of statements would drop some, so it is emptied.
@@ -73,16 +86,17 @@ impl Meter {
         })
     }
 
-    /// A table of the statements with the most time of execution, and their costs for each job.
-    pub(super) async fn profile(&self, jobs: usize, statements: usize) -> Result<String> {
+    /// A table of the dearest statements, and their costs for each job.
+    pub(super) async fn profile(&self, jobs: usize, statements: usize, order: Order) -> Result<String> {
         let mut table = String::from("| calls | ms | buffers | statement |\n|--:|--:|--:|---|\n");
-        for row in self.client.query(DEAREST, &[&i64::try_from(jobs)?, &i64::try_from(statements)?]).await? {
+        let (jobs, statements) = (i64::try_from(jobs)?, i64::try_from(statements)?);
+        for row in self.client.query(DEAREST, &[&jobs, &statements, &(order == Order::Buffers)]).await? {
             table.extend([row.try_get(0)?, "\n"]);
         }
         Ok(table)
     }
 
-    async fn read(&self) -> Result<Cost> {
+    pub(super) async fn read(&self) -> Result<Cost> {
         let row = self.client.query_one(COUNTS, &[]).await?;
         if row.try_get(3)? {
             return Err("pg_stat_statements has dropped statements, so its sums are too low".into());

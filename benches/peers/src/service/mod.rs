@@ -8,6 +8,7 @@ mod graphile_worker;
 mod jobs;
 mod kinds;
 mod meter;
+pub(crate) mod night;
 mod requests;
 mod riverqueue;
 pub(crate) mod run;
@@ -43,6 +44,11 @@ trait Service: Send + Sync {
 
     /// Only venturi gets requests with delays and failures.
     async fn enqueue(&self, request: Request, transaction: Option<&mut PgTransaction<'static>>) -> Result<()>;
+
+    /// Asks what the overview of a dashboard and an autoscaler ask, if the queue has them.
+    async fn observe(&self) -> Result<()> {
+        Ok(())
+    }
 
     /// A table and a condition for the jobs that have not completed.
     fn unfinished(&self) -> &'static str;

@@ -30,7 +30,7 @@ impl Request {
 
     fn random(work: Work) -> Self {
         let kind = fastrand::usize(work.kinds());
-        let is_eventful = work == Work::Eventful;
+        let is_eventful = work.is_eventful();
         let sometimes = || is_eventful && fastrand::f64() < SOME;
         let delay = Duration::from_millis(if sometimes() { fastrand::u64(500..2_000) } else { 0 });
         let lingers = is_eventful && kind == IN_BATCHES;

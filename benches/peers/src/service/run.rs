@@ -14,7 +14,7 @@ use super::fleet::Fleet;
 use super::graphile_worker::Graphile;
 use super::jobs::Start;
 use super::kinds::NAMES;
-use super::meter::{Cost, Meter};
+use super::meter::{Cost, Meter, Order};
 use super::requests::produce;
 use super::riverqueue::{FetchCooldown, River};
 use super::tables::case_named;
@@ -29,7 +29,7 @@ pub(crate) const COMMAND: &str = "service-run";
 /// The measurement begins with the tenth minute of a dump.
 const HELD: Duration = Duration::from_secs(9 * 60);
 /// So many rows make an index cheaper than a scan of the table.
-const HISTORY: i32 = 20_000;
+pub(super) const HISTORY: i32 = 20_000;
 /// The requests and the starts of a measurement may differ by this share, because jobs wait at both of its ends.
 const LAG: f64 = 0.05;
 
@@ -82,7 +82,7 @@ async fn measure(queue: &str, case: Case) -> Result<Measured> {
     let cost = meter.for_each_job(before, starts.len()).await?;
     eprintln!("  {} jobs of {:.2} ms and {:.0} buffers", starts.len(), cost.cpu_ms, cost.buffers);
     if dearest > 0 {
-        eprintln!("\n{}", meter.profile(starts.len(), dearest).await?);
+        eprintln!("\n{}", meter.profile(starts.len(), dearest, Order::Time).await?);
     }
 
     // The jobs that still wait may be those that wait longest.
@@ -146,6 +146,6 @@ fn busiest(starts: &[Start], workers: usize) -> f64 {
     (0..workers).map(started_by).max().unwrap_or(0) as f64 / starts.len() as f64
 }
 
-fn seconds(name: &str, usual: Duration) -> Result<Duration> {
+pub(super) fn seconds(name: &str, usual: Duration) -> Result<Duration> {
     Ok(Duration::from_secs(count(name, usual.as_secs().try_into()?)? as u64))
 }

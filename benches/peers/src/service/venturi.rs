@@ -14,7 +14,7 @@ use venturi_queue_sqlx::Sqlx;
 
 use super::cases::{Beside, Work};
 use super::jobs::{Handlers, Payload};
-use super::kinds::{IN_BATCHES, IN_LANES, Job, NAMES, PLAIN, WITH_LIMIT, WITH_RATE, WORKFLOW, with_kind};
+use super::kinds::{IN_BATCHES, Job, NAMES, PLAIN, WITH_LIMIT, WITH_RATE, WORKFLOW, with_kind};
 use super::requests::Request;
 use super::{SLOTS, Service};
 use crate::Result;
@@ -24,6 +24,8 @@ use crate::queues::venturi::fetching_ahead;
 
 /// The time of a backoff, of a sleep, and for which a batch lingers.
 const WAIT: Duration = Duration::from_secs(1);
+/// The dashboard counts so many jobs of a kind.
+const MOST_COUNTED: u32 = 1_000;
 
 pub(super) const HOLD_SNAPSHOT: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1";
 pub(super) const UNFINISHED: &str = "venturi.jobs WHERE status <> 'completed'";
@@ -34,6 +36,7 @@ pub(super) struct Venturi {
     work: Work,
     notify: bool,
     fetch_ahead: usize,
+    retention: Option<Duration>,
     admin: Client,
     /// The session that holds the snapshot, in the cases that have one.
     dump: Client,
@@ -100,7 +103,9 @@ impl Venturi {
         let database = Database::new(url)?;
         migrate(&database).await?;
         let queue = Queue::builder(&database).notify(notify).connect().await?;
-        queue.set_limits(NAMES[IN_LANES], None, Limits::none().per_lane(3)).await?;
+        for kind in (0..NAMES.len()).filter(|kind| work.limits_lanes(*kind)) {
+            queue.set_limits(NAMES[kind], None, Limits::none().per_lane(3)).await?;
+        }
         queue.set_limits(NAMES[WITH_LIMIT], None, Limits::none().in_all(40)).await?;
         queue.set_limits(NAMES[WITH_RATE], None, Limits::none().rate_in_all(100, Duration::from_secs(1))).await?;
         Ok(Self {
@@ -109,6 +114,7 @@ impl Venturi {
             work,
             notify,
             fetch_ahead: 0,
+            retention: None,
             admin: connect(url).await?,
             dump: connect(url).await?,
         })
@@ -116,6 +122,16 @@ impl Venturi {
 
     pub(super) fn fetching_ahead(self, jobs: usize) -> Self {
         Self { fetch_ahead: jobs, ..self }
+    }
+
+    /// Its workers delete completed jobs after this time.
+    pub(super) fn retaining(self, retention: Option<Duration>) -> Self {
+        Self { retention, ..self }
+    }
+
+    /// Its workers get their notifications from this server, past a pooler.
+    pub(super) fn listening_on(self, url: &str) -> Result<Self> {
+        Ok(Self { database: self.database.listen_on(url)?, ..self })
     }
 
     /// Leaves the rows that plain jobs leave, without the half hour that these would take.
@@ -155,12 +171,15 @@ impl Service for Venturi {
             Worker::builder(handlers).database(self.database.clone()).spawner(tokio::spawn).concurrency(SLOTS);
         let batch = Batch::up_to(100);
         for kind in 0..kinds {
-            worker = match (kind, self.work) {
-                (WORKFLOW, Work::Eventful) => worker.register::<Workflow>(),
-                (IN_BATCHES, Work::Eventful) => worker.register_batch::<Job<IN_BATCHES>>(batch.linger(WAIT)),
+            worker = match (kind, self.work.is_eventful()) {
+                (WORKFLOW, true) => worker.register::<Workflow>(),
+                (IN_BATCHES, true) => worker.register_batch::<Job<IN_BATCHES>>(batch.linger(WAIT)),
                 (IN_BATCHES, _) => worker.register_batch::<Job<IN_BATCHES>>(batch),
                 _ => with_kind!(K = kind, worker.register::<Job<K>>()),
             };
+        }
+        if let Some(retention) = self.retention {
+            worker = worker.retain_completed(retention);
         }
         if !self.notify {
             worker = worker.poll_max(Duration::from_millis(500));
@@ -187,13 +206,26 @@ impl Service for Venturi {
         let Request { kind, payload, delay } = request;
         with_kind!(K = kind, {
             let job = Submit::new(Job::<K>(payload)).delay(delay);
-            let job = if kind == IN_LANES { job.lane(fastrand::u32(..100).to_string()) } else { job };
+            let job = if self.work.has_lanes(kind) { job.lane(fastrand::u32(..100).to_string()) } else { job };
             match transaction {
                 Some(transaction) => self.queue.enqueue_with::<Job<K>>(&mut Sqlx(transaction), job).await?,
                 None => self.queue.enqueue::<Job<K>>(job).await?,
             }
         });
         Ok(())
+    }
+
+    /// The calls of web/src/pages/overview.rs, one after the other.
+    async fn observe(&self) -> Result<()> {
+        self.queue.stats_up_to(MOST_COUNTED).await?;
+        self.queue.scheduled_up_to(MOST_COUNTED).await?;
+        #[cfg(feature = "failures-up-to")]
+        venturi::internal::failures_up_to(&self.queue, MOST_COUNTED).await?;
+        self.queue.throughput().await?;
+        self.queue.live_workers().await?;
+        self.queue.cooldowns().await?;
+        self.queue.unserved_kinds().await?;
+        Ok(self.admin.batch_execute("SELECT venturi.demand()").await?)
     }
 
     fn unfinished(&self) -> &'static str {
