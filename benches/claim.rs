@@ -24,9 +24,7 @@
 //! | `dead` | `DEAD` jobs that were promoted, claimed and finished while another session holds an older snapshot |
 //! | `dead_only` | the same without anything to claim |
 //!
-//! Workers use `claim_from` while dead index entries make a full claim slow. It starts at the first row of the last
-//! claim. `stale` and `promote` look back as far as the last pass. `stale all` and `promote all` look back without a
-//! limit, as workers do once in 30 seconds.
+//! Each situation has a mark that has passed all its rows, as workers would have stored it.
 //!
 //! Settings: `ROWS`, `FINISHED`, `DEAD`, `ROUNDS`, `TIMES` (measurements of each statement in a round), and part of a
 //! situation's name. The server is private, with `fsync = on`, unless `DATABASE_URL` names another one. The last line
@@ -44,7 +42,8 @@ mod situations;
 mod support;
 
 use std::process::ExitCode;
-use std::time::Instant;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
 
 use postgres::Client;
 use serde_json::{Value, json};
@@ -59,6 +58,8 @@ use support::{Result, session};
 
 /// Runs of each statement in each round before it is timed.
 const WARM_UPS: usize = 2;
+/// A mark has the last half second before the one that it follows as recent.
+const BETWEEN_MARKS: Duration = Duration::from_millis(600);
 
 fn main() -> ExitCode {
     support::exit("claim", run())
@@ -98,6 +99,11 @@ fn fill(server: &Server, situations: &[&Situation], sizes: &Sizes, pin: &mut Cli
     pin.batch_execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM pg_class")?;
     for situation in situations.iter().filter(|situation| situation.is_pinned()) {
         situation.bury(server, sizes)?;
+    }
+    let mut client = server.connect()?;
+    for _ in 0..2 {
+        sleep(BETWEEN_MARKS);
+        situations.iter().try_for_each(|situation| situation.advance_mark(&mut client))?;
     }
     Ok(())
 }

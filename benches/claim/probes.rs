@@ -15,57 +15,38 @@ const PASS: i32 = 500;
 const WORKER: &str = "here:1:bench";
 /// The default lease, in seconds.
 const LEASE: f64 = 900.0;
-/// A pass looks back to the previous one and ten seconds more, in seconds.
-const BOUNDED: Option<f64> = Some(40.0);
 /// The time until the next poll by default, in seconds.
 const HORIZON: f64 = 30.0;
 /// Only one claim a second looks for expired claims. The others have this value. `stale` shows the price of that one.
 const NOT_BACK: Option<f64> = Some(0.0);
-/// Now and then a pass looks back without a limit.
+/// The mark bounds a pass, so it needs no limit of its own.
 const UNBOUNDED: Option<f64> = None;
 
 /// One statement with its parameters.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Probe {
-    Claim {
-        want: i32,
-    },
-    /// Starts at the first living row of each kind. Workers claim this way while dead index entries make a full claim
-    /// slow.
-    ClaimFrom {
-        want: i32,
-    },
-    Stale {
-        look_back: Option<f64>,
-    },
-    Promote {
-        look_back: Option<f64>,
-    },
+    Claim { want: i32 },
+    Stale,
+    Promote,
     NextWork,
     DueSchedules,
 }
 
 impl Probe {
-    pub(crate) const ALL: [Self; 10] = [
+    pub(crate) const ALL: [Self; 6] = [
         Self::Claim { want: 1 },
         Self::Claim { want: 16 },
-        Self::ClaimFrom { want: 1 },
-        Self::ClaimFrom { want: 16 },
         Self::NextWork,
         Self::DueSchedules,
-        Self::Stale { look_back: BOUNDED },
-        Self::Stale { look_back: UNBOUNDED },
-        Self::Promote { look_back: BOUNDED },
-        Self::Promote { look_back: UNBOUNDED },
+        Self::Stale,
+        Self::Promote,
     ];
 
     pub(crate) fn name(self) -> String {
-        let all = |look_back| if look_back == UNBOUNDED { " all" } else { "" };
         match self {
             Self::Claim { want } => format!("claim {want}"),
-            Self::ClaimFrom { want } => format!("claim_from {want}"),
-            Self::Stale { look_back } => format!("stale{}", all(look_back)),
-            Self::Promote { look_back } => format!("promote{}", all(look_back)),
+            Self::Stale => "stale".to_owned(),
+            Self::Promote => "promote".to_owned(),
             Self::NextWork => "next_work".to_owned(),
             Self::DueSchedules => "due_schedules".to_owned(),
         }
@@ -74,9 +55,9 @@ impl Probe {
     /// The library's own text.
     fn text(self, schema: &str) -> Result<String> {
         let name = match self {
-            Self::Claim { .. } | Self::ClaimFrom { .. } => "claim",
-            Self::Stale { .. } => "stale",
-            Self::Promote { .. } => "promote",
+            Self::Claim { .. } => "claim",
+            Self::Stale => "stale",
+            Self::Promote => "promote",
             Self::NextWork => "next_work",
             Self::DueSchedules => "due_schedules",
         };
@@ -84,25 +65,23 @@ impl Probe {
     }
 
     /// The parameters, in the order of their numbers in the text.
-    fn params(self, kinds: &[String], marks: &[Mark]) -> Params {
+    fn params(self, kinds: &[String]) -> Params {
         match self {
-            Self::Claim { want } => claim_params(kinds, want, &[]),
-            Self::ClaimFrom { want } => claim_params(kinds, want, marks),
-            Self::Stale { look_back } => vec![Box::new(look_back), Box::new(PASS), Box::new(WORKER)],
-            Self::Promote { look_back } => vec![Box::new(kinds.to_vec()), Box::new(look_back), Box::new(PASS)],
+            Self::Claim { want } => claim_params(kinds, want),
+            Self::Stale => vec![Box::new(UNBOUNDED), Box::new(PASS), Box::new(WORKER)],
+            Self::Promote => vec![Box::new(kinds.to_vec()), Box::new(UNBOUNDED), Box::new(PASS)],
             Self::DueSchedules => {
                 vec![Box::new(WORKER), Box::new(PASS), Box::new(Vec::<String>::new()), Box::new(Vec::<String>::new())]
             }
-            Self::NextWork => vec![Box::new(kinds.to_vec()), Box::new(WORKER), Box::new(BOUNDED), Box::new(HORIZON)],
+            Self::NextWork => vec![Box::new(kinds.to_vec()), Box::new(WORKER), Box::new(UNBOUNDED), Box::new(HORIZON)],
         }
     }
 }
 
 type Params = Vec<Box<dyn ToSql + Sync>>;
 
-fn claim_params(kinds: &[String], want: i32, marks: &[Mark]) -> Params {
-    // A mark for each of three priorities of a kind.
-    let (created_at, ids): (Vec<SystemTime>, Vec<i64>) = marks.iter().flat_map(|mark| [*mark; 3]).unzip();
+fn claim_params(kinds: &[String], want: i32) -> Params {
+    let (created_at, ids) = (Vec::<SystemTime>::new(), Vec::<i64>::new());
     let (passes_busy, is_ahead) = (false, false);
     vec![
         Box::new(WORKER),
@@ -124,23 +103,6 @@ fn claim_params(kinds: &[String], want: i32, marks: &[Mark]) -> Params {
     ]
 }
 
-/// The first row of a kind, or the position where it would be: `created_at` and id.
-type Mark = (SystemTime, i64);
-
-const MARK: &str = "
-SELECT coalesce(min(created_at), now()), coalesce(min(id), 0) FROM (
-  SELECT created_at, id FROM {schema}.live
-  WHERE state = 0 AND kind = $1 ORDER BY kind, priority, created_at, id LIMIT 1) first";
-
-fn marks(client: &mut Client, kinds: &[String], schema: &str) -> Result<Vec<Mark>> {
-    let mark = client.prepare(&MARK.replace("{schema}", schema))?;
-    let of = |kind: &String| {
-        let row = client.query_one(&mark, &[kind])?;
-        Ok((row.try_get(0)?, row.try_get(1)?))
-    };
-    kinds.iter().map(of).collect()
-}
-
 /// A statement that is prepared for one situation.
 pub(crate) struct Prepared {
     statement: Statement,
@@ -155,14 +117,13 @@ impl Prepared {
         let schema = situation.schema();
         let statement = client.prepare(&probe.text(&schema)?)?;
         let rows = match probe {
-            Probe::Claim { want } | Probe::ClaimFrom { want } => {
+            Probe::Claim { want } => {
                 // The first row has no job.
                 Some(1 + if situation.has_own { usize::try_from(want)? } else { 0 })
             }
             _ => None,
         };
-        let marks = marks(client, &kinds, &schema)?;
-        Ok(Self { statement, params: probe.params(&kinds, &marks), rows })
+        Ok(Self { statement, params: probe.params(&kinds), rows })
     }
 
     /// Runs the statement. The caller rolls it back.

@@ -2,6 +2,7 @@
 
 use postgres::Client;
 
+use super::probes::kind;
 use crate::support::Result;
 use crate::support::options::Options;
 use crate::support::server::Server;
@@ -115,6 +116,14 @@ impl Situation {
         Ok(())
     }
 
+    /// Stores the next mark, as a worker does.
+    pub(crate) fn advance_mark(&self, client: &mut Client) -> Result<()> {
+        let sql = format!("SELECT goes_on FROM {}.advance_mark($1, false, false)", self.schema());
+        let kinds: Vec<String> = (0..self.kinds).map(kind).collect();
+        while client.query_one(&sql, &[&kinds])?.try_get(0)? {}
+        Ok(())
+    }
+
     fn load(&self, client: &mut Client, sql: &str, rows: usize) -> Result<()> {
         let sql = sql.replace("{schema}", &self.schema()).replace("{rows}", &rows.to_string());
         client.batch_execute(&sql).map_err(|error| format!("{}: {error} ({error:?})", self.name))?;
@@ -162,7 +171,7 @@ FROM generate_series(1, {rows}) i";
 /// The other steps: promoted, claimed with leases that end within half an hour of now, and finished.
 const LIVES: [&str; 3] = [
     "UPDATE {schema}.live SET state = 0",
-    "UPDATE {schema}.live SET state = 2, run_count = 1, claimed_by = 'there:2:other',
+    "UPDATE {schema}.live SET state = 2, run_count = 1, claimed_by = 'there:2:other', claimed_at = visible_at,
        claim_expires_at = visible_at + random() * interval '30 min'",
     "DELETE FROM {schema}.live",
 ];

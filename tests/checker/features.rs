@@ -31,27 +31,30 @@ features! {
     Subscriptions 20, ChainRetention 40, FirstIds 60, PushOrStart 50;
     Requests 25, OpenOutbox 50;
     PriorityChanges 25, Postponements 25, EndedLeases 60;
+    MarkCalls 40, LateCommits 15, PassingSnapshots 15;
 }
 
 pub(super) type Features = BTreeSet<Feature>;
 
 /// Most faults need several features of one group. So each seed favours some groups.
 ///
-/// The last eight groups have the variations, the changes to workflows, the long-lived jobs, the erasures, the chains, the requests and
-/// the interventions. They use their own dice.
+/// The last nine groups have the variations, the changes to workflows, the long-lived jobs, the
+/// erasures, the chains, the requests, the interventions and the long transactions. They use their
+/// own dice.
 pub(super) fn switch_on(
-    [dice, variations, changes, long_lived, erasures, chains, requests, interventions]: [&mut Dice; 8],
+    [dice, variations, changes, long_lived, erasures, chains, requests, interventions, transactions]: [&mut Dice; 9],
 ) -> Features {
     let mut on = Features::new();
     for (index, group) in GROUPS.iter().enumerate() {
         let dice = match GROUPS.len() - index {
-            1 => &mut *interventions,
-            2 => &mut *requests,
-            3 => &mut *chains,
-            4 => &mut *erasures,
-            5 => &mut *long_lived,
-            6 => &mut *changes,
-            7 | 8 => &mut *variations,
+            1 => &mut *transactions,
+            2 => &mut *interventions,
+            3 => &mut *requests,
+            4 => &mut *chains,
+            5 => &mut *erasures,
+            6 => &mut *long_lived,
+            7 => &mut *changes,
+            8 | 9 => &mut *variations,
             _ => &mut *dice,
         };
         let factor = dice.pick(&[1, 1, 3]);

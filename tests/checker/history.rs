@@ -97,6 +97,8 @@ pub(super) struct Enqueue {
     pub(super) repeats: Option<usize>,
     /// Its dedup key has led it to the job of an earlier task.
     pub(super) has_met: bool,
+    /// Its transaction stayed open while later tasks were committed, so those may start first.
+    pub(super) may_be_passed: bool,
     pub(super) began: Time,
     pub(super) ended: Time,
 }

@@ -30,7 +30,9 @@ mod fronts;
 mod handler;
 mod inspection;
 mod last_task;
+mod late_commits;
 mod leases;
+mod marks;
 mod operator;
 mod play;
 mod producer;
@@ -54,6 +56,7 @@ mod views;
 // Many seeds
 mod campaign;
 mod planted;
+mod planted_marks;
 mod reduce;
 mod regressions;
 mod report;
@@ -126,4 +129,14 @@ fn check_random() -> Outcomes {
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[test]
+fn tmp_seeds() -> Outcomes {
+    use features::Feature as F;
+    let has = |seed: u64, f| generate(seed).1.contains(&f);
+    let from: u64 = std::env::var("FROM")?.parse()?;
+    let end = Instant::now() + Duration::from_secs(std::env::var("FOR")?.parse()?);
+    let seeds = (from..).filter(|s| has(*s, F::LateCommits) || has(*s, F::PassingSnapshots));
+    check(&Server::start()?, seeds.take_while(|_| Instant::now() < end), Duration::ZERO)
 }

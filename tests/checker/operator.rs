@@ -383,6 +383,11 @@ pub(super) fn hold_snapshot(stage: &mut Stage<'_>) -> Outcomes {
     Ok(block_on(client.batch_execute("SET application_name = holder; BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT"))?)
 }
 
+pub(super) fn hold_snapshot_with_id(stage: &mut Stage<'_>) -> Outcomes {
+    hold_snapshot(stage)?;
+    Ok(block_on(stage.holder.as_ref().ok_or("no session holds a snapshot")?.batch_execute("SELECT txid_current()"))?)
+}
+
 /// The rows are never committed. Like deleted ones, they are invisible and stay in the index.
 pub(super) fn litter(stage: &mut Stage<'_>, rows: u32) -> Outcomes {
     // An old job may wait for 20 full searches, so many rows need longer rounds of waiting.

@@ -6,13 +6,16 @@ use std::thread;
 use super::crew::Crew;
 use super::fronts::{Queue, ask};
 use super::history::now;
+use super::late_commits::OpenTransaction;
 use super::names::Names;
 use super::oracle::{self, Breach, Check};
 use super::rest::{Workers, idle, rest};
 use super::server::Server;
 use super::stage::Stage;
 use super::worker::Worker;
-use super::workload::{Action, Caps, KINDS, Route, SOON, ScheduleCall, Status, Verb, WorkerSpec, Workload, ms};
+use super::workload::{
+    Action, Caps, KINDS, LateCommit, Route, SOON, ScheduleCall, Status, Verb, WorkerSpec, Workload, ms,
+};
 use super::{Outcomes, conversations, erasure, leases, operator, producer, report, signals};
 
 /// More waits than any family of jobs has in a row.
@@ -32,8 +35,8 @@ pub(super) struct Verdict {
 /// An error means that there is no database to play in.
 pub(super) fn play(server: &Server, workload: &Workload) -> Outcomes<Verdict> {
     // An open write transaction keeps the deleted rows of all databases. Other plays would exceed their budgets.
-    let litters = workload.actions.iter().any(|it| matches!(it, Action::Litter(_)));
-    let own_server = litters.then(Server::start).transpose()?;
+    let holds_id = workload.actions.iter().any(Action::holds_transaction_id);
+    let own_server = holds_id.then(Server::start).transpose()?;
     let server = own_server.as_ref().unwrap_or(server);
     let was_slow = |it: &Breach| it.check == Check::NoError && TOO_SLOW.iter().any(|text| it.what.contains(text));
     for _ in 1..TRIES {
@@ -46,7 +49,7 @@ pub(super) fn play(server: &Server, workload: &Workload) -> Outcomes<Verdict> {
     play_once(server, workload)
 }
 
-fn play_once(server: &Server, workload: &Workload) -> Outcomes<Verdict> {
+pub(super) fn play_once(server: &Server, workload: &Workload) -> Outcomes<Verdict> {
     let stage = Stage::new(server, &workload.setup)?;
     let mut play = Play { crew: Crew::new(&workload.setup), stage, verdict: Verdict::default() };
     if let Err(error) = play.all(workload) {
@@ -92,6 +95,7 @@ impl Play<'_> {
         stage.history().actions.push((now(), action.clone()));
         match *action {
             Action::Enqueue(ref batch) => producer::enqueue(stage, batch)?,
+            Action::CommitLate(ref late) => self.commit_late(late)?,
             Action::Ballast(count) => producer::ballast(stage, count)?,
             Action::Rest => rest(stage).and_then(|_| self.judge())?,
             Action::Idle => idle(stage).and_then(|()| self.judge())?,
@@ -141,22 +145,33 @@ impl Play<'_> {
             Action::Join(ref spec) => crew.add(stage, spec)?,
             Action::Retire => crew.retire(stage)?,
             Action::Restart(nth) => crew.replace(stage, nth, Worker::stop)?,
-            Action::Downtime(ref actions) => {
-                let specs = crew.stop_all(stage)?;
-                actions.iter().try_for_each(|it| self.act(it))?;
-                self.crew.start_all(&self.stage, &specs)?;
-            }
+            Action::Downtime(ref actions) => self.without_workers(actions)?,
             Action::Kill(nth) => crew.replace(stage, nth, |_dropped| Ok(()))?,
             Action::Cut(nth) => crew.nth(nth).proxy.cut(),
             Action::CutReply(nth) => crew.nth(nth).proxy.cut_next_reply(),
             Action::LockRows(each, time) => operator::lock_rows(stage, each, time)?,
             Action::LockOldestLow(kind, time) => operator::lock_oldest_low(stage, kind, time)?,
             Action::HoldSnapshot => operator::hold_snapshot(stage)?,
+            Action::HoldSnapshotWithId => operator::hold_snapshot_with_id(stage)?,
             Action::Litter(rows) => operator::litter(stage, rows)?,
+            Action::ReleaseSnapshot => stage.holder = None,
+            Action::Mark(call) => stage.marks.call(call).and_then(|()| stage.check_mark())?,
             Action::Vacuum => operator::maintain(stage, "VACUUM")?,
             Action::Analyze => operator::maintain(stage, "ANALYZE")?,
         }
-        Ok(())
+        self.stage.check_mark_now_and_then()
+    }
+
+    fn commit_late(&mut self, late: &LateCommit) -> Outcomes {
+        let transaction = OpenTransaction::begin(&self.stage, late)?;
+        late.meanwhile.iter().try_for_each(|it| self.act(it))?;
+        transaction.commit(&self.stage)
+    }
+
+    fn without_workers(&mut self, actions: &[Action]) -> Outcomes {
+        let specs = self.crew.stop_all(&self.stage)?;
+        actions.iter().try_for_each(|it| self.act(it))?;
+        self.crew.start_all(&self.stage, &specs)
     }
 
     /// Opens the gate for good. Then it lifts all pauses and limits, and adds a worker for all kinds and names.

@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use futures_lite::future::block_on;
+use tokio_postgres::Client;
 use venturi::{Enqueued, Submit, Task};
 
 use super::Outcomes;
 use super::fronts::{Queue, ask};
-use super::history::{Enqueue, now};
+use super::history::{Enqueue, Time, now};
 use super::oracle::Check;
 use super::stage::Stage;
 use super::task::{Ballast, Origin, with_kind};
@@ -18,13 +19,24 @@ pub(super) fn enqueue(stage: &mut Stage<'_>, batch: &Batch) -> Outcomes {
     let (first, began) = (stage.history().tasks.len(), now());
     let origin = |nth| Origin::Producer(first + nth);
     let jobs = match batch.via {
-        Some(Via::Sql) => by_sql(stage, batch, origin)?,
+        Some(Via::Sql) => by_sql(stage, &stage.site.connect()?, batch, origin)?,
         _ if batch.is_raw => {
             let jobs = (0..batch.count).map(|nth| batch.raw_job(nth, origin(nth))).collect::<Outcomes<Vec<_>>>()?;
             ask!(stage.queue, enqueue_raw_many(jobs))?.iter().map(|it| it.id.get()).collect()
         }
         via => with_kind!(K = batch.kind, by_queue(&mut stage.queue, via, first % 2 == 1, batch.tasks::<K>(origin))?),
     };
+    record(stage, batch, &jobs, began)
+}
+
+/// Enqueues by SQL, in the transaction that this client has begun.
+pub(super) fn enqueue_in(stage: &Stage<'_>, client: &Client, batch: &Batch) -> Outcomes {
+    let (first, began) = (stage.history().tasks.len(), now());
+    let jobs = by_sql(stage, client, batch, |nth| Origin::Producer(first + nth))?;
+    record(stage, batch, &jobs, began)
+}
+
+fn record(stage: &Stage<'_>, batch: &Batch, jobs: &[i64], began: Time) -> Outcomes {
     let (batch, ended, mut history) = (Arc::new(batch.clone()), now(), stage.history());
     for nth in 0..batch.count {
         let job = Some(*jobs.get(nth).ok_or("a task has no answer")?).filter(|_| batch.via != Some(Via::Rollback));
@@ -41,7 +53,16 @@ pub(super) fn enqueue(stage: &mut Stage<'_>, batch: &Batch) -> Outcomes {
         if has_met {
             history.merged.extend(job);
         }
-        history.tasks.push(Enqueue { batch: Arc::clone(&batch), nth, job, repeats, has_met, began, ended });
+        history.tasks.push(Enqueue {
+            batch: Arc::clone(&batch),
+            nth,
+            job,
+            repeats,
+            has_met,
+            may_be_passed: false,
+            began,
+            ended,
+        });
     }
     Ok(())
 }
@@ -102,12 +123,11 @@ fn in_transaction<T: Task>(
     }
 }
 
-fn by_sql(stage: &Stage<'_>, batch: &Batch, origin: impl Fn(usize) -> Origin) -> Outcomes<Vec<i64>> {
+fn by_sql(stage: &Stage<'_>, client: &Client, batch: &Batch, origin: impl Fn(usize) -> Origin) -> Outcomes<Vec<i64>> {
     let sql = "SELECT venturi.enqueue($1, $2, priority => $3, delay => $4, start_within => $5, lane => $6,
                                       dedup_key => $7, once_key => $8, once_for => $9, notify => $10,
                                       until_ended => $11, debounce => $12, debounce_at_most => $13,
                                       on_duplicate => 'replace')";
-    let client = stage.site.connect()?;
     let statement = block_on(client.prepare(sql))?;
     let seconds = |time| ms(time).as_secs_f64();
     let (renamed, within) = (stage.history().setup.names.is_some(), batch.start_within.map(seconds));

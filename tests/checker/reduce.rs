@@ -6,7 +6,7 @@ use super::campaign::{SIDE_BY_SIDE, side_by_side};
 use super::oracle::Check;
 use super::play::play;
 use super::server::Server;
-use super::workload::{Action, Batch, Caps, KINDS, WorkerSpec, Workload};
+use super::workload::{Action, Batch, Caps, KINDS, LateCommit, WorkerSpec, Workload};
 
 /// The result has failed at least once. A race may need several plays to show again.
 pub(super) fn reduce(server: &Server, workload: Workload, check: Check, time: Duration) -> Workload {
@@ -59,6 +59,11 @@ fn smaller(workload: &Workload) -> Vec<Workload> {
 fn simpler(action: &Action) -> Vec<Vec<Action>> {
     match action {
         Action::Repeat(_, actions) | Action::Downtime(actions) => vec![actions.clone()],
+        Action::CommitLate(late) => {
+            let with = |meanwhile| vec![Action::CommitLate(LateCommit { meanwhile, ..late.clone() })];
+            let at_once = vec![Action::Enqueue(late.batch.clone())];
+            [at_once].into_iter().chain(shorter(&late.meanwhile).into_iter().map(with)).collect()
+        }
         Action::Enqueue(batch) => {
             let Batch { kind, count, lanes, first_lane, shared, .. } = *batch;
             let bare = Batch { kind, count, program: batch.program.clone(), ..Batch::default() };

@@ -8,6 +8,7 @@ use venturi::{Database, SharedSlots, r#async, blocking};
 
 use super::fronts::Queue;
 use super::history::{History, now};
+use super::marks::Marks;
 use super::policy::Policy;
 use super::server::{Server, Site};
 use super::views::{Snapshot, Views};
@@ -22,6 +23,7 @@ const HANGS: Duration = Duration::from_secs(300);
 pub(super) struct Stage<'a> {
     pub(super) history: Arc<Mutex<History>>,
     pub(super) views: Arc<Views>,
+    pub(super) marks: Marks,
     pub(super) queue: Queue,
     pub(super) slots: SharedSlots,
     /// The session that holds a snapshot.
@@ -48,6 +50,7 @@ impl<'a> Stage<'a> {
         Ok(Self {
             history: Arc::new(History::new(setup).into()),
             views: Views::new(site.connect()?)?.into(),
+            marks: Marks::new(site.connect()?)?,
             queue,
             slots: SharedSlots::new(setup.shared_slots),
             holder: None,
@@ -66,6 +69,16 @@ impl<'a> Stage<'a> {
         Ok(snapshot)
     }
 
+    pub(super) fn check_mark(&self) -> Outcomes {
+        let breach = self.marks.check()?;
+        self.history().breaches.extend(breach);
+        Ok(())
+    }
+
+    pub(super) fn check_mark_now_and_then(&self) -> Outcomes {
+        if self.marks.is_due() { self.check_mark() } else { Ok(()) }
+    }
+
     /// Gives the workers one chance to act. Timeouts are counted in rounds, so they grow when the
     /// machine is busy.
     ///
@@ -74,6 +87,7 @@ impl<'a> Stage<'a> {
     /// throughout a round.
     pub(super) fn wait_round(&self) -> Outcomes {
         thread::sleep(self.round);
+        self.check_mark_now_and_then()?;
         self.await_workers()?;
         self.await_transactions(false)
     }

@@ -41,7 +41,16 @@ pub(super) fn push_or_start(
     };
     let ended = now();
     let job = (answer == SignalOutcome::Started && commits).then(|| job_of(stage, origin)).transpose()?;
-    stage.history().tasks.push(Enqueue { batch, nth, job, repeats: None, has_met: false, began, ended });
+    stage.history().tasks.push(Enqueue {
+        batch,
+        nth,
+        job,
+        repeats: None,
+        has_met: false,
+        may_be_passed: false,
+        began,
+        ended,
+    });
     Ok((answer, job))
 }
 

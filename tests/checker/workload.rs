@@ -109,6 +109,7 @@ pub(super) enum Share {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) enum Action {
     Enqueue(Batch),
+    CommitLate(LateCommit),
     /// Enqueues so many jobs of a kind that no worker serves.
     Ballast(usize),
     /// Waits until the workers have done all that they owe.
@@ -176,12 +177,40 @@ pub(super) enum Action {
     LockRows(usize, u64),
     /// Locks the oldest `Low` job of a kind for a while. The others keep their share.
     LockOldestLow(Kind, u64),
-    /// Keeps a snapshot until the play ends, so that no deleted row can be removed.
+    /// Keeps a snapshot until it is released or the play ends, so that no deleted row can be removed.
     HoldSnapshot,
-    /// The same, and adds this many invisible rows that claims must step over. With enough of them, workers use bounds and slices.
+    /// The same in a transaction with an ID, which each mark has to keep as open.
+    HoldSnapshotWithId,
+    /// The same, and adds this many invisible rows that claims must step over. With enough of them,
+    /// a first mark needs a survey.
     Litter(u32),
+    ReleaseSnapshot,
+    Mark(MarkCall),
     Vacuum,
     Analyze,
+}
+
+/// An enqueue by SQL, in a transaction that stays open during other actions.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct LateCommit {
+    /// It has no keys, whose locks would hold up other enqueues.
+    pub(super) batch: Batch,
+    /// It enqueues right before its commit, instead of at its beginning.
+    pub(super) writes_late: bool,
+    /// It has an ID from its beginning, as if it had written a row of the application.
+    pub(super) has_id: bool,
+    pub(super) meanwhile: Vec<Action>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) enum MarkCall {
+    /// These three store the next mark, as a worker does.
+    Advance,
+    Reread,
+    Restart,
+    /// As an operator or a restore may do.
+    Delete,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
@@ -503,6 +532,15 @@ impl WorkerSpec {
 }
 
 impl Action {
+    /// True if it keeps a transaction with an ID open, or has an action in it that does.
+    pub(super) fn holds_transaction_id(&self) -> bool {
+        match self {
+            Self::Repeat(_, actions) | Self::Downtime(actions) => actions.iter().any(Self::holds_transaction_id),
+            Self::CommitLate(_) | Self::HoldSnapshotWithId | Self::Litter(_) => true,
+            _ => false,
+        }
+    }
+
     pub(super) fn text(&self) -> String {
         brief(json!(self)).to_string()
     }

@@ -5,6 +5,7 @@ mod changes;
 mod erasures;
 pub(super) mod interventions;
 mod long_lived;
+mod long_transactions;
 mod outages;
 mod renames;
 pub(super) mod requests;
@@ -33,6 +34,7 @@ pub(super) fn generate(seed: u64) -> (Workload, Features) {
     let mut chains = Dice::new(seed.rotate_left(24) ^ 4);
     let mut requests = Dice::new(seed.rotate_left(40) ^ 5);
     let mut interventions = Dice::new(seed.rotate_left(56) ^ 6);
+    let mut transactions = Dice::new(seed.rotate_left(4) ^ 8);
     let on = switch_on([
         &mut dice,
         &mut variations,
@@ -42,6 +44,7 @@ pub(super) fn generate(seed: u64) -> (Workload, Features) {
         &mut chains,
         &mut requests,
         &mut interventions,
+        &mut transactions,
     ]);
     let kinds = dice.pick(&[1, 1, 2, KINDS.len()]);
     let mut generator = Generator { dice, on, used: Features::new(), kinds };
@@ -60,6 +63,8 @@ pub(super) fn generate(seed: u64) -> (Workload, Features) {
     generator.add_requests(&mut workload);
     generator.dice = interventions;
     generator.add_interventions(&mut workload);
+    generator.dice = transactions;
+    generator.add_long_transactions(&mut workload);
     let mut windows = Dice::new(seed.rotate_left(8) ^ 7);
     if windows.one_in(2) {
         workload.workers.iter_mut().for_each(|worker| worker.fetch_ahead = windows.pick(&[0, 2, 1_000, 1_000]));

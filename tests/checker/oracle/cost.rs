@@ -27,7 +27,9 @@ pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut 
             || it.start_within.is_some()
     };
     let tasks = history.tasks.iter().filter(|task| causes_a_look(&task.batch)).count();
-    let events = (tasks + history.actions.len() + history.calls.len()) * history.workers.len();
+    // Workers don't hear of a mark.
+    let actions = history.actions.iter().filter(|(_, it)| !matches!(it, Action::Mark(_))).count();
+    let events = (tasks + actions + history.calls.len()) * history.workers.len();
     // Claims step over cancelled jobs, and retention deletes them.
     let passed = history.tasks.len() / 4;
     let checks = checks_for_limits(history);
@@ -35,7 +37,7 @@ pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut 
         + (events + passed + checks / LANES_OF_A_CLAIM + START * history.workers.len()) as f64
         + looks(history, since);
     // Claims must step over the index entries that a snapshot keeps.
-    let buffers = if history.has(|it| matches!(it, Action::HoldSnapshot | Action::Litter(_))) {
+    let buffers = if history.has(|it| *it == Action::HoldSnapshot || it.holds_transaction_id()) {
         f64::INFINITY
     } else {
         EACH.buffers
@@ -55,6 +57,17 @@ pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut 
         (Check::Rows, cost.rows, EACH.rows * reads),
         (Check::Buffers, cost.buffers, buffers * reads),
     ];
+    eprintln!(
+        "TMPCOST snap={} id={} late={} litter={} marks={} stmts={:.2} rows={:.2} buffers={:.2}",
+        history.has(|it| *it == Action::HoldSnapshot),
+        history.has(|it| *it == Action::HoldSnapshotWithId),
+        history.has(|it| matches!(it, Action::CommitLate(_))),
+        history.has(|it| matches!(it, Action::Litter(_))),
+        history.has(|it| matches!(it, Action::Mark(_))),
+        counts[0].1 / counts[0].2,
+        counts[1].1 / counts[1].2,
+        cost.buffers / EACH.buffers / reads
+    );
     for (check, count, budget) in counts.into_iter().filter(|(_, count, budget)| count > budget) {
         found.push(check.broken(format!("the workers needed {count}, with a budget of {budget:.0}")));
     }

@@ -72,6 +72,9 @@ fn keeps_order(history: &History, lane: &[&Run], is_judged: impl Fn(&Run) -> boo
             if run.began < until && history.caps_of(run).iter().all(|caps| caps.ordered) && is_judged(run) {
                 found.push(Check::LaneOrder.of(run.job, format!("run {} has overtaken job {earlier}", run.number)));
             }
+            if task.may_be_passed {
+                continue;
+            }
             if task.batch.delay(task.nth).is_zero() {
                 ahead = ahead.max((run.held_until, run.job));
             } else if run.number == 1

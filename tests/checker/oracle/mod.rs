@@ -62,7 +62,7 @@ macro_rules! rules {
 rules! {
     "Nothing is lost": TaskRuns EndsOnce EndHasCause ChildrenKept RunRecorded ClaimEnds ListedOnce SignalArrives TimeHasJob
         CarryKept MergeKept ScheduleKept SignalAnswer StepFinishes Attempts FamilyShown FollowUp OwnOutcome Answers
-        Handover Bystander RunTime;
+        Handover Bystander RunTime Marked;
     "Nothing is repeated": OneOwner StepOnce EffectOnce SameValue OneJob;
     "Nothing is early": DueTime RetryAfter Cooldown Debounce Deadline FullWait FirstWins ChildrenEndFirst LaneOrder StoppedLane PriorityOrder;
     "Nothing exceeds a limit": Width OwnLane Rate Slots BatchSize Paused Overlap;

@@ -53,9 +53,9 @@ pub(super) fn undisturbed_worker<'a>(history: &'a History, kind: Kind, runs: &[&
     is_undisturbed.then_some(worker)
 }
 
-/// The first run of a job that was due at once, and was never merged.
+/// The first run of a job that was due and committed at once, and was never merged.
 pub(super) fn first_start<'a>(history: &'a History, run: &'a Run) -> Option<Start<'a>> {
-    let task = history.enqueue_of(run)?;
+    let task = history.enqueue_of(run).filter(|task| !task.may_be_passed)?;
     (run.number == 1 && task.batch.delay == 0 && task.batch.dedup_keys + task.batch.once_keys == 0)
         .then_some((run, task))
 }
