@@ -1,7 +1,5 @@
 //! The statements that look for work, with the parameters that workers send.
 
-use std::time::SystemTime;
-
 use postgres::types::ToSql;
 use postgres::{Client, Statement};
 
@@ -17,10 +15,6 @@ const WORKER: &str = "here:1:bench";
 const LEASE: f64 = 900.0;
 /// The time until the next poll by default, in seconds.
 const HORIZON: f64 = 30.0;
-/// Only one claim a second looks for expired claims. The others have this value. `stale` shows the price of that one.
-const NOT_BACK: Option<f64> = Some(0.0);
-/// The mark bounds a pass, so it needs no limit of its own.
-const UNBOUNDED: Option<f64> = None;
 
 /// One statement with its parameters.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -68,12 +62,20 @@ impl Probe {
     fn params(self, kinds: &[String]) -> Params {
         match self {
             Self::Claim { want } => claim_params(kinds, want),
-            Self::Stale => vec![Box::new(UNBOUNDED), Box::new(PASS), Box::new(WORKER)],
-            Self::Promote => vec![Box::new(kinds.to_vec()), Box::new(UNBOUNDED), Box::new(PASS)],
+            Self::Stale => vec![Box::new(PASS), Box::new(WORKER)],
+            Self::Promote => vec![
+                Box::new(kinds.to_vec()),
+                Box::new(HORIZON),
+                Box::new(PASS),
+                Box::new(PASS),
+                Box::new(WORKER),
+                Box::new(PASS),
+                Box::new(None::<f64>),
+            ],
             Self::DueSchedules => {
                 vec![Box::new(WORKER), Box::new(PASS), Box::new(Vec::<String>::new()), Box::new(Vec::<String>::new())]
             }
-            Self::NextWork => vec![Box::new(kinds.to_vec()), Box::new(WORKER), Box::new(UNBOUNDED), Box::new(HORIZON)],
+            Self::NextWork => vec![Box::new(kinds.to_vec()), Box::new(WORKER), Box::new(HORIZON)],
         }
     }
 }
@@ -81,7 +83,6 @@ impl Probe {
 type Params = Vec<Box<dyn ToSql + Sync>>;
 
 fn claim_params(kinds: &[String], want: i32) -> Params {
-    let (created_at, ids) = (Vec::<SystemTime>::new(), Vec::<i64>::new());
     let (passes_busy, is_ahead) = (false, false);
     vec![
         Box::new(WORKER),
@@ -91,13 +92,10 @@ fn claim_params(kinds: &[String], want: i32) -> Params {
         Box::new(0),
         Box::new(want),
         Box::new(SPARE),
-        Box::new(NOT_BACK),
         Box::new(Vec::<i64>::new()),
         Box::new(true),
         Box::new(0),
         Box::new(true),
-        Box::new(created_at),
-        Box::new(ids),
         Box::new(passes_busy),
         Box::new(is_ahead),
     ]

@@ -16,11 +16,8 @@ use serde_json::{Value, json};
 
 use crate::support::numbers::{cell, median, median_ratio, milliseconds, rounded};
 use crate::support::server::Server;
-use crate::support::{Result, process, session};
+use crate::support::{Result, process, session, statements};
 use crate::{SCHEMA, Settings};
-
-const NEXT_WORK: &str = include_str!("../../src/worker/queries/next_work.sql");
-const WAKE: &str = include_str!("../../src/handler/queries/wake.sql");
 
 /// The children of one parent.
 const FAMILY: usize = 50;
@@ -112,9 +109,8 @@ pub(crate) fn run(server: &Server, settings: &Settings) -> Result<Vec<Value>> {
 impl Checker {
     fn new(server: &Server) -> Result<Self> {
         let mut client = session::open(server)?;
-        let mut prepare = |text: &str| client.prepare(&text.replace("{schema}", SCHEMA));
-        let next_work = prepare(&NEXT_WORK.replace("{state.scheduled}", "1").replace("{state.claimed}", "2"))?;
-        let wake = prepare(WAKE)?;
+        let next_work = client.prepare(&statements::text("next_work", SCHEMA)?)?;
+        let wake = client.prepare(&statements::text("wake", SCHEMA)?)?;
         let backend = client.query_one("SELECT pg_backend_pid()", &[])?.try_get(0)?;
         Ok(Self { client, next_work, wake, backend: server.pid().map(|_| backend) })
     }
@@ -137,8 +133,8 @@ impl Checker {
     /// True if the table has rows. The times are the default ones of a worker.
     fn poll(&mut self) -> Result<bool> {
         let kinds = vec!["parent", "work"];
-        let (look_back, horizon) = (40.0_f64, 30.0_f64);
-        let row = self.client.query_one(&self.next_work, &[&kinds, &"bench", &look_back, &horizon])?;
+        let horizon = 30.0_f64;
+        let row = self.client.query_one(&self.next_work, &[&kinds, &"bench", &horizon])?;
         Ok(row.try_get("wakes")?)
     }
 

@@ -352,7 +352,7 @@ fn no_trigger_lends_the_privileges_of_the_owner_to_another_table() {
          WHERE pronamespace = '{}'::regnamespace AND prosecdef AND prorettype = 'trigger'::regtype",
         db.schema.as_str()
     ));
-    assert_eq!(triggers.len(), 8);
+    assert_eq!(triggers.len(), 9);
     become_role(&mut db, "reader");
     for trigger in triggers {
         let attach = format!(
