@@ -13,8 +13,12 @@ WITH r AS (
   SELECT r.name AS owner, c.relname::text AS name, x.indisvalid AND x.indisready AS usable,
     CASE WHEN x.indisexclusion THEN 'EXCLUDE' WHEN x.indisunique THEN 'UNIQUE' END AS refuses,
     -- Without names, and without storage settings, which may be tuned.
-    regexp_replace(regexp_replace(pg_catalog.pg_get_indexdef(x.indexrelid), '^.* USING ', ''), ' WITH [(][^)]*[)]', '')
-      AS definition
+    -- In one line, although the server breaks a CASE.
+    translate(
+      regexp_replace(
+        regexp_replace(pg_catalog.pg_get_indexdef(x.indexrelid), '^.* USING ', ''),
+        ' WITH [(][^)]*[)]', ''),
+      chr(10), '') AS definition
   FROM r JOIN pg_catalog.pg_index x ON x.indrelid = r.oid JOIN pg_catalog.pg_class c ON c.oid = x.indexrelid
 )
 SELECT CASE r.relkind WHEN 'r' THEN 'table' WHEN 'v' THEN 'view' WHEN 'S' THEN 'sequence' WHEN 'p' THEN 'partitioned table'

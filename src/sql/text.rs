@@ -17,7 +17,7 @@ use crate::connection::database::SchemaName;
 pub(crate) const KNOWN_NEEDS: i32 = 0;
 
 /// Parts that several texts have. A part may contain those below it.
-const PARTS: [(&str, &str); 24] = [
+const PARTS: [(&str, &str); 27] = [
     // It has other parts in it, so it comes before them.
     ("{retrying}", include_str!("parts/retrying.sql")),
     ("{erased_kinds}", include_str!("parts/erased_kinds.sql")),
@@ -36,6 +36,9 @@ const PARTS: [(&str, &str); 24] = [
     ("{closed_kinds}", include_str!("parts/closed_kinds.sql")),
     ("{known}", include_str!("parts/known.sql")),
     ("{counted_kinds}", include_str!("parts/counted_kinds.sql")),
+    ("{entries_between}", include_str!("parts/entries_between.sql")),
+    ("{possible_keys}", include_str!("parts/possible_keys.sql")),
+    ("{part_of_index}", include_str!("parts/part_of_index.sql")),
     ("{running}", include_str!("parts/running.sql")),
     ("{claims}", include_str!("parts/claims.sql")),
     ("{ready}", include_str!("parts/ready.sql")),

@@ -130,13 +130,3 @@ fn check_random() -> Outcomes {
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
-
-#[test]
-fn tmp_seeds() -> Outcomes {
-    use features::Feature as F;
-    let has = |seed: u64, f| generate(seed).1.contains(&f);
-    let from: u64 = std::env::var("FROM")?.parse()?;
-    let end = Instant::now() + Duration::from_secs(std::env::var("FOR")?.parse()?);
-    let seeds = (from..).filter(|s| has(*s, F::LateCommits) || has(*s, F::PassingSnapshots));
-    check(&Server::start()?, seeds.take_while(|_| Instant::now() < end), Duration::ZERO)
-}

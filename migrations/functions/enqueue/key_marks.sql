@@ -96,7 +96,7 @@ RETURNS TABLE (first_at timestamptz, last_at timestamptz)
 LANGUAGE sql STABLE
 AS $venturi_key_ranges$
   SELECT lower(span.times), upper(span.times)
-  FROM (SELECT unnest({schema}.times_of_key(kind, dedup_key))) span (times)
+  FROM (SELECT unnest(times_of_key(kind, dedup_key))) span (times)
 $venturi_key_ranges$;
 
 -- The mark that follows `last`, which is NULL if there is none. It is STABLE, so all its reads
@@ -209,8 +209,8 @@ CREATE OR REPLACE FUNCTION {schema}.review_key_marks(
 LANGUAGE sql VOLATILE
 AS $venturi_review_key_marks$
   SELECT CASE
-    WHEN {schema}.key_entries_read() - read_before > 32
-    THEN {schema}.renew_key_marks(kinds, dedup_key)
+    WHEN key_entries_read() - read_before > 32
+    THEN renew_key_marks(kinds, dedup_key)
   END
 $venturi_review_key_marks$;
 

@@ -66,7 +66,7 @@ LANGUAGE sql STABLE
 AS $venturi_jobs_with_key$
   SELECT job.*
   FROM unnest(names) known (name)
-  CROSS JOIN LATERAL {schema}.key_ranges(known.name, of_key) span
+  CROSS JOIN LATERAL key_ranges(known.name, of_key) span
   CROSS JOIN LATERAL (
     SELECT job.id, job.kind, job.lane, job.state, job.run_count, job.visible_at,
       job.replaces_earlier, job.priority

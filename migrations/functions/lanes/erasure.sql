@@ -94,8 +94,8 @@ BEGIN
     WHERE own_turn.lane = of_lane AND own_turn.kind = ANY (all_names) AND EXISTS (TABLE idle))
   DELETE FROM lane_change change
   WHERE change.kind = ANY (all_names) AND change.lane = of_lane
-    -- A sweep is a change for many other lanes. It only names the lane at which it goes on.
-    AND NOT change.sweeps
+    -- A walk is a change for many other lanes. It only names the lane at which it goes on.
+    AND (NOT change.sweeps OR change.since = 'infinity')
     AND EXISTS (TABLE idle);
 END
 $venturi_forget_lane$;

@@ -34,9 +34,10 @@ $venturi_replace_future_mark$;
 -- The current mark, for a reader that must miss no entry. During a census, it has all keys.
 CREATE OR REPLACE FUNCTION {schema}.complete_mark(OUT known {schema}.mark)
 LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_complete_mark$
 BEGIN
-  known := {schema}.current_mark();
+  known := current_mark();
   IF known.pages_left IS NOT NULL THEN
     known.times := '{(,)}';
     known.xids  := '{(,)}';

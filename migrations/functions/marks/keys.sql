@@ -31,23 +31,12 @@ RETURNS TABLE (first_at timestamptz, first_id bigint, last_at timestamptz, last_
 LANGUAGE sql STABLE
 AS $venturi_entries_between$
   SELECT
-    coalesce(
-      {schema}.time_of_key(lower(keys)),
-      CASE WHEN lower(keys) >= 1 THEN timestamptz '2200-01-01Z' ELSE '-infinity' END),
-    coalesce(nullif((lower(keys) % 1 * 1e19)::bigint, 0), -9223372036854775808),
-    coalesce(
-      {schema}.time_of_key(upper(keys)),
-      CASE WHEN upper(keys) < 1 THEN timestamptz 'epoch' ELSE 'infinity' END),
-    CASE
-      WHEN upper(keys) >= 1 AND upper(keys) < 9e15
-      THEN least(upper(keys) % 1 * 1e19, 9223372036854775807)::bigint
-      ELSE 9223372036854775807
-    END
+    {entries_between}
 $venturi_entries_between$;
 
 -- The name of the part of an index that has one kind and priority, such as 'ready 1 mail'.
 CREATE OR REPLACE FUNCTION {schema}.part_of_index(index text, kind text, priority int) RETURNS text
 LANGUAGE sql IMMUTABLE
 AS $venturi_part_of_index$
-  SELECT index || ' ' || priority::text || ' ' || kind
+  SELECT {part_of_index}
 $venturi_part_of_index$;

@@ -72,23 +72,23 @@ CREATE OR REPLACE FUNCTION {schema}.possible_keys(
 RETURNS nummultirange
 LANGUAGE sql STABLE
 AS $venturi_possible_keys$
-  SELECT CASE
-    WHEN kind = '' OR kind = ANY (known.kinds) THEN coalesce(
-      (known.older ->> {schema}.part_of_index(index, kind, priority))::nummultirange + recent,
-      recent)
-    ELSE '{(,)}'
-  END
+  SELECT
+    {possible_keys}
 $venturi_possible_keys$;
 
--- The ranges to read in an index that is ordered by time.
+-- The ranges to read in an index that is ordered by time. Statements without a `search_path` inline
+-- this function and the next. So both have the texts of the functions that they can't call.
 CREATE OR REPLACE FUNCTION {schema}.time_ranges(
   known {schema}.mark, index text, kind text DEFAULT '', priority int DEFAULT 0)
 RETURNS TABLE (first_at timestamptz, first_id bigint, last_at timestamptz, last_id bigint)
 LANGUAGE sql STABLE
 AS $venturi_time_ranges$
-  SELECT entries.*
-  FROM (SELECT unnest({schema}.possible_keys(known, known.times, index, kind, priority))) span (keys),
-    {schema}.entries_between(span.keys) entries
+  SELECT
+    {entries_between}
+  FROM (
+    SELECT unnest(
+      {possible_keys})
+    FROM (SELECT known.times) own (recent)) span (keys)
   {hint.keep_subquery}
 $venturi_time_ranges$;
 
@@ -100,6 +100,9 @@ LANGUAGE sql STABLE
 AS $venturi_xid_ranges$
   SELECT coalesce(lower(span.keys)::bigint, 0),
     coalesce(upper(span.keys)::bigint, 9223372036854775807)
-  FROM (SELECT unnest({schema}.possible_keys(known, known.xids, index, kind, priority))) span (keys)
+  FROM (
+    SELECT unnest(
+      {possible_keys})
+    FROM (SELECT known.xids) own (recent)) span (keys)
   {hint.keep_subquery}
 $venturi_xid_ranges$;

@@ -167,7 +167,8 @@ pub(super) const FOR_CLUSTER: [&str; 28] = [
 pub(crate) fn definitions() -> String {
     // Functions name their tables without the schema, as their copies for Citus expect.
     let files = FILES.join("\n");
-    let functions = ["{finish}", "{kept_columns}"].into_iter().fold(files, |functions, part| {
+    let parts = ["{finish}", "{kept_columns}", "{entries_between}", "{possible_keys}", "{part_of_index}"];
+    let functions = parts.into_iter().fold(files, |functions, part| {
         with_part(&functions, part, &with_parts(part.to_owned()).replace("{schema}.", ""))
     });
     // Most functions rely on the `search_path` of their caller, so the server can't check their bodies here.

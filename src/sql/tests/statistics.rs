@@ -129,6 +129,8 @@ fn check(gather_statistics: impl Fn(&mut Db), grows: bool) {
             _ if WIDE_READS.contains(&name) => (40_000, 40_000),
             // For each of 100 dead jobs, it asks whether that job stops its lane.
             "estimate_history" => (2_000, 1_000),
+            // They read each running job. An index of the leases would grow with each renewal.
+            "next_work" | "stale" => (1_500, 3_000),
             _ => (1_500, 1_000),
         };
         if cost.buffers > buffers || cost.rows.0 > rows {

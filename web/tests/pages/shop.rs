@@ -15,9 +15,11 @@ struct Shop {
 
 impl Shop {
     fn open(server: &Cluster) -> Self {
-        let mut command = Command::new(std::env::current_exe().expect("a path").with_file_name("../examples/shop"));
+        let own = std::env::current_exe().expect("a path");
+        let program = own.ancestors().map(|folder| folder.join("examples/shop")).find(|path| path.is_file());
+        let mut command = Command::new(program.expect("the example is built"));
         command.env("DATABASE_URL", server.url()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let mut child = command.spawn().expect("the example is built");
+        let mut child = command.spawn().expect("the example starts");
         let mut line = String::new();
         BufReader::new(child.stdout.take().expect("a pipe")).read_line(&mut line).expect("a line");
         let shop = Self { child, address: line.split_whitespace().last().unwrap_or_default().to_owned() };

@@ -1,0 +1,1 @@
+(index || ' ' || priority::text || ' ' || kind)
