@@ -20,6 +20,7 @@ pub(crate) mod rows;
 #[path = "tests/samples.rs"]
 pub(crate) mod samples;
 pub(crate) mod session;
+pub(crate) mod spans;
 pub(crate) mod statement;
 #[cfg(test)]
 pub(crate) mod tests;

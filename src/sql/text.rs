@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
+use super::spans::with_span_scans;
 use super::{code, hints, text_form};
 use crate::connection::database::SchemaName;
 
@@ -185,7 +186,7 @@ impl Texts {
 }
 
 pub(crate) fn with_parts(template: String) -> String {
-    PARTS.iter().fold(template, |sql, (placeholder, part)| with_part(&sql, placeholder, part))
+    with_span_scans(&PARTS.iter().fold(template, |sql, (placeholder, part)| with_part(&sql, placeholder, part)))
 }
 
 /// Puts a part where its placeholder is. Where the placeholder begins a line, all lines of the part

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// Commands that need no file of ours.
-const OTHERS: &[&str] = &["cargo run", "cargo new", "git worktree add", "DATABASE_URL="];
+const OTHERS: &[&str] = &["cargo run", "cargo new", "git worktree add", "MILLIONS=", "DATABASE_URL="];
 
 /// The path of this repository in commands of a reader's own package.
 const CLONE: &str = "../venturi";

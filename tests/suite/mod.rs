@@ -82,7 +82,7 @@
 //! | For a delayed job, it is sent when the job is written. | `each_write_that_makes_a_job_claimable_notifies` |
 //! | Other workers then change the time at which they wake up. | `jobs_for_later_keep_nobody_waiting_and_come_in_their_time` |
 //! | A worker wakes up exactly when the next job is due. | `a_delayed_job_starts_when_it_is_due_and_needs_no_poll`, `a_delayed_job_starts_on_time_although_its_transaction_was_open_for_long`, `a_delayed_job_starts_when_it_is_due_without_a_poll`, `an_older_reply_does_not_hide_the_notification_of_a_later_job` |
-//! | Finding that time is cheap. | `statements_are_cheap_on_large_tables_that_were_analysed`, `an_idle_worker_asks_at_most_four_times_in_poll_max` |
+//! | Finding that time is cheap. | `statements_are_cheap_on_large_tables_that_were_analysed`, `an_idle_worker_asks_at_most_five_times_in_poll_max` |
 //! | A lost notification delays a job by `poll_max` at most. | `a_job_without_a_notification_is_found_by_the_next_poll`, `a_lost_notification_delays_a_job_by_at_most_poll_max` |
 //! | A notification for another kind costs nothing. | `a_job_of_an_unregistered_kind_wakes_no_worker`, `a_notification_starts_a_job_at_once_and_a_foreign_one_costs_nothing` |
 //! | It is not sent if no worker waits for it. | `no_notification_is_sent_for_a_kind_that_no_worker_runs`, `notifications_of_a_kind_are_sent_if_somebody_is_interested_in_it_and_else_not`, `a_job_that_is_enqueued_while_a_worker_begins_to_listen_starts_at_once` |

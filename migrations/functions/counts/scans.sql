@@ -57,13 +57,14 @@ AS $venturi_scan_ready$
     SELECT job.*
     FROM time_ranges(known, 'ready', of_kind, level.priority) span
     CROSS JOIN LATERAL (
+      {scan_span job}
       SELECT job.id, job.visible_at
       FROM live job
       WHERE job.state = {state.ready} AND job.kind = of_kind AND job.priority = level.priority
-        AND (job.created_at, job.id) >= (span.first_at, span.first_id)
-        AND (job.created_at, job.id) <= (span.last_at, span.last_id)
+        AND {in_span}
       ORDER BY job.created_at, job.id
-      {hint.keep_subquery}) job
+      {hint.keep_subquery}
+      {end_scan}) job
     LIMIT most) job
   WHERE of_kind = ANY (known.kinds)
 $venturi_scan_ready$;

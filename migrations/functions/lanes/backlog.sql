@@ -324,20 +324,21 @@ BEGIN
     SELECT job.*
     FROM ready_ranges(queue.kind, queue.priority, since => queue.first_job) span
     CROSS JOIN LATERAL (
+      {scan_span job}
       SELECT job.id, job.ctid, job.losses
       FROM live job
       WHERE job.state = {state.ready}
         AND job.kind = queue.kind
         AND job.priority = queue.priority
-        AND (job.created_at, job.id) >= (span.first_at, span.first_id)
-        AND (job.created_at, job.id) <= (span.last_at, span.last_id)
+        AND {in_span}
         AND coalesce(job.lane, '') = ''
         AND job.id <> ALL (claim.skip)
         -- Enqueues lock a job to merge tasks into it. Ask them to let it go (enqueue/wanted.sql).
         AND (job.xmax = 0 OR NOT may_be_held(job.id, job.dedup_key) OR lock_or_want(job.id))
       ORDER BY job.created_at, job.id
       LIMIT claim.want
-      FOR NO KEY UPDATE SKIP LOCKED) job
+      FOR NO KEY UPDATE SKIP LOCKED
+      {end_scan}) job
     LIMIT claim.want) oldest
   -- All or nothing. Only the general claim knows when a suspected poison job may start.
   HAVING count(*) = claim.want AND max(oldest.losses) < {losses.of_suspect};

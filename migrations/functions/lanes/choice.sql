@@ -142,14 +142,14 @@ BEGIN
         SELECT in_none.*
         FROM ready_ranges(source.kind, source.priority, source.since) span
         CROSS JOIN LATERAL (
+          {scan_span ready}
           SELECT ready.ctid, ready.id, ready.created_at, ready.losses, ready.start_by,
             false AS stops_lane
           FROM live ready
           WHERE ready.state = {state.ready}
             AND ready.kind = source.kind
             AND ready.priority = source.priority
-            AND (ready.created_at, ready.id) >= (span.first_at, span.first_id)
-            AND (ready.created_at, ready.id) <= (span.last_at, span.last_id)
+            AND {in_span}
             AND coalesce(ready.lane, '') = ''
             AND ready.id <> ALL (claim.skip)
             AND ((ready.visible_at = ready.unreadable_since) IS NOT TRUE
@@ -160,7 +160,8 @@ BEGIN
               OR lock_or_want(ready.id))
           ORDER BY ready.created_at, ready.id
           LIMIT source.depth
-          FOR NO KEY UPDATE SKIP LOCKED) in_none
+          FOR NO KEY UPDATE SKIP LOCKED
+          {end_scan}) in_none
         WHERE source.lane = ''
         -- A job past its `start_by` uses no start of a rate, so `spare` lets a claim lock more.
         LIMIT least(source.depth, source.permits, source.starts::bigint + claim.spare)) locked

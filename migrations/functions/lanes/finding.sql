@@ -10,6 +10,9 @@ LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_kinds_with_work_in_lanes$
 #variable_conflict use_variable
+DECLARE
+  -- One scan for each. The planner may leave a second ANY out of the bounds of the index.
+  priorities CONSTANT smallint[] := '{0,1,2}';
 BEGIN
   -- One scan for all kinds needs the same ranges for all.
   IF NOT kinds <@ known.kinds THEN
@@ -25,20 +28,20 @@ BEGIN
      WHERE older.kind = ANY (kinds))
     UNION
     (SELECT change.kind
-     FROM xid_ranges(known, 'recent') span
+     FROM xid_ranges(known, 'recent') span, unnest(priorities) level (priority)
      CROSS JOIN LATERAL (
        SELECT change.kind
        FROM lane_change change
-       WHERE change.kind = ANY (kinds) AND change.priority = ANY ('{0,1,2}')
+       WHERE change.kind = ANY (kinds) AND change.priority = level.priority
          AND change.xid BETWEEN span.first_xid AND span.last_xid
        LIMIT 1) change)
     UNION
     (SELECT own.kind
-     FROM time_ranges(known, 'recent') span
+     FROM time_ranges(known, 'recent') span, unnest(priorities) level (priority)
      CROSS JOIN LATERAL (
        SELECT own.kind
        FROM turn own
-       WHERE own.kind = ANY (kinds) AND own.priority = ANY ('{0,1,2}')
+       WHERE own.kind = ANY (kinds) AND own.priority = level.priority
          AND own.due BETWEEN span.first_at AND span.last_at
        LIMIT 1) own)
     UNION

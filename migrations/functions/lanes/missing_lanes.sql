@@ -61,15 +61,16 @@ BEGIN
       SELECT other.created_at
       FROM time_ranges(known, 'ready', name.kind, level.priority) span
       CROSS JOIN LATERAL (
+        {scan_span other}
         SELECT other.created_at
         FROM live other
         WHERE other.state = {state.ready}
           AND other.kind = name.kind AND other.priority = level.priority
-          AND (other.created_at, other.id) >= (span.first_at, span.first_id)
-          AND (other.created_at, other.id) <= (span.last_at, span.last_id)
+          AND {in_span}
           AND other.has_no_lane IS NULL
         ORDER BY other.created_at, other.id
-        LIMIT 1) other
+        LIMIT 1
+        {end_scan}) other
       LIMIT 1) ready
     UNION ALL
     -- the claimed ones, those whose worker was lost meanwhile, and those that wait for a reader.

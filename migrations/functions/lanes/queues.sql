@@ -50,18 +50,19 @@ BEGIN
   SELECT ready.created_at INTO heads.first_job
   FROM time_ranges(known, 'ready', of_kind, of_priority) span
   CROSS JOIN LATERAL (
+    {scan_span ready}
     SELECT ready.created_at
     FROM live ready
     WHERE ready.state = {state.ready}
       AND ready.kind = of_kind
       AND ready.priority = of_priority
-      AND (ready.created_at, ready.id) >= (span.first_at, span.first_id)
-      AND (ready.created_at, ready.id) <= (span.last_at, span.last_id)
+      AND {in_span}
       AND coalesce(ready.lane, '') = ''
       AND ready.id <> ALL (claim.skip)
       AND (claim.suspect OR ready.losses < {losses.of_suspect})
     ORDER BY ready.created_at, ready.id
-    LIMIT 1) ready
+    LIMIT 1
+    {end_scan}) ready
   LIMIT 1;
 END
 $venturi_heads_in_ranges$;

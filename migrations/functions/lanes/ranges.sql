@@ -161,13 +161,14 @@ AS $venturi_first_without_lane$
   SELECT job.*
   FROM time_ranges(known, 'ready', of_kind, of_priority) span
   CROSS JOIN LATERAL (
+    {scan_span job}
     SELECT job.id, job.state, job.created_at, job.visible_at, job.start_by, job.losses
     FROM live job, {hint.in_index_order}
     WHERE job.state = {state.ready}
       AND job.kind = of_kind AND job.priority = of_priority
-      AND (job.created_at, job.id) >= (span.first_at, span.first_id)
-      AND (job.created_at, job.id) <= (span.last_at, span.last_id)
+      AND {in_span}
     ORDER BY job.created_at, job.id
-    LIMIT most) job
+    LIMIT most
+    {end_scan}) job
   LIMIT most
 $venturi_first_without_lane$;

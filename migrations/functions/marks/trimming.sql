@@ -25,13 +25,14 @@ BEGIN
   CASE index
   WHEN 'ready' THEN
     RETURN ARRAY(
+      {scan_span job}
       SELECT key_of(job.created_at, job.id)
       FROM live job
       WHERE job.state = {state.ready} AND job.kind = kind AND job.priority = priority
-        AND (job.created_at, job.id) >= (span.first_at, span.first_id)
-        AND (job.created_at, job.id) <= (span.last_at, span.last_id)
+        AND {in_span}
       ORDER BY job.created_at, job.id
-      LIMIT most);
+      LIMIT most
+      {end_scan});
   WHEN 'scheduled' THEN
     RETURN ARRAY(
       SELECT key_of(job.visible_at, job.id)

@@ -1,5 +1,6 @@
 //! The SQL functions of the schema, which `migrate` installs after its last step.
 
+use crate::sql::spans::with_span_scans;
 use crate::sql::text::{with_part, with_parts};
 
 const FILES: &[&str] = &[
@@ -166,7 +167,7 @@ pub(super) const FOR_CLUSTER: [&str; 28] = [
 /// The template of the script that installs the functions of each server.
 pub(crate) fn definitions() -> String {
     // Functions name their tables without the schema, as their copies for Citus expect.
-    let files = FILES.join("\n");
+    let files = with_span_scans(&FILES.join("\n"));
     let parts = ["{finish}", "{kept_columns}", "{entries_between}", "{possible_keys}", "{part_of_index}"];
     let functions = parts.into_iter().fold(files, |functions, part| {
         with_part(&functions, part, &with_parts(part.to_owned()).replace("{schema}.", ""))

@@ -4,7 +4,8 @@ running AS MATERIALIZED (
   SELECT run.*
   FROM known, {schema}.time_ranges(known.mark, 'running') span
   CROSS JOIN LATERAL (
-    SELECT run.id, run.run_count, run.kind, run.claimed_by, run.claimed_at, run.claim_expires_at
+    SELECT run.id, run.run_count, run.kind, run.lane, run.claimed_by, run.claimed_at,
+      run.claim_expires_at
     FROM {schema}.live run
     WHERE run.state = {state.claimed}
       AND (coalesce(run.claimed_at, '-infinity'), run.id) >= (span.first_at, span.first_id)

@@ -3,12 +3,15 @@
 use std::thread::sleep;
 use std::time::Duration;
 
+use super::statistics::{connect, private_server};
 use super::*;
 
 /// A schema beside a transaction that keeps all deleted rows.
 struct Night {
     db: Db,
     _forgotten: Client,
+    /// On a shared one, the end of each transaction of another test would widen the mark.
+    server: cluster::Cluster,
 }
 
 impl Night {
@@ -22,10 +25,14 @@ impl Night {
     }
 
     fn without_mark() -> Self {
-        let db = Db::new();
-        let mut forgotten = session();
+        let (server, db) = private_server();
+        let mut forgotten = connect(&server, "");
         forgotten.batch_execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1").unwrap();
-        Self { db, _forgotten: forgotten }
+        Self { db, _forgotten: forgotten, server }
+    }
+
+    fn session(&self) -> Client {
+        connect(&self.server, SESSION)
     }
 
     fn ends_jobs_of_three_hours(&mut self) {
@@ -122,9 +129,8 @@ fn a_retry_in_an_import_is_found_without_the_rest_of_that_import() {
     night.mark_all();
     night.db.ask(Promote { kinds: vec!["a"], most: 10, ..Promote::default() });
     for _ in 0..2 {
-        // The server ends a scan only at another time, so it still reads the import's pages of the index.
         let (found, buffers) = night.try_claim();
-        assert!(found == [retry, last] && buffers < 200, "{found:?}, {buffers}");
+        assert!(found == [retry, last] && buffers < 80, "{found:?}, {buffers}");
         night.mark_all();
     }
 }
@@ -133,7 +139,7 @@ fn a_retry_in_an_import_is_found_without_the_rest_of_that_import() {
 fn a_transaction_is_seen_at_its_commit_whether_it_has_written_early_or_late() {
     test_support::not_on_citus!("it replaces a function, and counts buffers");
     let mut night = Night::new();
-    let (mut early, mut late) = (session(), session());
+    let (mut early, mut late) = (night.session(), night.session());
     late.batch_execute("BEGIN; SELECT 1").unwrap();
     early.batch_execute("BEGIN").unwrap();
     let of_early: i64 = early.query_one(&night.db.render(&insertion("a", "now()")), &[]).unwrap().get(0);
@@ -155,7 +161,7 @@ fn a_claim_that_commits_late_is_recovered() {
     test_support::not_on_citus!("it replaces a function, and counts buffers");
     let mut night = Night::new();
     night.insert("now()");
-    let mut stalled = session();
+    let mut stalled = night.session();
     let mut open = stalled.transaction().unwrap();
     let claim = Claim { leases: vec![0.1; 2], ..claim(OTHER) };
     ask(&mut open, &night.db.texts, &SettleAndClaim { settle: None, claim: Some(claim) });
@@ -233,7 +239,7 @@ fn without_a_mark_new_jobs_start_at_once_and_a_census_finds_the_old_ones() {
     night.ends_jobs_of_three_hours();
     night.has_many_dead_rows();
     let old = night.insert("now() - interval '2 h'");
-    let mut open = session();
+    let mut open = night.session();
     open.batch_execute("BEGIN").unwrap();
     let unseen: i64 = open.query_one(&night.db.render(&insertion("a", "now()")), &[]).unwrap().get(0);
     sleep(Duration::from_millis(520));

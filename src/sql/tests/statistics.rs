@@ -70,6 +70,9 @@ struct Cost {
     buffers: i64,
     /// The most rows of one table or index, and its name.
     rows: (i64, String),
+    /// The table or index with the most buffers.
+    #[expect(dead_code, reason = "a failing test prints it")]
+    mostly_in: String,
 }
 
 #[test]
@@ -98,7 +101,7 @@ fn drain(db: &mut Db, left: i32) {
 }
 
 /// A server of its own, because the snapshots of other tests would keep the deleted rows.
-fn private_server() -> (cluster::Cluster, Db) {
+pub(super) fn private_server() -> (cluster::Cluster, Db) {
     let server = cluster::Cluster::start().unwrap();
     let schema = schema_named("venturi");
     let mut db = Db { client: connect(&server, SESSION), texts: Texts::new(&schema), schema };
@@ -107,7 +110,7 @@ fn private_server() -> (cluster::Cluster, Db) {
     (server, db)
 }
 
-fn connect(server: &cluster::Cluster, settings: &str) -> Client {
+pub(super) fn connect(server: &cluster::Cluster, settings: &str) -> Client {
     let mut client = Client::connect(&server.url(), NoTls).unwrap();
     client.batch_execute(&format!("{settings} SET statement_timeout = 0")).unwrap();
     client
@@ -126,6 +129,8 @@ fn check(gather_statistics: impl Fn(&mut Db), grows: bool) {
     let mut costly = BTreeMap::new();
     for (name, cost) in sessions.iter_mut().skip(usize::from(!grows)).flat_map(|session| session.costs(&db)) {
         let (buffers, rows) = match name {
+            // It reads up to 25,000 due jobs by their IDs.
+            "diagnose" => (60_000, 40_000),
             _ if WIDE_READS.contains(&name) => (40_000, 40_000),
             // For each of 100 dead jobs, it asks whether that job stops its lane.
             "estimate_history" => (2_000, 1_000),
@@ -196,7 +201,7 @@ impl Session {
         let (oids, names): (Vec<u32>, Vec<String>) =
             client.query_one(relations, &[]).map(|it| (it.get(0), it.get(1))).unwrap();
         let counters = format!(
-            "SELECT sum(pg_stat_get_xact_blocks_fetched(oid))::bigint, array_agg(pg_stat_get_xact_tuples_returned(oid)) \
+            "SELECT array_agg(pg_stat_get_xact_blocks_fetched(oid)), array_agg(pg_stat_get_xact_tuples_returned(oid)) \
              FROM unnest(ARRAY{oids:?}::oid[]) oid"
         );
         let counters = client.prepare(&counters).unwrap();
@@ -225,14 +230,16 @@ impl Session {
     }
 }
 
-/// The buffers of all tables and indexes, and the rows of each.
-type Counters = (i64, Vec<i64>);
+/// The buffers and the rows of each table and index.
+type Counters = (Vec<i64>, Vec<i64>);
 
 impl Cost {
     fn between(before: &Counters, after: &Counters, names: &[String]) -> Self {
-        let (rows, name) =
-            before.1.iter().zip(&after.1).map(|(before, after)| after - before).zip(names).max().unwrap();
-        Self { buffers: after.0 - before.0, rows: (rows, name.clone()) }
+        let most = |before: &[i64], after: &[i64]| {
+            before.iter().zip(after).map(|(before, after)| after - before).zip(names.to_vec()).max().unwrap()
+        };
+        let buffers = after.0.iter().sum::<i64>() - before.0.iter().sum::<i64>();
+        Self { buffers, rows: most(&before.1, &after.1), mostly_in: most(&before.0, &after.0).1 }
     }
 }
 

@@ -66,16 +66,17 @@ SELECT EXISTS (
        CROSS JOIN LATERAL
          {schema}.time_ranges(marked.known, 'ready', asked.kind, each_of.priority) span
        CROSS JOIN LATERAL (
+         {scan_span job}
          SELECT job.id
          FROM {schema}.live job
          WHERE job.state = {state.ready}
            AND job.kind = asked.kind
            AND job.priority = each_of.priority
-           AND (job.created_at, job.id) >= (span.first_at, span.first_id)
-           AND (job.created_at, job.id) <= (span.last_at, span.last_id)
+           AND {in_span}
            AND job.id <> ALL ($2::bigint[])
          ORDER BY job.created_at, job.id
-         LIMIT 1) job
+         LIMIT 1
+         {end_scan}) job
        LIMIT 1)
       UNION ALL
       -- For each lane, the oldest job that is due, but not promoted yet.

@@ -19,19 +19,20 @@ CROSS JOIN LATERAL (
   FROM generate_series($2::int, 2) scan (priority)  -- from the priority floor on
   CROSS JOIN LATERAL {schema}.time_ranges(known, 'ready', asked.kind, scan.priority) span
   CROSS JOIN LATERAL (
+    {scan_span ready}
     SELECT ready.id, ready.priority, ready.created_at
     FROM {schema}.live ready
     WHERE ready.state = {state.ready}
       AND ready.kind = asked.kind
       AND ready.priority = scan.priority
-      AND (ready.created_at, ready.id) >= (span.first_at, span.first_id)
-      AND (ready.created_at, ready.id) <= (span.last_at, span.last_id)
+      AND {in_span}
       AND ready.id <> ALL ($3::bigint[])  -- skip
       AND ($4::bool OR ready.losses < {losses.of_suspect})  -- suspect
     ORDER BY ready.created_at, ready.id
     LIMIT 1
     -- A claim passes over locked rows, so this does, too.
-    FOR NO KEY UPDATE OF ready SKIP LOCKED) first
+    FOR NO KEY UPDATE OF ready SKIP LOCKED
+    {end_scan}) first
   LIMIT 1) head
 WHERE asked.kind <> ALL (
   {closed_kinds})

@@ -45,8 +45,16 @@ const REPLACED: [&str; 2] = ["debt_of/4", "starts_of/2"];
 
 /// These have renamed fields or parameters, which only functions use. A claim that has waited for
 /// the upgrade in an old body fails for that, and its worker claims again.
-const RENAMED: [&str; 7] =
-    ["claim_offer", "claim_queue", "held_kind", "lane_backlog", "lane_visit", "advance_cursor/5", "room_under_names/4"];
+const RENAMED: [&str; 8] = [
+    "claim_offer",
+    "claim_queue",
+    "held_kind",
+    "lane_backlog",
+    "lane_visit",
+    "advance_cursor/5",
+    "room_under_names/4",
+    "turns_of_lanes/1",
+];
 
 #[test]
 fn all_that_the_last_release_uses_keeps_its_name_and_its_types() {

@@ -85,6 +85,9 @@ fn jobs_that_are_written_behind_the_mark_are_found() {
     renew(&mut db);
     db.run("UPDATE live SET created_at = created_at - interval '1 us'");
     assert_eq!(found(&mut db), [-1, -2]);
+    // Until then, the late jobs of one transaction are one range.
+    renew(&mut db);
+    assert_eq!(found(&mut db), [-1, -2]);
     assert!(entries_read_by(&mut db, "SELECT FROM jobs_with_key('{a}', 'k')") < 32);
 }
 

@@ -8,7 +8,7 @@ use super::*;
 const DEAD: &str = include_str!("dead.sql");
 
 /// These read all of an index by design, and nothing calls them regularly.
-const READ_ALL: [&str; 8] = [
+const READ_ALL: [&str; 11] = [
     // An operator's lists must miss no job. So they read the entries of waits that have ended
     // early, and those of deleted history among the IDs that they ask for.
     "find",
@@ -21,6 +21,10 @@ const READ_ALL: [&str; 8] = [
     "cleanup_kind",
     "cleanup_kind_count",
     "find_of_lane",
+    // An erasure must miss nothing of its lane, and no index of `lane` begins with that.
+    "lane_rules",
+    "release_lane",
+    "forget_lane",
 ];
 
 #[test]

@@ -7,17 +7,18 @@ FROM known
 CROSS JOIN generate_series($5::int, 2) scan (priority)  -- from the priority floor on
 CROSS JOIN LATERAL {schema}.time_ranges(known.mark, 'ready', asked.kind, scan.priority) span
 CROSS JOIN LATERAL (
+  {scan_span ready}
   SELECT ready.ctid AS tid, ready.priority, ready.created_at, ready.id, ready.losses
   FROM {schema}.live ready
   WHERE ready.state = {state.ready}
     AND ready.kind = asked.kind
     AND ready.priority = scan.priority
-    AND (ready.created_at, ready.id) >= (span.first_at, span.first_id)
-    AND (ready.created_at, ready.id) <= (span.last_at, span.last_id)
+    AND {in_span}
     AND ready.id <> ALL ($8::bigint[])  -- skip
     AND ($9::bool OR ready.losses < {losses.of_suspect})  -- suspect
     AND
     {is_free}
   ORDER BY ready.created_at, ready.id
-  LIMIT least(asked.capacity, {depth}){lock}) head
+  LIMIT least(asked.capacity, {depth}){lock}
+  {end_scan}) head
 LIMIT least(asked.capacity, {depth})

@@ -92,25 +92,19 @@ fn among_many_kinds_few_are_looked_through() {
     );
     db.client.batch_execute(&format!("PREPARE claim AS {}", db.texts.sql(CLAIM))).unwrap();
     let mut read = |spare: i32| {
-        let explain = format!(
-            "EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF) \
-             EXECUTE claim('w', '{{60}}', '{{{}}}', array_fill(9, '{{12}}'), 0, 8, {spare}, '{{}}', true, 0, true, false, false)",
+        let claim = format!(
+            "EXECUTE claim('w', '{{60}}', '{{{}}}', array_fill(9, '{{12}}'), 0, 8, {spare}, '{{}}', true, 0, true, false, false)",
             MANY.join(",")
         );
+        let rows = db.render("SELECT pg_stat_get_xact_tuples_fetched('{schema}.live_ready'::regclass)");
         let mut trial = db.client.transaction().unwrap();
-        let plan: Vec<String> = trial.query(&explain, &[]).unwrap().iter().map(|row| row.get(0)).collect();
-        trial.rollback().unwrap();
-        // Rows of one look, and how often it looked.
-        let looks = plan.iter().filter(|line| line.contains("live_ready on live r") && !line.contains("never"));
-        let number = |line: &str, what: &str| {
-            let behind = line.split_once(what).unwrap().1;
-            behind.split([' ', ')']).next().unwrap().parse::<f64>().unwrap()
-        };
-        looks.map(|line| number(line, "rows=") * number(line, "loops=")).sum::<f64>()
+        let before: i64 = trial.query_one(&rows, &[]).unwrap().get(0);
+        trial.batch_execute(&claim).unwrap();
+        trial.query_one(&rows, &[]).unwrap().get::<_, i64>(0) - before
     };
     let (many, whole) = (read(2), read(4));
-    assert!((106.0..=112.0).contains(&whole), "nine of each, its capacity: {whole}");
-    assert!((100.0..=104.0).contains(&many), "one of each, and nine of ten: {many}");
+    assert!((106..=112).contains(&whole), "nine of each, its capacity: {whole}");
+    assert!((100..=104).contains(&many), "one of each, and nine of ten: {many}");
 }
 
 /// The claim waits for a lock after it has taken its snapshot, and another worker is faster.
