@@ -61,7 +61,7 @@ CREATE TABLE {schema}.late_key (
   vacuum_truncate = off);
 
 COMMENT ON TABLE {schema}.late_key IS
-  'Index entries that the mark may lack. Triggers add the rows, and workers delete them. Never change it.';
+  'Index entries that the mark may lack. Triggers add rows, workers delete them. Never change it.';
 
 -- These also fire if an update leaves the key as it is. The row may then have moved to a page that
 -- a census has read already.

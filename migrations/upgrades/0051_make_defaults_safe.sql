@@ -540,7 +540,7 @@ CREATE TABLE {schema}.late_key (
   vacuum_truncate = off);
 
 COMMENT ON TABLE {schema}.late_key IS
-  'Index entries that the mark may lack. Triggers add the rows, and workers delete them. Never change it.';
+  'Index entries that the mark may lack. Triggers add rows, workers delete them. Never change it.';
 
 -- They get their bodies with the other functions.
 CREATE FUNCTION {schema}.late_job() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';

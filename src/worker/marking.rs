@@ -1,8 +1,8 @@
 //! Decides when to store the next mark.
 //!
 //! A *mark* says where the living entries of the indexes are, so that no statement steps over those
-//! that an old snapshot keeps (`migrations/schema/marks.sql`). It is never wrong, but a search reads
-//! the entries of all jobs that have ended since. So a worker stores the next one
+//! that an old snapshot keeps (`migrations/schema/marks.sql`). It is never wrong, but a search
+//! reads the entries of all jobs that have ended since. So a worker stores the next one
 //!
 //! 1. before its first search, because there may be none for its kinds;
 //! 2. after each few hundred jobs that it has claimed;

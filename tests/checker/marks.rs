@@ -1,6 +1,7 @@
 //! Checks that the mark misses no living entry, and stores or deletes marks beside the workers.
 //!
-//! No view shows a mark, so this names the tables. It reads the ranges as the product's statements do.
+//! No view shows a mark, so this names the tables. It reads the ranges as the product's statements
+//! do.
 
 use std::sync::Mutex;
 use std::time::Instant;

@@ -1,4 +1,5 @@
-//! Shows that the checker notices a mark that is too high, for each way in which an entry gets into one.
+//! Shows that the checker notices a mark that is too high, for each way in which an entry gets into
+//! one.
 
 use super::Outcomes;
 use super::campaign::side_by_side;
@@ -62,7 +63,8 @@ fn faults() -> Vec<Fault> {
             wrong: "IF true OR last[4]",
             scene: vec![enqueue, pass_time.clone(), Action::One(Verb::SetPriority(0), None, 0)],
         },
-        // The mark passes an open transaction: its ready job, its delayed job, and its change of a lane.
+        // The mark passes an open transaction: its ready job, its delayed job, and its change of a
+        // lane.
         Fault { function: "current_mark", right: open_times, wrong: "", scene: vec![commit_late(job.clone())] },
         Fault {
             function: "current_mark",

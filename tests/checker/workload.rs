@@ -177,7 +177,8 @@ pub(super) enum Action {
     LockRows(usize, u64),
     /// Locks the oldest `Low` job of a kind for a while. The others keep their share.
     LockOldestLow(Kind, u64),
-    /// Keeps a snapshot until it is released or the play ends, so that no deleted row can be removed.
+    /// Keeps a snapshot until it is released or the play ends, so that no deleted row can be
+    /// removed.
     HoldSnapshot,
     /// The same in a transaction with an ID, which each mark has to keep as open.
     HoldSnapshotWithId,

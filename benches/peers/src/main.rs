@@ -9,8 +9,8 @@
 //! cargo run --release -- service features    # the price of each feature; names of cases may follow
 //! cargo run --release -- service buffers     # the buffers for a job in a lane under strain; likewise
 //! cargo run --release -- commits    # the commits of 32 clients that enqueue
-//! cargo run --release -- night      # workers restart beside millions of dead jobs; names of routes may follow
-//! cargo run --release -- soak       # real minutes beside an open transaction; the name of a route may follow
+//! cargo run --release -- night      # a restart beside millions of dead jobs; routes may follow
+//! cargo run --release -- soak       # real minutes beside an open transaction; a route may follow
 //! ```
 //!
 //! | variable | default | meaning |
@@ -26,8 +26,8 @@
 //! | `RIVER_COOLDOWN_MS` | 20 | the least time between two fetches of riverqueue in the service |
 //! | `DBOS_POLL_MS` | 200 | the time between two polls of a worker of DBOS |
 //!
-//! `benches/README.md` has the cases of `service features`, `service buffers`, `night` and `soak`, their
-//! own defaults, and further settings.
+//! `benches/README.md` has the cases of `service features`, `service buffers`, `night` and `soak`,
+//! their own defaults, and further settings.
 
 #![expect(clippy::disallowed_methods, reason = "a benchmark reads the clock")]
 

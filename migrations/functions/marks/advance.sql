@@ -151,7 +151,8 @@ BEGIN
     OR last.at > clock_timestamp()
     OR last.at < now() - longest_pause AND NOT has_few_dead_rows()
   THEN
-    next := first_mark(ARRAY(SELECT DISTINCT unnest(last.kinds || kinds) ORDER BY 1), txid_current());
+    next := first_mark(
+      ARRAY(SELECT DISTINCT unnest(last.kinds || kinds) ORDER BY 1), txid_current());
     -- Without a valid mark, the table may have any rows of another server.
     DELETE FROM mark own WHERE own.xid >= coalesce(last.xid, 0);
   ELSE

@@ -22,8 +22,8 @@ AS $venturi_pages_of_census$
   FROM unnest(ARRAY['live_pkey', 'turn_pkey', 'lane_change_pkey', 'wake_pkey']::regclass[]) key
 $venturi_pages_of_census$;
 
--- True if a scan of the indexes from their beginning is quick. Claims ask this, and the server would
--- plan a function in SQL again for each of them.
+-- True if a scan of the indexes from their beginning is quick. Claims ask this, and the server
+-- would plan a function in SQL again for each of them.
 CREATE OR REPLACE FUNCTION {schema}.has_few_dead_rows() RETURNS boolean
 LANGUAGE plpgsql VOLATILE
 AS $venturi_has_few_dead_rows$

@@ -10,7 +10,8 @@ AS $venturi_stored_mark$
 $venturi_stored_mark$;
 
 -- The stored mark, with all that has been committed behind it since. Without one, it has no kinds,
--- and its ranges have all keys. It has the privileges of its owner, because each role reads with it.
+-- and its ranges have all keys. It has the privileges of its owner, because each role reads with
+-- it.
 CREATE OR REPLACE FUNCTION {schema}.current_mark(OUT known {schema}.mark)
 LANGUAGE plpgsql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -33,7 +34,8 @@ BEGIN
   FOR nth IN 1 .. cardinality(known.open_xids) LOOP
     CONTINUE WHEN NOT txid_visible_in_snapshot(known.open_xids[nth], txid_current_snapshot());
     known.times := known.times + multirange(known.open_times[nth]);
-    known.xids  := known.xids + multirange(numrange(known.open_xids[nth], known.open_xids[nth], '[]'));
+    known.xids  := known.xids + multirange(
+      numrange(known.open_xids[nth], known.open_xids[nth], '[]'));
   END LOOP;
 
   -- The clock was set back, so keys that are on time now may lie anywhere behind the mark. It is

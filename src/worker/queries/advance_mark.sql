@@ -8,6 +8,6 @@
 --   $3 restarts bool   the stored mark may be wrong or useless
 -- Rows: one: goes_on bool   the mark is incomplete, so the next call should follow at once
 -- Locks: an advisory one. It waits for that only if the mark lacks one of the kinds.
--- Index: mark_pkey, late_key_pkey; for each kind and priority, one range of live_ready, turn_due and
---   lane_change_pkey; live_scheduled, live_running, wake_order. A census reads pages of the tables.
+-- Index: mark_pkey, late_key_pkey; for each kind and priority, one range of live_ready, turn_due
+--   and lane_change_pkey; live_scheduled, live_running, wake_order. A census reads the tables.
 SELECT {schema}.advance_mark($1::text[], $2::bool, $3::bool) AS goes_on

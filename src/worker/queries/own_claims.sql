@@ -2,7 +2,8 @@
 -- The worker finds claims whose reply was lost.
 --   $1 worker text  $2 ids bigint[]  $3 runs int[] (the runs that it knows)
 -- Rows: id, run_count, completed.  Locks: none.
--- Index: live_running, so the cost grows with the claims of all workers; finished_pkey, journal_run.
+-- Index: live_running, so the cost grows with the claims of all workers; finished_pkey,
+--   journal_run.
 WITH known AS MATERIALIZED (SELECT {schema}.current_mark() AS mark),
 {running},
 given AS MATERIALIZED (SELECT * FROM unnest($2::bigint[], $3::int[]) r (id, run_count))

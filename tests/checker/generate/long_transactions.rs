@@ -1,15 +1,17 @@
-//! Adds snapshots that come and go, enqueues that are committed late, and calls that store or delete a mark.
+//! Adds snapshots that come and go, enqueues that are committed late, and calls that store or
+//! delete a mark.
 
 use super::super::workload::{Action, Batch, LateCommit, MarkCall, NEVER, Via, Workload};
 use super::{F, Generator};
 
-/// No other job has these lanes. The oracle could not tell which job of an ordered lane has to wait,
-/// if an older one appears beside one that has begun.
+/// No other job has these lanes. The oracle could not tell which job of an ordered lane has to
+/// wait, if an older one appears beside one that has begun.
 const FIRST_LANE: usize = 20_000;
 
 /// The time between two marks in a scene. The server stores none within a quarter of a second.
 const PAUSE: u64 = 400;
-/// After two pauses a mark has passed a key. After 27, a transaction is over ten seconds old, and its keys are late.
+/// After two pauses a mark has passed a key. After 27, a transaction is over ten seconds old, and
+/// its keys are late.
 const FEW_PAUSES: usize = 3;
 const MANY_PAUSES: usize = 27;
 

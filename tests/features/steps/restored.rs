@@ -180,7 +180,8 @@ fn restore_rows(from: &Fixture, to: &Fixture, order: &str) {
         let copy = format!("INSERT INTO {table} OVERRIDING SYSTEM VALUE TABLE {source}.{table}");
         session.batch_execute(&copy).unwrap_or_else(|error| panic!("{table}: {error:?}"));
     }
-    // A further change only makes a claim check its lane, and a further late key its place in an index.
+    // A further change only makes a claim check its lane, and a further late key its place in an
+    // index.
     for table in tables.split(' ').filter(|table| !["lane_change", "late_key", "late_dedup"].contains(table)) {
         let rows = format!("SELECT string_agg(t::text, E'\\n' ORDER BY t::text) FROM {table} t");
         assert_eq!(to.value(&rows), from.value(&rows), "{table}, in the order {order}");

@@ -34,7 +34,8 @@ pub(super) enum Work {
     AllKinds,
     /// The same, but some jobs fail once or are delayed, batches linger, and one kind is a workflow.
     Eventful,
-    /// The same, and each job of every second kind has a lane. Half of these kinds have `per_lane(3)`.
+    /// The same, and each job of every second kind has a lane. Half of these kinds have
+    /// `per_lane(3)`.
     EventfulInLanes,
     /// Every job uses this feature, and no kind has another.
     Every(Feature),

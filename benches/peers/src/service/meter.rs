@@ -21,7 +21,8 @@ SELECT coalesce(sum(calls), 0)::float8, coalesce(sum(shared_blks_hit + shared_bl
        (pg_current_wal_insert_lsn() - '0/0')::float8, (SELECT dealloc > 0 FROM pg_stat_statements_info)
 FROM pg_stat_statements(false)";
 
-/// Lines of a table, for `$1` jobs. Statements that begin alike are one line. `$3` orders them by buffers.
+/// Lines of a table, for `$1` jobs. Statements that begin alike are one line. `$3` orders them by
+/// buffers.
 const DEAREST: &str = r"
 SELECT format('| %s | %s | %s | `%s` |',
               round(sum(calls) / $1::int8, 3), round(sum(total_exec_time)::numeric / $1, 3),

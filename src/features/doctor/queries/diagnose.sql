@@ -208,7 +208,8 @@ SELECT now() AS at,
         WHERE b.state > {state.ready} AND b.run_count > 0 AND b.kind = w.kind AND b.lane = w.lane
           -- With the list of states, the time bounds the scan of live_begun.
           AND b.state = ANY ('{{state.scheduled},{state.claimed}}')
-          AND {schema}.begun_key(b.state, b.visible_at, b.claimed_at) > now() - interval '10 minutes'
+          AND {schema}.begun_key(b.state, b.visible_at, b.claimed_at)
+            > now() - interval '10 minutes'
           AND b.claimed_at > now() - interval '10 minutes'
         {hint.keep_subquery})
       AND NOT EXISTS (SELECT FROM served_lanes s WHERE s.kind = w.kind AND s.lane = w.lane)

@@ -19,7 +19,8 @@ DELETE FROM {schema}.live;
 
 -- Delayed jobs, retries, and jobs that a worker could not read.
 INSERT INTO {schema}.live (
-  kind, state, lane, run_count, failure_count, created_at, visible_at, unreadable_at, unreadable_until)
+  kind, state, lane, run_count, failure_count, created_at, visible_at, unreadable_at,
+  unreadable_until)
 SELECT 'a', 1, lane, runs, runs, at, at, at, CASE WHEN runs = 1 AND lane IS NULL THEN at END
 FROM night, unnest('{NULL,x}'::text[]) lane, generate_series(0, 1) runs;
 
@@ -29,16 +30,19 @@ SELECT 'a', 1, 1, at, timeout FROM night, unnest(ARRAY[at + interval '1 day', 'i
 
 DELETE FROM {schema}.live;
 
-INSERT INTO {schema}.wake (job_id, xid, at, cancels) SELECT 1000000 + n, txid_current(), at, false FROM night;
+INSERT INTO {schema}.wake (job_id, xid, at, cancels)
+SELECT 1000000 + n, txid_current(), at, false FROM night;
 
 DELETE FROM {schema}.wake;
 
 INSERT INTO {schema}.lane_change (xid, at, since, priority, sweeps, kind, lane)
-SELECT txid_current(), at, at, n % 3, false, kind, 'lane ' || n FROM night, unnest('{a,""}'::text[]) kind;
+SELECT txid_current(), at, at, n % 3, false, kind, 'lane ' || n
+FROM night, unnest('{a,""}'::text[]) kind;
 
 DELETE FROM {schema}.lane_change;
 
-INSERT INTO {schema}.turn (due, since, passed_at, running_since, checked_at, priority, misses, kind, lane)
+INSERT INTO {schema}.turn (
+  due, since, passed_at, running_since, checked_at, priority, misses, kind, lane)
 SELECT due, due, due, at, at, n % 3, 0, 'a', lane
 FROM night, LATERAL (VALUES (at, 'lane ' || n), (NULL, 'idle ' || n)) given (due, lane);
 
@@ -46,12 +50,15 @@ DELETE FROM {schema}.turn;
 
 -- What retention has deleted.
 INSERT INTO {schema}.finished (
-  id, kind, status, outcome, created_at, visible_at, finished_at, run_count, failure_count, priority, claimed_by)
-SELECT nextval('{schema}.job_id'), 'a', 3, 3, at, at, at - interval '30 days', 1, 0, 1, 'w' FROM night;
+  id, kind, status, outcome, created_at, visible_at, finished_at, run_count, failure_count,
+  priority, claimed_by)
+SELECT nextval('{schema}.job_id'), 'a', 3, 3, at, at, at - interval '30 days', 1, 0, 1, 'w'
+FROM night;
 
 DELETE FROM {schema}.finished;
 
-INSERT INTO {schema}.once (kind, key, job_id, expires_at) SELECT 'a', 'key ' || n, 1000000 + n, at FROM night;
+INSERT INTO {schema}.once (kind, key, job_id, expires_at)
+SELECT 'a', 'key ' || n, 1000000 + n, at FROM night;
 
 DELETE FROM {schema}.once;
 

@@ -35,7 +35,8 @@ pub(super) enum Action {
     },
     /// The story of this seed in `prompt.rs`, which has workers of its own.
     WithoutFaults(u64),
-    /// From now on a search takes so many microseconds for each job since the last mark, until all jobs are done.
+    /// From now on a search takes so many microseconds for each job since the last mark, until all
+    /// jobs are done.
     OldSnapshot(u64),
     /// A task with a dedup key. It takes the time `after` to decide about the pending job.
     Merge {

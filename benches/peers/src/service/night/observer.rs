@@ -8,7 +8,8 @@ use crate::service::Service;
 
 const PERIOD: Duration = Duration::from_secs(10);
 
-/// Asks each ten seconds while `work` goes on. Returns its result, and the time of the slowest look.
+/// Asks each ten seconds while `work` goes on. Returns its result, and the time of the slowest
+/// look.
 pub(super) async fn beside<T>(service: &dyn Service, work: impl Future<Output = T>) -> (T, Duration) {
     let mut slowest = Duration::ZERO;
     let mut open_look = None;

@@ -1,4 +1,5 @@
-//! Real minutes at a high rate. The buffers for a job in the last tenth are compared with the first.
+//! Real minutes at a high rate. The buffers for a job in the last tenth are compared with the
+//! first.
 
 use std::env;
 use std::time::Duration;
