@@ -1,7 +1,7 @@
 //! The trait of everything that sends statements for a worker.
 //!
 //! A duty that fails delays only itself, because each has its own backoff. A duty that meets a lock gives the connection back
-//! after a moment, and tries again later.
+//! after a moment, and tries again later. One whose scans are slow moves to the second connection.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,10 +26,18 @@ use crate::time::sooner;
 /// Short waits for locks fail in ordinary use. They are reported when they have failed this often in a row.
 const SILENT_LOCK_TIMEOUTS: u32 = 6;
 
+/// After a scan that has taken this long, the next one leaves the work connection to the claims.
+const SLOW_SCAN: Duration = Duration::from_secs(2);
+
+/// How long it waits for the second connection. The server may have none left.
+const WAIT_FOR_SECOND: Duration = Duration::from_secs(2);
+
 pub(crate) trait Duty: Sized + 'static {
     const CONNECTION: ConnectionId;
     /// Only a duty that the jobs can't do without should wait long, because it holds its connection meanwhile.
     const LOCK_WAIT: LockWait = LockWait::Short;
+    /// It scans on the work connection, and its statements may also run beside a claim.
+    const SCANS: bool = false;
 
     /// The statement to send now over this connection, which is free.
     fn next(&mut self, _: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
@@ -134,12 +142,23 @@ pub(crate) struct Scheduled<D> {
     lock_timeouts: u32,
     /// How often in a row its statement has lost the connection.
     losses: u32,
+    sent_at: Option<Instant>,
+    /// It is set while its scans are slow, and runs while they wait for the second connection.
+    moves: Timer,
 }
 
 impl<D: Duty> Scheduled<D> {
     pub(crate) fn new(duty: D) -> Box<Self> {
-        let (in_flight, backoff) = Default::default();
-        Box::new(Self { duty, in_flight, retry: None, backoff, lock_timeouts: 0, losses: 0 })
+        let (in_flight, backoff, moves) = Default::default();
+        Box::new(Self { duty, in_flight, retry: None, backoff, lock_timeouts: 0, losses: 0, sent_at: None, moves })
+    }
+
+    fn may_send(&self, cx: &WorkerContext, connection: ConnectionId) -> bool {
+        if !self.moves.is_set() {
+            return self.duty.uses(cx, connection);
+        }
+        let has_second = cx.connections.is_up(ConnectionId::Second) || self.moves.is_running(cx.now);
+        self.in_flight.is_empty() && connection == if has_second { ConnectionId::Second } else { D::CONNECTION }
     }
 
     pub(super) fn backs_off(&self, now: Instant) -> bool {
@@ -166,6 +185,7 @@ impl<D: Duty> Scheduled<D> {
 pub(crate) trait AnyDuty {
     /// `nth` is its index among the duties.
     fn send(&mut self, cx: &WorkerContext, connection: ConnectionId, nth: usize) -> Option<(AnyStatement, Sent)>;
+    fn wants_second(&self, cx: &WorkerContext) -> bool;
     fn on_end(&mut self, cx: &WorkerContext, ended: EndedStatement);
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice);
     fn on_request(&mut self, cx: &WorkerContext, id: RunId, request: HandlerRequest) -> Option<HandlerRequest>;
@@ -177,17 +197,27 @@ pub(crate) trait AnyDuty {
 
 impl<D: Duty> AnyDuty for Scheduled<D> {
     fn send(&mut self, cx: &WorkerContext, connection: ConnectionId, nth: usize) -> Option<(AnyStatement, Sent)> {
-        if self.backs_off(cx.now) || !self.duty.uses(cx, connection) {
+        if self.backs_off(cx.now) || !self.may_send(cx, connection) {
             return None;
         }
         let call = self.duty.next(cx, connection)?;
         let sent = (call.statement.clone(), Sent { duty: nth, name: call.name, lock_wait: D::LOCK_WAIT });
         self.in_flight.insert(connection, call);
+        self.sent_at = Some(cx.now);
         Some(sent)
+    }
+
+    fn wants_second(&self, cx: &WorkerContext) -> bool {
+        self.moves.is_set() || self.duty.uses(cx, ConnectionId::Second)
     }
 
     fn on_end(&mut self, cx: &WorkerContext, EndedStatement { connection, reply, .. }: EndedStatement) {
         let Some(Call { name, then, .. }) = self.in_flight.remove(&connection) else { return };
+        // The time until a connection is lost says nothing about the statement.
+        if D::SCANS && cx.connections.is_up(connection) {
+            let was_slow = self.sent_at.is_some_and(|at| cx.since(at) >= SLOW_SCAN);
+            self.moves.set(was_slow.then(|| cx.after(WAIT_FOR_SECOND)));
+        }
         if reply.as_ref().is_err_and(|fault| fault.kind == FaultKind::Fatal(ErrorKind::SchemaMissing)) {
             cx.out.notice(Notice::TableMissing);
         }
@@ -224,7 +254,7 @@ impl<D: Duty> AnyDuty for Scheduled<D> {
     }
 
     fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        sooner(self.duty.deadline(cx), self.backoff.after(cx.now))
+        sooner(self.duty.deadline(cx), cx.soonest([self.backoff, self.moves]))
     }
 
     fn delays_stop(&self, cx: &WorkerContext) -> bool {

@@ -229,7 +229,7 @@ impl Engine {
         let cx = &mut self.cx;
         if !connection.pick([
             true,
-            self.duties.exchanger.duty.uses(cx, connection),
+            connection == ConnectionId::Second && self.duties.iter().any(|duty| duty.wants_second(cx)),
             self.admission != Admission::Closed,
         ]) {
             return;

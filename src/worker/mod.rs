@@ -70,7 +70,8 @@ const RENEWALS_PER_LEASE: u32 = 3;
 pub(crate) enum ConnectionId {
     /// Claims and settles.
     Work,
-    /// Settles and claims beside the work connection, if there is much to do.
+    /// Settles and claims beside the work connection, if there is much to do. It also takes
+    /// slow scans.
     Second,
     /// Listens, renews leases and notifies. So none of this waits behind claims.
     Watch,

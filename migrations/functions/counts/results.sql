@@ -66,9 +66,13 @@ SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_bounds_of_counts$
 DECLARE
   -- About 50,000 entries. A queue with few retries and waits stays below, and is counted in full.
-  large_index CONSTANT bigint := 1500000;
+  large_index    CONSTANT bigint := 1500000;
+  -- About 100,000 entries. Delayed jobs that were cancelled are in this index alone.
+  large_schedule CONSTANT bigint := 4000000;
 BEGIN
-  is_cut := keeps_many_dead_rows(known) AND pg_relation_size('live_again') > large_index;
+  is_cut := keeps_many_dead_rows(known)
+    AND (pg_relation_size('live_again') > large_index
+      OR pg_relation_size('live_scheduled') > large_schedule);
   IF is_cut THEN
     last_id  := next_id('job_id') - 1;
     first_id := last_id - 9999;

@@ -38,6 +38,7 @@ pub(crate) struct Wakes {
 
 impl Duty for Wakes {
     const CONNECTION: ConnectionId = ConnectionId::Work;
+    const SCANS: bool = true;
 
     fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         let (jobs, after) = if !self.new.is_empty() {

@@ -54,6 +54,7 @@ pub(crate) struct Promotion {
 
 impl Duty for Promotion {
     const CONNECTION: ConnectionId = ConnectionId::Work;
+    const SCANS: bool = true;
 
     fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
         let is_busy = self.has_backlog || !cx.can_start_jobs();

@@ -47,6 +47,7 @@ pub(crate) struct Recovery {
 
 impl Duty for Recovery {
     const CONNECTION: ConnectionId = ConnectionId::Work;
+    const SCANS: bool = true;
     /// It skips locked rows. A lock on its tables stops the work of all workers, and counts as an outage.
     const LOCK_WAIT: LockWait = LockWait::Long;
 

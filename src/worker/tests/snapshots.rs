@@ -75,6 +75,20 @@ fn a_new_worker_stores_a_mark_before_it_searches() {
 }
 
 #[test]
+fn only_the_first_slow_promotion_holds_up_other_jobs() {
+    let mut world = busy(config(16));
+    world.slow_statement = Some(("promote", S(4)));
+    (0..30).for_each(|nth| world.at(S(nth), |world| _ = world.enqueue("a", Priority::Normal, ms(500))));
+    world.run_until(S(60));
+    assert!(world.all_finished() && world.nodes[0].sent("promote") > 5, "{:?}", world.nodes[0].statements);
+
+    let plain = world.server.finished.values().map(|(row, _)| row).filter(|row| row.created == row.visible);
+    let longest = plain.filter(|row| row.created > HELD + S(6)).map(|row| row.claimed - row.visible).max();
+    assert!(longest.is_some_and(|wait| wait < ms(100)), "{longest:?}");
+    world.assert_sound();
+}
+
+#[test]
 fn jobs_start_during_a_census_and_other_duties_go_on() {
     let mut world = busy(Config { poll_max: S(1_000), ..config(16) });
     world.server.marks.census_steps = 15_000;

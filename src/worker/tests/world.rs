@@ -224,6 +224,8 @@ pub(super) struct World {
     pub(super) locked: bool,
     /// How long a cleanup takes that begins at the oldest job.
     pub(super) full_searches_take: Duration,
+    /// The statements with this name take this long.
+    pub(super) slow_statement: Option<(&'static str, Duration)>,
     /// The statements with this name run into the obstacle.
     pub(super) obstacle: Option<(&'static str, Obstacle)>,
     /// The way of new connections.
@@ -290,6 +292,7 @@ impl World {
             hung: false,
             locked: false,
             full_searches_take: Duration::ZERO,
+            slow_statement: None,
             obstacle: None,
             route: Route::Direct,
             refuses: |_| false,
@@ -665,6 +668,7 @@ impl World {
         let slow = match mishap {
             Some(Mishap::Slow(time) | Mishap::LostMeanwhile(time)) => time,
             _ if self.chance(self.faults.slow) => ms(self.random(3_000)),
+            _ if let Some((_, time)) = self.slow_statement.filter(|(name, _)| *name == statement.name()) => time,
             _ => transfer + self.search_time(&statement),
         };
         if mishap.is_some() {

@@ -194,3 +194,14 @@ fn counts_that_leave_out_jobs_among_dead_rows_say_so_and_demand_is_not_too_low()
     assert_eq!((stats.lacks_older_jobs, stats.kinds["a"].ready), (false, 9));
     assert_eq!(demand(&mut night.db, ""), 22);
 }
+
+#[test]
+fn counts_read_few_of_the_delayed_jobs_that_were_cancelled() {
+    let mut night = Night::new();
+    night.db.run(
+        "INSERT INTO {schema}.live (kind, state, visible_at, carry)
+         SELECT 'b', 1, now() + interval '1 day', '1' FROM generate_series(1, 100000);
+         DELETE FROM {schema}.live WHERE carry IS NOT NULL",
+    );
+    assert!(night.cheaply(|db| ask(db, CountJobs)).lacks_later_jobs);
+}
