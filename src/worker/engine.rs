@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use super::bookkeeping::Bookkeeping;
 use super::connections::EndedStatement;
 use super::context::WorkerContext;
-use super::duty::{AnyDuty, Duties, Duty, Scheduled};
+use super::duty::{AnyDuty, Duties, Scheduled};
 use super::exchange::Exchanger;
 use super::health::{Ping, SchemaCheck};
 use super::lease::{reconcile::Reconciler, renew::Renewer};

@@ -146,7 +146,11 @@ fn a_claim_without_lanes_leaves_limited_kinds_and_jobs_in_lanes_alone() {
     let mut db = Db::new();
     db.enqueue(vec![in_lane("x"), job("a"), job("b")]);
     db.limit("b", "", Limits::none().in_all(1));
-    assert_eq!(db.claim(Claim { finds_lanes: true, ..claim(ME) }).lane_kinds, ["a", "b"]);
+    let mut named = db.claim(Claim { finds_lanes: true, ..claim(ME) }).lane_kinds;
+    // A kind may be named for its limits, and for their change.
+    named.sort();
+    named.dedup();
+    assert_eq!(named, ["a", "b"]);
     let kinds: Vec<String> = db.claim(claim(ME)).jobs.into_iter().map(|job| job.kind).collect();
     assert_eq!(kinds, ["a"]);
     db.ask(ResetLimits { kind: "b".into(), lane: String::new() });
