@@ -46,7 +46,7 @@ fn faults() -> Vec<Fault> {
         Fault {
             function: "on_time_from",
             right: "at - interval",
-            wrong: "at + 1000 * interval",
+            wrong: "at + 16 * interval",
             scene: vec![enqueue.clone()],
         },
         // A job that still waits is forgotten.

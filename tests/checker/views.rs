@@ -83,7 +83,8 @@ pub(super) struct Claim {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Cost {
     pub(super) statements: f64,
-    /// Rows that were read from tables.
+    /// Rows that were read from tables. The late keys are a part of the mark, which each search
+    /// reads, so only their buffers count.
     pub(super) rows: f64,
     pub(super) buffers: f64,
 }
@@ -118,7 +119,8 @@ const BUSY: &str = "
 
 const COST: &str = "
     SELECT coalesce(sum(calls), 0)::float8,
-           (SELECT sum(seq_tup_read + idx_tup_fetch)::float8 FROM pg_stat_user_tables WHERE schemaname = 'venturi'),
+           (SELECT sum(seq_tup_read + idx_tup_fetch)::float8 FROM pg_stat_user_tables
+            WHERE schemaname = 'venturi' AND relname <> 'late_key'),
            coalesce(sum(shared_blks_hit + shared_blks_read), 0)::float8
     FROM pg_stat_statements(false) JOIN pg_database d ON d.oid = dbid WHERE d.datname = current_database()";
 

@@ -57,17 +57,6 @@ pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut 
         (Check::Rows, cost.rows, EACH.rows * reads),
         (Check::Buffers, cost.buffers, buffers * reads),
     ];
-    eprintln!(
-        "TMPCOST snap={} id={} late={} litter={} marks={} stmts={:.2} rows={:.2} buffers={:.2}",
-        history.has(|it| *it == Action::HoldSnapshot),
-        history.has(|it| *it == Action::HoldSnapshotWithId),
-        history.has(|it| matches!(it, Action::CommitLate(_))),
-        history.has(|it| matches!(it, Action::Litter(_))),
-        history.has(|it| matches!(it, Action::Mark(_))),
-        counts[0].1 / counts[0].2,
-        counts[1].1 / counts[1].2,
-        cost.buffers / EACH.buffers / reads
-    );
     for (check, count, budget) in counts.into_iter().filter(|(_, count, budget)| count > budget) {
         found.push(check.broken(format!("the workers needed {count}, with a budget of {budget:.0}")));
     }

@@ -79,7 +79,7 @@ fn the_functions_that_stay_store_a_step_and_complete_a_job() {
     let calls = [
         "(payload_within_budget(id) ->> 'name' <> 'claimed')::int",
         "(store_step_inside(claimed_by, id, run_count, 'book', '1', NULL)).answer",
-        "complete_jobs(claimed_by, ARRAY[id], ARRAY[run_count], NULL, '{NULL}', 0)",
+        "complete_jobs(claimed_by, ARRAY[id], ARRAY[run_count], NULL, ARRAY[NULL::json], 0)",
     ];
     for call in calls {
         assert_eq!(Vec::from_iter(frozen.rows(&format!("SELECT {call} {job}"))), ["(0)"], "{call}");

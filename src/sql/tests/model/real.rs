@@ -32,6 +32,10 @@ impl Real {
     }
 
     pub(super) fn execute(&mut self, statement: &AnyStatement) -> Result<Reply, String> {
+        if statement.is::<CleanupOnce>() {
+            // The model has no such notes, and the reply would count them.
+            self.db.run("DELETE FROM {schema}.wanted_lock; DELETE FROM {schema}.late_dedup");
+        }
         let mut results = Vec::new();
         let commands = statement.commands();
         let statements: Vec<_> = commands.iter().map(|it| self.prepared(it.text)).collect::<Result<_, _>>()?;
