@@ -33,7 +33,7 @@ fn a_backlog_is_fetched_ahead_in_a_lane_and_without_one() {
         for lane in [None, Some("acme")] {
             let job = |nth: u32| {
                 let job = lane.into_iter().fold(Submit::new(Mail(nth.into())), Submit::lane);
-                if nth % 10 == 0 { job.start_within(HOUR) } else { job }
+                if nth.is_multiple_of(10) { job.start_within(HOUR) } else { job }
             };
             let jobs = call!(queue.enqueue_many((0..500).map(job))).unwrap();
             let _worker = site.work();

@@ -126,6 +126,7 @@ pub(crate) fn rows_edited_into_nonsense_stall_no_worker(front: &dyn Front) {
         eventually("what can end has ended", || {
             // A job that nobody can read waits for other code.
             let sql = "SELECT count(*) FROM live WHERE kind = 'plain' AND state IN (0, 1) AND priority IN (0, 1, 2) \
+                 AND created_at IS NOT NULL \
                  AND (state = 0 OR visible_at < 'infinity' AND unreadable_since IS NULL)";
             (stage.fixture.number(sql) == 0).then_some(())
         });

@@ -60,7 +60,8 @@ BEGIN
         script := regexp_replace(
           script,
           format(
-            E'\\m((?:FROM|JOIN|INTO|UPDATE)\\s+%1$s|%1$s_(?:pkey|begun|shared|dedup|again))\\M',
+            E'\\m((?:FROM|JOIN|INTO|UPDATE)\\s+%1$s'
+              || E'|%1$s_(?:pkey|begun|shared|dedup|again|scheduled))\\M',
             piece.table_name),
           E'\\1' || substr(piece.shard_name, length(piece.table_name) + 1), 'g');
       END LOOP;

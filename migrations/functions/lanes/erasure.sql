@@ -17,15 +17,15 @@ RETURNS boolean
 LANGUAGE plpgsql STABLE
 AS $venturi_is_being_erased$
 DECLARE
-  mark CONSTANT text := 'by erase_lane';
+  of_erasure CONSTANT text := 'by erase_lane';
 BEGIN
-  RETURN its_note IS NOT DISTINCT FROM mark
+  RETURN its_note IS NOT DISTINCT FROM of_erasure
     OR EXISTS (
       SELECT FROM journal entry
       WHERE entry.job_id = job
         AND entry.run_no {hint.no_index} = run
         AND entry.event {hint.no_index} = {event.cancel_requested}
-        AND entry.note || '' = mark);  -- `|| ''` hides this condition from the indexes, too
+        AND entry.note || '' = of_erasure);  -- `|| ''` hides this from the indexes, too
 END
 $venturi_is_being_erased$;
 

@@ -89,6 +89,17 @@ fn each_view_in_a_statement_has_an_alias() {
     }
 }
 
+/// The copies for the node take each word behind FROM for a table, if one has that name.
+#[test]
+fn no_function_compares_with_a_variable_that_has_the_name_of_a_table() {
+    let names: Vec<String> = Db::new().value(&format!(
+        "SELECT ARRAY(SELECT proname::text FROM pg_proc \
+         WHERE pronamespace = to_regnamespace(E'{{schema_in_text}}') \
+         AND prosrc ~ E'DISTINCT FROM\\\\s+({TABLES})\\\\M')"
+    ));
+    assert_eq!(names, [""; 0]);
+}
+
 #[test]
 fn each_function_that_reads_tables_has_a_copy_for_the_node() {
     let mut db = Db::new();

@@ -383,7 +383,11 @@ impl Stage<'_> {
     fn inquiry(&self, step: &Step) -> AnyStatement {
         match step {
             Step::Cancellations { worker, runs } => {
-                let runs = self.runs(*worker, runs.iter().copied());
+                // Few runs are asked to end, so it also asks for all that are claimed.
+                let mut runs = self.runs(*worker, runs.iter().copied());
+                runs.extend(self.claims().map(|(id, _)| id));
+                runs.sort();
+                runs.dedup();
                 Cancellations { worker: self::worker(*worker), runs }.into()
             }
             Step::Cancel { jobs, pending, claimed } => {
