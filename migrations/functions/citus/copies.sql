@@ -61,7 +61,7 @@ BEGIN
           script,
           format(
             E'\\m((?:FROM|JOIN|INTO|UPDATE)\\s+%1$s'
-              || E'|%1$s_(?:pkey|begun|shared|dedup|again|scheduled))\\M',
+              || E'|%1$s_(?:pkey|begun|shared|dedup|again|scheduled|lanes))\\M',
             piece.table_name),
           E'\\1' || substr(piece.shard_name, length(piece.table_name) + 1), 'g');
       END LOOP;

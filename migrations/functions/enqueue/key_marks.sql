@@ -32,7 +32,8 @@ CREATE OR REPLACE FUNCTION {schema}.newest_key_mark(of_key bytea)
 RETURNS TABLE (known {schema}.key_mark, is_valid boolean)
 LANGUAGE sql STABLE
 AS $venturi_newest_key_mark$
-  SELECT own,
+  -- On Citus, the row has the type of a shard.
+  SELECT ROW(own.*)::key_mark,
     (own.xmin::text::bigint - own.xid) & 4294967295 < 1000000 AND own.at <= clock_timestamp()
   FROM key_mark own
   WHERE own.digest = of_key
