@@ -383,11 +383,7 @@ impl Stage<'_> {
     fn inquiry(&self, step: &Step) -> AnyStatement {
         match step {
             Step::Cancellations { worker, runs } => {
-                // Few runs are asked to end, so it also asks for all that are claimed.
-                let mut runs = self.runs(*worker, runs.iter().copied());
-                runs.extend(self.claims().map(|(id, _)| id));
-                runs.sort();
-                runs.dedup();
+                let runs = self.runs(*worker, runs.iter().copied());
                 Cancellations { worker: self::worker(*worker), runs }.into()
             }
             Step::Cancel { jobs, pending, claimed } => {
