@@ -551,6 +551,21 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
             "actions": [{"Enqueue": {"count": 40, "via": "Bulk"}}, "Rest", "Inspect"]}"#,
     ),
     (
+        "a job that began from the window has no failure when its worker is lost",
+        r#"{"setup": {"polls": true, "short_leases": true},
+            "workers": [{"fetch_ahead": 1000, "kinds": [0], "slots": 2}],
+            "actions": [{"Enqueue": {"count": 100, "via": "Bulk"}},
+                {"Enqueue": {"count": 6, "via": "Bulk", "program": ["Gate"]}},
+                "Rest", {"Kill": 0}, "Rest", "OpenGate", "Rest"]}"#,
+    ),
+    (
+        "a job with a signal that the new code can't read is in no wait",
+        r#"{"setup": {"polls": true}, "workers": [{"kinds": [0], "slots": 2}],
+            "actions": [{"Enqueue": {"changes_types": true, "count": 1, "is_versioned": true,
+                    "program": [{"Step": 0}, {"Signal": 3600000}, "StepIn", {"Sleep": 3600000}]}},
+                "Rest", {"Send": [{}, 0]}, "Rest", {"Version": true}, "Retire", {"Replay": 0}, "Rest"]}"#,
+    ),
+    (
         "a retry brings back each task of a key in a kind that combines",
         r#"{"workers": [{"kinds": [0], "slots": 1}],
             "actions": [{"Repeat": [2, [{"Enqueue": {"count": 1, "dedup_keys": 1, "delay": 3600000}},

@@ -77,6 +77,8 @@ pub(super) struct Claim {
     pub(super) pauses: Vec<(i32, Time)>,
     /// How the run before this one has ended, in the words of the journal.
     pub(super) last_end: Option<String>,
+    /// That run was lost while its job was marked as fetched ahead.
+    pub(super) was_lost_ahead: bool,
 }
 
 /// The server's work for all workers so far.
@@ -96,7 +98,8 @@ const CLAIM: &str = "
              count(*) FILTER (WHERE event IN ('completed', 'dead', 'cancelled')), count(claimed_by),
              coalesce(array_agg(note) FILTER (WHERE event = 'step'), '{}'),
              coalesce(array_agg(run_no) FILTER (WHERE waits), '{}'), coalesce(array_agg(at) FILTER (WHERE waits), '{}'),
-             min(event) FILTER (WHERE run_no = $2 - 1 AND claimed_by IS NOT NULL)
+             min(event) FILTER (WHERE run_no = $2 - 1 AND claimed_by IS NOT NULL),
+             bool_or(run_no = $2 - 1 AND event = 'stale-recovered' AND note ~ 'fetched ahead$') IS TRUE
       FROM venturi.journal_entries, LATERAL (SELECT event = 'paused' AND note ~ '^(sleeps|waits for)' AS waits) w
       WHERE job_id = $1) e
     WHERE j.id = $1 AND j.run_count = $2 AND j.status = 'claimed'";
@@ -146,7 +149,7 @@ impl Views {
             at: row.get(0),
             due: row.get(1),
             lane: row.get(2),
-            name: Names::of_job(row.get(11)),
+            name: Names::of_job(row.get(12)),
             life: row.get(3),
             requeues: row.get(4),
             ends: row.get(5),
@@ -154,6 +157,7 @@ impl Views {
             stored_steps: row.get(7),
             pauses: row.get::<_, Vec<_>>(8).into_iter().zip(row.get::<_, Vec<_>>(9)).collect(),
             last_end: row.get(10),
+            was_lost_ahead: row.get(11),
         }))
     }
 

@@ -107,6 +107,7 @@ fn watching_ends_when_waiting_cannot_help() {
     let mut watching = Watching::start(&fixture, &["--json"]);
     first(&watching.out, |line| line.contains("\"kinds\""));
     fixture.run("DROP SCHEMA {schema} CASCADE");
-    first(&watching.err, |line| line.contains("`migrate`"));
+    // The server's words depend on how far a statement had come when the schema went.
+    first(&watching.err, |line| line.starts_with("venturi: "));
     assert_eq!(watching.child.wait().expect("it ends").code(), Some(1));
 }

@@ -37,6 +37,10 @@ fn begins_with_right_count(history: &History, run: &Run) -> Option<Breach> {
     let end = run.claim.last_end.as_deref()?;
     let (reset, added): (_, &[u32]) = match end {
         "paused" => (if history.setup.retries.in_a_row { Reset::Yes } else { Reset::No }, &[0]),
+        // Nobody knows which jobs of a lost window have begun, so none of them has failed.
+        "stale-recovered" if run.claim.was_lost_ahead && history.workers[before.worker].spec.fetch_ahead > 0 => {
+            (reset_by(history, before, |line| is_stored(history, before, line)), &[0])
+        }
         "stale-recovered" => (reset_by(history, before, |line| is_stored(history, before, line)), &[1]),
         // A job is spared if its whole batch fails in its last attempt.
         "retried" if history.slot_of((before.job, before.number)).len() > 1 => (known_reset(history, before), &[0, 1]),

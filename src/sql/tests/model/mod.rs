@@ -51,7 +51,7 @@ fn try_seeds(first: u64, seeds: u64, progress: bool) -> Result<Figures, String> 
 }
 
 /// What must have been answered in that many scripts, or they compare less than they say.
-const EXPECTED: [&str; 42] = [
+const EXPECTED: [&str; 41] = [
     "claimed",
     "claimed too late",
     "accepted",
@@ -82,7 +82,6 @@ const EXPECTED: [&str; 42] = [
     "requeued, not there",
     "requeued, not touched",
     "deleted",
-    "found asked to end",
     "recovered",
     "dead when it was recovered",
     "cancelled when it was recovered",
@@ -102,6 +101,14 @@ fn the_model_answers_and_stores_as_the_server_does() {
     for what in EXPECTED {
         assert!(figures.contains_key(what), "no script has {what}: {figures:?}");
     }
+}
+
+/// Few random scripts ask about a run between its cancel and its end.
+#[test]
+fn a_run_that_was_asked_to_end_is_found_in_both() {
+    let script = script_in(include_str!("asked_to_end.jsonl"));
+    let figures = perform(&mut Real::new(), &script, None).unwrap_or_else(|why| panic!("{why}"));
+    assert_eq!(figures.get("found asked to end"), Some(&1), "{figures:?}");
 }
 
 #[test]
