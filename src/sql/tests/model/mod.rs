@@ -51,7 +51,7 @@ fn try_seeds(first: u64, seeds: u64, progress: bool) -> Result<Figures, String> 
 }
 
 /// What must have been answered in that many scripts, or they compare less than they say.
-const EXPECTED: [&str; 41] = [
+const EXPECTED: [&str; 40] = [
     "claimed",
     "claimed too late",
     "accepted",
@@ -86,7 +86,6 @@ const EXPECTED: [&str; 41] = [
     "dead when it was recovered",
     "cancelled when it was recovered",
     "renewed",
-    "renewed, asked to end",
     "held",
     "held, completed",
     "promoted some",
@@ -108,7 +107,8 @@ fn the_model_answers_and_stores_as_the_server_does() {
 fn a_run_that_was_asked_to_end_is_found_in_both() {
     let script = script_in(include_str!("asked_to_end.jsonl"));
     let figures = perform(&mut Real::new(), &script, None).unwrap_or_else(|why| panic!("{why}"));
-    assert_eq!(figures.get("found asked to end"), Some(&1), "{figures:?}");
+    let seen = ["found asked to end", "renewed, asked to end"].map(|it| figures.get(it));
+    assert_eq!(seen, [Some(&1); 2], "{figures:?}");
 }
 
 #[test]
