@@ -18,21 +18,48 @@
 --   next_due float8    seconds from now until the next one is due. NULL: none within the horizon
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits. Locked rows do not count, so they hide no
 --   later ones.
--- Index: live_scheduled (for each kind one probe, and two for each range of the mark),
---   live_unreadable (two for each range), live_pkey; behind a crowd also live_due_groups.
+-- Index: live_scheduled and live_unreadable (for each kind one probe in each range of the mark, and
+--   two more if it has such jobs), live_pkey; behind a crowd also live_due_groups.
 WITH current AS MATERIALIZED (SELECT {schema}.current_mark() AS known),
-due_spans AS MATERIALIZED (
-  SELECT asked.kind, span.*
+
+-- Usually one kind of twenty has a due job. For the others, this is the only scan.
+occupied_spans AS MATERIALIZED (
+  SELECT asked.kind, span.*, first.visible_at
   FROM current, unnest($1::text[]) asked (kind),
-    {schema}.time_ranges(current.known, 'scheduled', asked.kind) span),
+    {schema}.time_ranges(current.known, 'scheduled', asked.kind) span
+  CROSS JOIN LATERAL (
+    SELECT job.visible_at
+    FROM {schema}.live job
+    WHERE job.state = {state.scheduled}
+      AND job.kind = asked.kind
+      AND (job.visible_at, job.id) >= (span.first_at, span.first_id)
+      AND (job.visible_at, job.id) <= (span.last_at, span.last_id)
+      -- No mark helps here. Each wait that has ended early leaves a dead entry at its timeout.
+      AND job.visible_at <= now() + make_interval(secs => $2::float8)
+    ORDER BY job.kind, job.visible_at, job.id
+    LIMIT 1) first),
+due_spans AS MATERIALIZED (SELECT * FROM occupied_spans WHERE visible_at <= now()),
+due_kinds AS MATERIALIZED (
+  SELECT asked.kind
+  FROM unnest($1::text[]) asked (kind)
+  WHERE asked.kind = ANY (ARRAY(SELECT kind FROM due_spans))),
+
 unreadable_spans AS MATERIALIZED (
-  SELECT asked.kind, span.first_at, span.last_at
-  FROM current, unnest($1::text[]) asked (kind),
-    {schema}.time_ranges(current.known, 'unreadable', asked.kind) span
-  WHERE $7::float8 IS NULL
-  UNION ALL
-  SELECT unnest($1::text[]), now() - make_interval(secs => $7::float8), 'infinity'
-  WHERE $7::float8 IS NOT NULL),
+  SELECT span.*
+  FROM (SELECT $5::text) reader (name), (
+    SELECT asked.kind, span.first_at, span.last_at
+    FROM current, unnest($1::text[]) asked (kind),
+      {schema}.time_ranges(current.known, 'unreadable', asked.kind) span
+    WHERE $7::float8 IS NULL
+    UNION ALL
+    SELECT unnest($1::text[]), now() - make_interval(secs => $7::float8), 'infinity'
+    WHERE $7::float8 IS NOT NULL) span
+  CROSS JOIN LATERAL (SELECT span.kind) asked
+  CROSS JOIN LATERAL (
+    SELECT 1
+    {untried}
+    ORDER BY untried.kind, untried.unreadable_at
+    LIMIT 1) first),
 
 -- Such a job has been due since the first worker has left it.
 offered AS MATERIALIZED (
@@ -49,7 +76,7 @@ offered AS MATERIALIZED (
 
 in_turn AS MATERIALIZED (
   SELECT asked.kind, job.*
-  FROM unnest($1::text[]) asked (kind)
+  FROM due_kinds asked
   CROSS JOIN LATERAL (
     SELECT job.*
     FROM due_spans span
@@ -150,14 +177,17 @@ SELECT ARRAY(SELECT p.id FROM promoted p) AS ids, ARRAY(SELECT p.kind FROM promo
       LIMIT 1) job) AS more_untried,
 
   (SELECT min(extract(epoch FROM upcoming.visible_at) - extract(epoch FROM now()))::float8
-   FROM unnest($1::text[]) asked (kind)
-   CROSS JOIN LATERAL (
-     SELECT job.visible_at
-     FROM {schema}.live job
-     WHERE job.state = {state.scheduled}
-       AND job.kind = asked.kind
-       AND job.visible_at > now()
-       -- No mark helps here. Each wait that has ended early leaves a dead entry at its timeout.
-       AND job.visible_at <= now() + make_interval(secs => $2::float8)
-     ORDER BY job.kind, job.visible_at
-     LIMIT 1) upcoming) AS next_due
+   FROM (
+     SELECT visible_at FROM occupied_spans WHERE visible_at > now()
+     UNION ALL
+     SELECT behind.visible_at
+     FROM due_kinds asked
+     CROSS JOIN LATERAL (
+       SELECT job.visible_at
+       FROM {schema}.live job
+       WHERE job.state = {state.scheduled}
+         AND job.kind = asked.kind
+         AND job.visible_at > now()
+         AND job.visible_at <= now() + make_interval(secs => $2::float8)
+       ORDER BY job.kind, job.visible_at
+       LIMIT 1) behind) upcoming) AS next_due
