@@ -2,7 +2,7 @@
 
 use tokio_postgres::Transaction;
 
-use super::session::{InTransaction, Session, borrow};
+use super::session::{Session, Shared, borrow};
 use crate::error::Error;
 use crate::features::workflow::calls::in_transaction::complete_batch;
 use crate::handler::batch::BatchJob;
@@ -89,7 +89,7 @@ pub trait CompleteIn: Sealed {
 
 impl<C: Send> CompleteIn for Context<C> {
     async fn complete_in(&mut self, transaction: &Transaction<'_>) -> Result<(), Error> {
-        complete(self, "complete_in", &mut InTransaction(transaction), None).await
+        complete(self, "complete_in", &mut Shared(transaction), None).await
     }
 
     async fn complete_via(&mut self, session: &mut impl Session) -> Result<(), Error> {
@@ -108,7 +108,7 @@ impl<C: Send> CompleteIn for Context<C> {
 /// Completes all jobs that have no outcome, with one statement. If one of them is lost, none is completed.
 impl<T: Task> CompleteIn for [BatchJob<T>] {
     async fn complete_in(&mut self, transaction: &Transaction<'_>) -> Result<(), Error> {
-        complete_all(self, "complete_in", &mut InTransaction(transaction), None).await
+        complete_all(self, "complete_in", &mut Shared(transaction), None).await
     }
 
     async fn complete_via(&mut self, session: &mut impl Session) -> Result<(), Error> {

@@ -22,7 +22,7 @@ mod worker;
 
 crate::driver::migrate::migrate_functions!(futures);
 
-pub use self::enqueue::{enqueue_raw_with, enqueue_with};
+pub use self::enqueue::{Enqueue, enqueue_raw_with, enqueue_with};
 pub use self::follow::Follow;
 pub use self::function::HandlerFn;
 pub use self::in_transaction::CompleteIn;
@@ -47,7 +47,7 @@ pub use tokio_postgres;
 /// anyhow also has a `Context`, which would hide this one. Import that as `use anyhow::Context as _;`.
 pub mod prelude {
     #[doc(no_inline)]
-    pub use super::{CompleteIn, Handler, Queue, Steps, Worker, migrate};
+    pub use super::{CompleteIn, Enqueue as _, Handler, Queue, Steps, Worker, migrate};
     pub use crate::work::ErrorContext as _;
     #[doc(no_inline)]
     pub use crate::{CancellationToken, Context, Database, JobId, Outcome, Priority, Submit, Task, TaskError};

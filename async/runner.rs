@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::handler::batch::{BatchCall, BatchRuns, Returned};
 use crate::handler::context::{Context, WorkerHandle};
-use crate::handler::current::as_jobs;
+use crate::handler::current::Caller;
 use crate::handler::ending::{end_batch, outcome};
 use crate::handler::function::lent;
 use crate::handler::middleware::batches::AsyncBatchNext;
@@ -90,11 +90,11 @@ where
         let steps = Arc::clone(&call.steps);
         let surroundings = call.surroundings(&payloads, Layers::surround_futures);
         let handler = async {
-            let ids = call.jobs.iter().map(|job| job.context().job_id()).collect();
+            let caller = Caller::of_batch(&call.jobs);
             let jobs = call.jobs.as_mut_slice();
             let mut handler = GuardedFuture::new(|| T::handle_batch(jobs, state));
             poll_fn(|cx| {
-                let polled = as_jobs(&ids, || Pin::new(&mut handler).poll(cx));
+                let polled = caller.enter(|| Pin::new(&mut handler).poll(cx));
                 if polled.is_pending() {
                     // Without the lock, because this calls wakers.
                     let steps = steps.lock().clone();
@@ -160,11 +160,11 @@ async fn handle<S: Sync, T: Task>(
     state: &S,
 ) -> Result<Result<Outcome, TaskError>, String> {
     let handle = async |task: &mut Option<T>, context: &mut Context<T::Carry>| {
-        let (jobs, steps) = ([context.job_id()].into(), context.shared_steps());
+        let (caller, steps) = (Caller::of_job(context), context.shared_steps());
         let returned = {
             let mut handler = pin!(handler.handle(task, context, state));
             poll_fn(|cx| {
-                let polled = as_jobs(&jobs, || handler.as_mut().poll(cx));
+                let polled = caller.enter(|| handler.as_mut().poll(cx));
                 steps.get().filter(|_| polled.is_pending()).into_iter().for_each(RunSteps::handler_is_pending);
                 polled
             })

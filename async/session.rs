@@ -1,5 +1,6 @@
 //! The clients of the application's that venturi can use.
 
+use std::any::type_name;
 use std::future::ready;
 
 use tokio_postgres::{GenericClient, Transaction};
@@ -30,7 +31,7 @@ use crate::sql::text::Texts;
 pub trait Session: Send {
     /// Runs the statement in the transaction that the connection is in, if it is in one.
     ///
-    /// Don't keep it prepared. The server may keep a plan that it has made while the queue was empty.
+    /// Keep it prepared only if it [may stay so](Statement::may_stay_prepared).
     ///
     /// # Errors
     /// The client's own error, with the SQLSTATE.
@@ -57,21 +58,31 @@ impl<C: GenericClient + Send + Sync> Session for C {
         run(self, statement).await
     }
 
+    fn is_in_transaction(&mut self) -> bool {
+        is_transaction::<C>()
+    }
+
     async fn begin_with_postgres(&mut self) -> Option<Result<Transaction<'_>, tokio_postgres::Error>> {
         Some(self.transaction().await)
     }
 }
 
-pub(super) struct InTransaction<'a, 't>(pub(super) &'a Transaction<'t>);
+/// A client or a transaction that is lent by a shared reference.
+pub(super) struct Shared<'a, C>(pub(super) &'a C);
 
-impl Session for InTransaction<'_, '_> {
+impl<C: GenericClient + Sync> Session for Shared<'_, C> {
     async fn run_statement(&mut self, statement: &Statement<'_>) -> Result<Rows, ClientError> {
         run(self.0, statement).await
     }
 
     fn is_in_transaction(&mut self) -> bool {
-        true
+        is_transaction::<C>()
     }
+}
+
+/// `GenericClient` is sealed, and has no method that tells its two types apart.
+fn is_transaction<C: GenericClient>() -> bool {
+    type_name::<C>() == type_name::<Transaction<'_>>()
 }
 
 async fn run(client: &(impl GenericClient + Sync), statement: &Statement<'_>) -> Result<Rows, ClientError> {

@@ -26,7 +26,7 @@ use crate::job::info::JobInfo;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
 
-use super::session::{InTransaction, Session, StepWork, borrow};
+use super::session::{Session, Shared, StepWork, borrow};
 
 /// With `impl Future`, the compiler can't prove that a handler is `Send` whose session has a lifetime.
 type Boxed<'a, T> = Pin<Box<dyn Future<Output = Result<T, TaskError>> + Send + 'a>>;
@@ -390,7 +390,7 @@ impl<C: Send + Sync> Steps for Context<C> {
         T: Serialize + DeserializeOwned + Send + Sync,
         F: Future<Output = Result<T, TaskError>> + Send,
     {
-        step_over(self, "step_in", &mut InTransaction(transaction), name, async move |_| work().await).await
+        step_over(self, "step_in", &mut Shared(transaction), name, async move |_| work().await).await
     }
 
     fn step_via<'a, S, T, W>(&'a self, session: &'a mut S, name: &'a str, work: W) -> Boxed<'a, T>

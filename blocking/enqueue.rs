@@ -1,5 +1,7 @@
 //! Enqueues in the application's transaction without a `Queue`.
 
+use postgres::{Client, Transaction};
+
 use super::session::{Blocking, Session};
 use crate::driver::block_on;
 use crate::error::Error;
@@ -9,10 +11,47 @@ use crate::job::task::Task;
 use crate::queue::by_search_path;
 use crate::queue::raw_job::RawJob;
 
+/// Adds `tx.enqueue(task)` to the transactions and clients of the crate `postgres`. The prelude has it.
+///
+/// ```no_run
+/// use venturi::blocking::prelude::*;
+///
+/// # fn example(client: &mut postgres::Client, receipt: impl Task) -> Result<(), TaskError> {
+/// let mut tx = client.transaction()?;
+/// tx.enqueue(receipt)?;
+/// tx.commit()?;
+/// # Ok(())
+/// # }
+/// ```
+pub trait Enqueue {
+    /// Stores a job in this transaction. The job appears, and wakes a worker, when you commit.
+    ///
+    /// This is [`enqueue_with`], which needs no `Queue`.
+    ///
+    /// # Errors
+    /// As [`enqueue_with`].
+    fn enqueue<'a, T: Task>(&mut self, task: impl Into<Submit<'a, T>>) -> Result<Enqueued, Error>;
+}
+
+impl Enqueue for Client {
+    fn enqueue<'a, T: Task>(&mut self, task: impl Into<Submit<'a, T>>) -> Result<Enqueued, Error> {
+        enqueue_with(self, task)
+    }
+}
+
+impl Enqueue for Transaction<'_> {
+    fn enqueue<'a, T: Task>(&mut self, task: impl Into<Submit<'a, T>>) -> Result<Enqueued, Error> {
+        enqueue_with(self, task)
+    }
+}
+
 /// As [`Queue::enqueue_with`](super::Queue::enqueue_with), for code that has a connection but no `Queue`.
 ///
 /// The job goes into the first schema on the connection's `search_path` in which venturi is installed, or else into `venturi`. So
-/// each test can have its own schema. Finding it takes one more round trip. The settings are the defaults of a queue.
+/// each test can have its own schema. The first call of a process asks for that schema, and later ones take one round trip.
+///
+/// The job gets its trace context from the `trace_with` of any queue of this process. The `Metrics` of a queue or a worker of its
+/// schema count it. All other settings are the defaults of a queue.
 ///
 /// ```no_run
 /// # fn example(client: &mut postgres::Client, receipt: impl venturi::Task) -> Result<(), venturi::TaskError> {

@@ -2,7 +2,7 @@
 
 use postgres::Transaction;
 
-use super::session::{InTransaction, Session, borrow};
+use super::session::{Session, borrow};
 use crate::driver::block_on;
 use crate::error::Error;
 use crate::features::workflow::calls::in_transaction::complete_batch;
@@ -82,7 +82,7 @@ pub trait CompleteIn: Sealed {
 
 impl<C> CompleteIn for Context<C> {
     fn complete_in(&mut self, transaction: &mut Transaction<'_>) -> Result<(), Error> {
-        complete(self, "complete_in", &mut InTransaction(transaction), None)
+        complete(self, "complete_in", transaction, None)
     }
 
     fn complete_via(&mut self, session: &mut impl Session) -> Result<(), Error> {
@@ -97,7 +97,7 @@ impl<C> CompleteIn for Context<C> {
 /// Completes all jobs that have no outcome, with one statement. If one of them is lost, none is completed.
 impl<T: Task> CompleteIn for [BatchJob<T>] {
     fn complete_in(&mut self, transaction: &mut Transaction<'_>) -> Result<(), Error> {
-        complete_all(self, "complete_in", &mut InTransaction(transaction), None)
+        complete_all(self, "complete_in", transaction, None)
     }
 
     fn complete_via(&mut self, session: &mut impl Session) -> Result<(), Error> {

@@ -21,7 +21,7 @@ pub use crate::handler::middleware::batches::BlockingBatchNext as BatchNext;
 pub use crate::handler::middleware::{BlockingMiddleware as Middleware, BlockingNext as Next};
 pub use crate::handler::{BlockingBatchHandler as BatchHandler, BlockingHandler as Handler};
 
-pub use enqueue::{enqueue_raw_with, enqueue_with};
+pub use enqueue::{Enqueue, enqueue_raw_with, enqueue_with};
 pub use follow::Follow;
 pub use function::HandlerFn;
 pub use in_transaction::CompleteIn;
@@ -37,7 +37,7 @@ pub use worker::{Worker, WorkerBuilder};
 /// anyhow also has a `Context`, which would hide this one. Import that as `use anyhow::Context as _;`.
 pub mod prelude {
     #[doc(no_inline)]
-    pub use super::{CompleteIn, Handler, Queue, Steps, Worker, migrate};
+    pub use super::{CompleteIn, Enqueue as _, Handler, Queue, Steps, Worker, migrate};
     pub use crate::work::ErrorContext as _;
     #[doc(no_inline)]
     pub use crate::{CancellationToken, Context, Database, JobId, Outcome, Priority, Submit, Task, TaskError};

@@ -1,5 +1,6 @@
 //! The clients of the application's that venturi can use.
 
+use std::any::type_name;
 use std::future::ready;
 
 use postgres::{GenericClient, Transaction};
@@ -30,7 +31,7 @@ use crate::sql::text::Texts;
 pub trait Session {
     /// Runs the statement in the transaction that the connection is in, if it is in one.
     ///
-    /// Don't keep it prepared. The server may keep a plan that it has made while the queue was empty.
+    /// Keep it prepared only if it [may stay so](Statement::may_stay_prepared).
     ///
     /// # Errors
     /// The client's own error, with the SQLSTATE.
@@ -56,20 +57,13 @@ impl<C: GenericClient> Session for C {
         Rows::from_postgres(self.query_typed(&sql, &params))
     }
 
+    fn is_in_transaction(&mut self) -> bool {
+        // `GenericClient` is sealed, and has no method that tells its two types apart.
+        type_name::<C>() == type_name::<Transaction<'_>>()
+    }
+
     fn begin_with_postgres(&mut self) -> Option<Result<Transaction<'_>, postgres::Error>> {
         Some(self.transaction())
-    }
-}
-
-pub(super) struct InTransaction<'a, 't>(pub(super) &'a mut Transaction<'t>);
-
-impl Session for InTransaction<'_, '_> {
-    fn run_statement(&mut self, statement: &Statement<'_>) -> Result<Rows, ClientError> {
-        self.0.run_statement(statement)
-    }
-
-    fn is_in_transaction(&mut self) -> bool {
-        true
     }
 }
 

@@ -27,7 +27,7 @@ use crate::job::submit::Submit;
 use crate::job::task::Task;
 use crate::panic_boundary::log_safely;
 
-use super::session::{InTransaction, Session, borrow};
+use super::session::{Session, borrow};
 
 /// Steps that a job does once, however often it runs, and waits that take no thread.
 ///
@@ -346,7 +346,7 @@ impl<C> Steps for Context<C> {
     where
         T: Serialize + DeserializeOwned,
     {
-        step_over(self, "step_in", &mut InTransaction(transaction), name, |session| work(session.0))
+        step_over(self, "step_in", transaction, name, work)
     }
 
     fn step_via<S: Session, T>(

@@ -67,8 +67,8 @@ pub fn has_met_lock(error: &Error) -> bool {
     error.has_met_lock()
 }
 
-pub fn into_enqueue_error(error: ClientError, is_commit: bool) -> Error {
-    error.into_enqueue_error(is_commit)
+pub fn into_pool_error(error: ClientError) -> Error {
+    error.into_pool_error()
 }
 
 pub fn only(filter: JobFilter, job: JobId) -> JobFilter {

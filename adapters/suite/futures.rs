@@ -31,6 +31,10 @@ pub(crate) async fn step(context: &Context<()>, session: &mut client::Session<'_
     context.try_step_via(session, "change", async |tx| client::execute(tx, sql).await).await
 }
 
+pub(crate) async fn empty_step(context: &Context<()>, session: &mut impl Session) -> Result<(), TaskError> {
+    context.step_via(session, "empty", async |_| Ok(())).await
+}
+
 /// A step whose work must not begin.
 pub(crate) async fn forbidden_step(context: &Context<()>, session: &mut impl Session) -> Result<(), TaskError> {
     context.step_via(session, "forbidden", async |_| Err(TaskError::permanent("the work has begun"))).await

@@ -22,4 +22,5 @@ mod generic_plans;
 mod handling;
 mod killing;
 mod pooling;
+pub(crate) mod round_trips;
 pub(crate) mod timeouts;

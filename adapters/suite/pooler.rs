@@ -12,8 +12,16 @@ ignore_startup_parameters = extra_float_digits";
 
 /// It has one connection to the server.
 pub(crate) fn start(database: &str) -> PgBouncer {
-    let server = format!("host=127.0.0.1 port={} dbname={database} user={USER} password={PASSWORD}", SERVER.port());
-    PgBouncer::start(&server, SETTINGS).unwrap()
+    PgBouncer::start(&server(database), SETTINGS).unwrap()
+}
+
+/// `None` means that the installed one can't.
+pub(crate) fn start_keeping_statements(database: &str) -> Option<PgBouncer> {
+    PgBouncer::start_keeping_statements(&server(database), SETTINGS)
+}
+
+fn server(database: &str) -> String {
+    format!("host=127.0.0.1 port={} dbname={database} user={USER} password={PASSWORD}", SERVER.port())
 }
 
 /// Allows a second connection. The two alternate.

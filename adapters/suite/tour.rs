@@ -5,6 +5,7 @@ use venturi::{Context, JobStatus, Recipient, SignalOutcome, Submit};
 use super::stage::{End, HOUR, Stage, fresh_name};
 use super::tasks::{Lines, Order};
 use super::worker::{Returned, Run, Worker};
+use crate::Enqueue;
 use crate::client::{self, Connection};
 use crate::front::{self, wait};
 
@@ -26,7 +27,8 @@ pub(crate) fn tour(stage: &Stage) {
         let order = Order(text.map(str::to_owned));
         let key = format!("{}{}", text.unwrap_or_default(), fresh_name());
         let submit = Submit::new(&order).once(key.as_str(), HOUR);
-        let id = stage.enqueue(if let Some(lane) = text { submit.lane(lane) } else { submit });
+        let submit = if let Some(lane) = text { submit.lane(lane) } else { submit };
+        let id = stage.transaction(End::Commit, |tx| wait(tx.0.enqueue(submit))).unwrap().id;
         assert_eq!(worker.next(), Returned::Waits, "{text:?}");
 
         let paid = Recipient::key::<Order>(key.as_str());

@@ -4,8 +4,11 @@ use crate::suite::stage::Stage;
 use crate::suite::tour::tour;
 
 #[test]
-fn no_statement_stays_prepared() {
+fn only_calls_of_a_function_stay_prepared() {
     let stage = Stage::new();
+    stage.prepare_own_query();
     tour(&stage);
-    assert_eq!(stage.seen_by_client("SELECT statement FROM pg_prepared_statements"), [""; 0]);
+    let others = "SELECT statement FROM pg_prepared_statements
+                  WHERE statement ^@ '-- ' AND statement !~ '\\nSELECT encode\\(record_send'";
+    assert_eq!(stage.seen_by_client(others), [""; 0]);
 }

@@ -250,7 +250,7 @@ impl crate::r#async::Queue {
     ) -> Result<Enqueued, Error> {
         let mut tasks = self.handle.in_transaction([task]);
         crate::r#async::session::borrow(client, &self.handle.texts).enqueue(&mut tasks).await;
-        tasks.finish_one()
+        tasks.finish_one().inspect(|enqueued| self.handle.hooks.counters.count(T::KIND, &[*enqueued]))
     }
 
     /// As [`enqueue_with`](Self::enqueue_with), for a job that is given by name and JSON text.
@@ -291,7 +291,7 @@ impl crate::r#async::Queue {
     {
         let mut tasks = self.handle.in_transaction(tasks);
         crate::r#async::session::enqueue_whole(client, &self.handle.texts, &mut tasks).await?;
-        tasks.finish()
+        tasks.finish().inspect(|all| self.handle.hooks.counters.count(T::KIND, all))
     }
 }
 
@@ -528,7 +528,7 @@ impl crate::blocking::Queue {
     ) -> Result<Enqueued, Error> {
         let mut tasks = self.handle.in_transaction([task]);
         block_on(crate::blocking::session::borrow(client, &self.handle.texts).enqueue(&mut tasks));
-        tasks.finish_one()
+        tasks.finish_one().inspect(|enqueued| self.handle.hooks.counters.count(T::KIND, &[*enqueued]))
     }
 
     /// As [`enqueue_with`](Self::enqueue_with), for a job that is given by name and JSON text.
@@ -562,6 +562,6 @@ impl crate::blocking::Queue {
     {
         let mut tasks = self.handle.in_transaction(tasks);
         crate::blocking::session::enqueue_whole(client, &self.handle.texts, &mut tasks)?;
-        tasks.finish()
+        tasks.finish().inspect(|all| self.handle.hooks.counters.count(T::KIND, all))
     }
 }

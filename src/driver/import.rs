@@ -24,22 +24,17 @@ const DOING: &str = "enqueueing";
 pub struct ImportTransaction {
     session: Borrowed<Connection>,
     max_payload: usize,
-    /// Where the commit notifies workers, if it does.
-    channel: Option<String>,
+    /// The commit notifies workers.
+    notify: bool,
 }
 
 impl ImportTransaction {
-    pub(super) fn begin(
-        database: &Database,
-        texts: Texts,
-        max_payload: usize,
-        channel: Option<String>,
-    ) -> Result<Self, Error> {
+    pub(super) fn begin(database: &Database, texts: Texts, max_payload: usize, notify: bool) -> Result<Self, Error> {
         let mut client = block_on(Connection::open(database)).map_err(|fault| fault.to_error(DOING))?;
         // A deferred constraint would refuse the commit, and nobody could say for which job.
         let begin = format!("{};SET CONSTRAINTS ALL IMMEDIATE", database.begin(client.route));
         command(&mut client, &begin).map_err(|fault| fault.to_error(DOING))?;
-        Ok(Self { session: Borrowed { client, texts }, max_payload, channel })
+        Ok(Self { session: Borrowed { client, texts }, max_payload, notify })
     }
 
     /// Adds jobs in their order. The transaction can go on after the server has refused some.
@@ -52,7 +47,7 @@ impl ImportTransaction {
         }
         let mut enqueued = Vec::with_capacity(jobs.len());
         for (request, size) in RawJob::requests(jobs, self.max_payload, PORTION as usize)? {
-            match self.store(&raw_statement(request, self.channel.clone())?, size) {
+            match self.store(&raw_statement(request, self.notify)?, size) {
                 Ok(stored) => enqueued.extend(stored),
                 Err(error) => return Err(error.after(Partial { enqueued, in_doubt: 0 })),
             }

@@ -7,6 +7,7 @@ use tokio_postgres::error::SqlState;
 use crate::connection::database::{Database, SchemaName};
 use crate::connection::fault::Fault;
 use crate::error::{Error, ErrorKind};
+use crate::queue::known_schemas;
 use crate::schema::inventory::{Piece, astray, misplaced};
 use crate::schema::migration::attempts::{BEGIN, Holder, MigrationAttempts, UNDO, holders};
 use crate::schema::migration::commands::groups;
@@ -97,6 +98,7 @@ pub(crate) use migrate_functions;
 pub(crate) async fn migrate(database: &Database) -> Result<(), Error> {
     let in_words = |fault: Fault| fault.to_error(DOING);
     let schema = database.schema_name();
+    known_schemas::note(schema.as_str());
     let mut session = MigrationSession(Connection::open(database).await.map_err(in_words)?);
     let server = session.prefer_coordinator(database).await?;
     session.run(database.begin(session.0.route)).await.map_err(in_words)?;

@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use crate::connection::batch_size::BatchSize;
 use crate::connection::database::Database;
 use crate::error::Error;
-use crate::events::observer::{EventSource, Observers};
+use crate::events::observer::Observers;
 use crate::job::ended::{Attaches, Ended, KindCheck, check_is_of};
 use crate::job::enqueued::Enqueued;
 use crate::job::id::JobId;
@@ -24,6 +24,7 @@ use crate::queue::call::{CallId, RecoveredStale, Request, Response, WaitForEnd};
 use crate::queue::enqueue_tasks::EnqueueTasks;
 use crate::queue::following::{Followed, JobEvents};
 use crate::queue::grace::Grace;
+use crate::queue::hooks::Hooks;
 use crate::queue::in_transaction::EnqueueInTransaction;
 use crate::queue::queries::missing_key::FindMissingKey;
 use crate::queue::queries::stats::ListWorkers;
@@ -56,7 +57,7 @@ pub(crate) struct QueueHandle {
     /// The channel to the thread, which the first call starts.
     calls: Arc<Mutex<Option<Sender<Message>>>>,
     observers: Observers,
-    trace_hook: TraceHook,
+    pub(crate) hooks: Arc<Hooks>,
     pub(crate) database: Arc<Database>,
     /// For calls over a client of the application's.
     pub(crate) texts: Texts,
@@ -93,13 +94,13 @@ impl QueueHandle {
         observers: Observers,
         trace_hook: TraceHook,
     ) -> Self {
-        observers.attach(&EventSource { schema: database.schema_name().as_str(), kinds: &[] });
+        let hooks = Hooks::share(database.schema_name().as_str(), &[], &observers, trace_hook);
         let texts = Texts::new(database.schema_name());
         let (calls, batch_size) = (Arc::default(), BatchSize::default());
         let handle = Self {
             calls,
             observers,
-            trace_hook,
+            hooks,
             database: Arc::new(database),
             texts,
             settings,
@@ -154,7 +155,7 @@ impl QueueHandle {
         I: IntoIterator<Item: Into<Submit<'a, T>>>,
     {
         let mut enqueue = EnqueueTasks::new(tasks, self.settings.max_payload, self.batch_size.clone());
-        enqueue.batches.default_trace = self.trace_hook.current();
+        enqueue.batches.default_trace = self.hooks.trace.current();
         let mut next = enqueue.next_requests();
         while let Some(requests) = next {
             let asked = self.ask_all(requests);
@@ -172,12 +173,12 @@ impl QueueHandle {
     /// The job of a task, for a call that stores it by itself.
     pub(crate) fn new_job<T: Task>(&self, task: Submit<'_, T>) -> Result<NewJob, Error> {
         let (mut job, _task) = task.into_job(self.settings.max_payload)?;
-        job.set_default_trace(self.trace_hook.current().as_deref());
+        job.set_default_trace(self.hooks.trace.current().as_deref());
         Ok(job)
     }
 
     pub(crate) async fn enqueue_raw(&self, mut job: RawJob) -> Result<Enqueued, Error> {
-        job.set_default_trace(self.trace_hook.current().as_deref());
+        job.set_default_trace(self.hooks.trace.current().as_deref());
         let check = RawJob::key_check(slice::from_ref(&job));
         let request = job.request(self.settings.max_payload)?;
         self.check_keys(check).await?;
@@ -194,13 +195,15 @@ impl QueueHandle {
         mut session: Borrowed<impl Client>,
         mut job: RawJob,
     ) -> Result<Enqueued, Error> {
-        job.set_default_trace(self.trace_hook.current().as_deref());
-        let check = RawJob::key_check(slice::from_ref(&job));
-        session.enqueue_raw(job.request(self.settings.max_payload)?, check, self.channel()).await
+        job.set_default_trace(self.hooks.trace.current().as_deref());
+        let (check, kind) = (RawJob::key_check(slice::from_ref(&job)), job.kind().to_owned());
+        let enqueued = session.enqueue_raw(job.request(self.settings.max_payload)?, check, self.notifies()).await?;
+        self.hooks.counters.count(&kind, &[enqueued]);
+        Ok(enqueued)
     }
 
     pub(crate) async fn enqueue_raw_many(&self, mut jobs: Vec<RawJob>) -> Result<Vec<Enqueued>, Error> {
-        let trace = self.trace_hook.current();
+        let trace = self.hooks.trace.current();
         for job in &mut jobs {
             job.set_default_trace(trace.as_deref());
         }
@@ -219,7 +222,7 @@ impl QueueHandle {
 
     #[cfg(feature = "blocking")]
     pub(crate) fn begin_import(&self) -> Result<ImportTransaction, Error> {
-        ImportTransaction::begin(&self.database, self.texts.clone(), self.settings.max_payload, self.channel())
+        ImportTransaction::begin(&self.database, self.texts.clone(), self.settings.max_payload, self.notifies())
     }
 
     /// Stores a job, and waits until it has ended.
@@ -315,13 +318,13 @@ impl QueueHandle {
     where
         I: IntoIterator<Item: Into<Submit<'a, T>>>,
     {
-        EnqueueInTransaction::new(tasks, self.settings.max_payload, self.channel())
-            .with_default_trace(self.trace_hook.current())
+        EnqueueInTransaction::new(tasks, self.settings.max_payload, self.notifies())
+            .with_default_trace(self.hooks.trace.current())
     }
 
-    /// Where a transaction of the caller notifies workers, if it does.
-    pub(crate) fn channel(&self) -> Option<String> {
-        self.settings.notify.then(|| self.database.schema_name().as_str().to_owned())
+    /// Whether a transaction of the caller notifies workers.
+    pub(crate) fn notifies(&self) -> bool {
+        self.settings.notify
     }
 
     /// The same queue, for this user. A name is short, and has no control characters.

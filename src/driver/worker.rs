@@ -9,11 +9,12 @@ use log::Level;
 
 use crate::connection::database::Database;
 use crate::error::Error;
-use crate::events::observer::EventSource;
 use crate::features::registry;
 use crate::handler::cancellation::{CancelHook, CancellationToken};
 use crate::handler::context::{Policies, WorkerInfo};
 use crate::panic_boundary::{Contained, log_safely, note_locations};
+use crate::queue::hooks::Hooks;
+use crate::queue::trace_hook::TraceHook;
 use crate::text;
 use crate::threads::inbox::Inbox;
 use crate::threads::observers::EventSink;
@@ -129,7 +130,8 @@ pub(crate) fn start<S: Send + Sync + 'static>(
         let driver = WorkerDriver {
             pool: Pool::new(handlers.runners, handlers.state, own_inbox.clone(), rules.config.concurrency),
             runs: RunHandles::new(own_inbox, shutdown.clone()),
-            events: event_sink(&rules),
+            _hooks: share_hooks(&rules),
+            events: EventSink::new(rules.config.observers.clone(), Some(Arc::clone(&rules.worker))),
             engine: Engine::new(rules, registry::duties, now(), Box::new(move || woken.send(Input::SlotsLeft))),
             connections: [
                 ConnectionDriver::new(database.clone()),
@@ -164,10 +166,9 @@ fn log_end(error: &Error) {
     log_safely(Level::Error, format_args!("the worker has ended, and runs no jobs: {}", text::chain(error)));
 }
 
-fn event_sink(rules: &Rules) -> EventSink {
+fn share_hooks(rules: &Rules) -> Arc<Hooks> {
     let kinds: Vec<_> = rules.kinds.iter().map(|rule| rule.kind).collect();
-    rules.config.observers.attach(&EventSource { schema: &rules.channel, kinds: &kinds });
-    EventSink::new(rules.config.observers.clone(), Some(Arc::clone(&rules.worker)))
+    Hooks::share(&rules.channel, &kinds, &rules.config.observers, TraceHook::default())
 }
 
 fn warn_of_immediate_retries(policies: &Policies) {
@@ -198,6 +199,8 @@ struct WorkerDriver<S> {
     /// `None` means that nobody waits for it any more.
     remaining: Option<crossbeam_channel::Sender<Remaining>>,
     events: EventSink,
+    /// `tx.enqueue` counts with them while the worker runs.
+    _hooks: Arc<Hooks>,
     health: Health,
     shutdown: CancellationToken,
     _hook: CancelHook,

@@ -6,11 +6,13 @@ mod series;
 mod zeros;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
 use parking_lot::Mutex;
 
 use crate::events::observer::{Event, EventSource, Observed, Observer};
+use crate::job::enqueued::Effect;
 use crate::job::id::JobId;
 use crate::job::journal::JournalEvent;
 use crate::job::stats::{KindStats, Stats};
@@ -187,9 +189,19 @@ impl Metrics {
     }
 }
 
+fn count_task(series: &Series, kind: &str, effect: Effect) {
+    let kind = Label::new("kind", kind.to_owned());
+    match effect {
+        Effect::Inserted => series.count(ENQUEUED, &[kind], 1),
+        _ => series.count(MERGED, &[kind, Label::new("effect", effect.as_str())], 1),
+    }
+}
+
 impl Observer for Metrics {
     fn attach_to(&self, source: &EventSource<'_>) {
         self.series.set_schema(source.schema);
+        let series = self.series.clone();
+        source.counters.add(Arc::new(move |kind, effect| count_task(&series, kind, effect)));
         if source.kinds.is_empty() {
             zeros::start_queue(&self.series);
         } else {
@@ -201,18 +213,12 @@ impl Observer for Metrics {
         let worker = observed.worker.unwrap_or_default();
         self.update_gauges(worker, observed.event);
         match observed.event {
-            Event::Enqueued { kind, .. } => self.series.count(ENQUEUED, &[Label::new("kind", kind.to_string())], 1),
+            Event::Enqueued { kind, .. } => count_task(&self.series, kind, Effect::Inserted),
             Event::ScheduleFired { kind, .. } => self.series.count(ENQUEUED, &[Label::new("kind", kind.clone())], 1),
             Event::ChildrenEnqueued { child_kind, count, .. } => {
                 self.series.count(ENQUEUED, &[Label::new("kind", child_kind.clone())], *count as u64);
             }
-            Event::Merged { kind, effect, .. } => {
-                self.series.count(
-                    MERGED,
-                    &[Label::new("kind", kind.to_string()), Label::new("effect", effect.as_str())],
-                    1,
-                );
-            }
+            Event::Merged { kind, effect, .. } => count_task(&self.series, kind, *effect),
             Event::Claimed { count } => self.series.count(CLAIMED, &[], *count as u64),
             Event::Counted { stats } => self.counted(stats),
             Event::Started { job, run, kind, waited } => {

@@ -4,7 +4,9 @@ use std::fmt;
 use std::sync::Arc;
 
 use log::Level;
+use parking_lot::Mutex;
 
+use crate::job::enqueued::{Effect, Enqueued};
 use crate::panic_boundary::{Contained, guarded, log_safely};
 
 pub use super::event::Event;
@@ -66,6 +68,48 @@ pub struct EventSource<'a> {
     pub schema: &'a str,
     /// The kinds that the worker has registered. A queue has none.
     pub kinds: &'a [&'static str],
+    #[cfg_attr(
+        not(any(feature = "metrics-0_24", feature = "metrics-0_25")),
+        expect(dead_code, reason = "for `Metrics`")
+    )]
+    pub(crate) counters: &'a Counters,
+}
+
+type Counter = Arc<dyn Fn(&str, Effect) + Send + Sync>;
+
+/// They count the tasks that are enqueued in transactions of the application, on the caller's thread. Such a task has no
+/// event, because it may be rolled back.
+#[derive(Default)]
+pub(crate) struct Counters(Mutex<Vec<Counter>>);
+
+impl Counters {
+    #[cfg(any(feature = "metrics-0_24", feature = "metrics-0_25"))]
+    pub(crate) fn add(&self, counter: Counter) {
+        self.0.lock().push(counter);
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.lock().is_empty()
+    }
+
+    pub(crate) fn count(&self, kind: &str, tasks: &[Enqueued]) {
+        let counters = self.0.lock().clone();
+        for counter in counters {
+            // The recorder is code of the application's.
+            if let Err(panic) = guarded(|| tasks.iter().for_each(|task| counter(kind, task.effect))) {
+                log_safely(Level::Error, format_args!("the recorder of metrics {panic}"));
+            }
+        }
+    }
+}
+
+// A panic leaves the list complete, and an observer may hold an `EventSource` across `catch_unwind`.
+impl std::panic::RefUnwindSafe for Counters {}
+
+impl fmt::Debug for Counters {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Counters").finish_non_exhaustive()
+    }
 }
 
 /// Contained, because observers may be dropped late and together. A panic in one `drop` must not disturb the others.

@@ -3,26 +3,54 @@
 use std::cell::RefCell;
 use std::sync::Arc;
 
+use crate::handler::batch::BatchJob;
+use crate::handler::context::Context;
 use crate::job::id::JobId;
+use crate::job::task::Task;
 
 thread_local! {
-    static CURRENT: RefCell<Option<Arc<[JobId]>>> = const { RefCell::new(None) };
+    static CURRENT: RefCell<Option<Arc<Caller>>> = const { RefCell::new(None) };
+}
+
+/// One call of a handler.
+pub(crate) struct Caller {
+    jobs: Vec<JobId>,
+    trace: Option<String>,
+}
+
+impl Caller {
+    pub(crate) fn of_job<C>(context: &Context<C>) -> Arc<Self> {
+        Arc::new(Self { jobs: vec![context.job_id()], trace: context.trace().map(str::to_owned) })
+    }
+
+    /// Its jobs belong to different traces, so it continues none.
+    pub(crate) fn of_batch<T: Task>(jobs: &[BatchJob<T>]) -> Arc<Self> {
+        Arc::new(Self { jobs: jobs.iter().map(|job| job.context().job_id()).collect(), trace: None })
+    }
+
+    /// `call` runs the handler, or polls it once.
+    pub(crate) fn enter<T>(self: &Arc<Self>, call: impl FnOnce() -> T) -> T {
+        let _outer = Restore(CURRENT.replace(Some(Arc::clone(self))));
+        call()
+    }
 }
 
 /// Several in a batch, and none in the threads and tasks that a handler starts.
-pub(crate) fn running_jobs() -> Arc<[JobId]> {
-    // A destructor may enqueue while its thread ends.
-    CURRENT.try_with(|jobs| jobs.borrow().clone()).ok().flatten().unwrap_or_default()
+pub(crate) fn running_jobs() -> Vec<JobId> {
+    caller().map(|it| it.jobs.clone()).unwrap_or_default()
 }
 
-/// `call` runs the handler of these jobs, or polls it once.
-pub(crate) fn as_jobs<T>(jobs: &Arc<[JobId]>, call: impl FnOnce() -> T) -> T {
-    let _outer = Restore(CURRENT.replace(Some(Arc::clone(jobs))));
-    call()
+pub(crate) fn running_trace() -> Option<String> {
+    caller()?.trace.clone()
+}
+
+fn caller() -> Option<Arc<Caller>> {
+    // A destructor may enqueue while its thread ends.
+    CURRENT.try_with(|caller| caller.borrow().clone()).ok().flatten()
 }
 
 /// The handler may panic.
-struct Restore(Option<Arc<[JobId]>>);
+struct Restore(Option<Arc<Caller>>);
 
 impl Drop for Restore {
     fn drop(&mut self) {

@@ -28,8 +28,8 @@ pub(crate) const DOING: &str = "enqueueing in the caller's transaction";
 
 pub(crate) struct EnqueueInTransaction<'a, T: Task, I> {
     enqueue: EnqueueTasks<'a, T, I>,
-    /// Where to notify workers. `None` means that they have to poll.
-    channel: Option<String>,
+    /// `false` means that workers have to poll.
+    notify: bool,
     /// Requests that have not been sent.
     requests: VecDeque<Request>,
     /// The answers to the requests that were sent.
@@ -45,11 +45,11 @@ where
     pub(crate) fn new(
         tasks: impl IntoIterator<IntoIter = I, Item = I::Item>,
         max_payload: usize,
-        channel: Option<String>,
+        notify: bool,
     ) -> Self {
         let mut enqueue = EnqueueTasks::new(tasks, max_payload, BatchSize::full());
         enqueue.batches.waits_for_keys = true;
-        Self { enqueue, channel, requests: VecDeque::new(), answers: Vec::new(), is_chain: false }
+        Self { enqueue, notify, requests: VecDeque::new(), answers: Vec::new(), is_chain: false }
     }
 
     pub(crate) fn with_default_trace(mut self, trace: Option<String>) -> Self {
@@ -77,11 +77,11 @@ where
             self.requests.pop_front();
         }
         if !rows.is_empty() {
-            let keyed = EnqueueKeyed { rows, wait: true, notify: self.channel.is_some() };
+            let keyed = EnqueueKeyed { rows, wait: true, notify: self.notify };
             return Some(if self.is_chain { EnqueueChain(keyed).into() } else { keyed.into() });
         }
         let Some(Request::Enqueue(jobs)) = self.requests.pop_front() else { return None };
-        Some(Enqueue { calls: vec![jobs], channel: self.channel.clone(), keeps_ids: false }.into())
+        Some(Enqueue { calls: vec![jobs], notify: self.notify, keeps_ids: false }.into())
     }
 
     /// Gets the next requests when all are answered. Calls `merge` for each task that has met a pending job.
@@ -132,10 +132,10 @@ pub(crate) fn failed(error: ClientError) -> Error {
 }
 
 /// The statement for the request of a raw job, which needs no second round.
-pub(crate) fn raw_statement(request: Request, channel: Option<String>) -> Result<AnyStatement, Error> {
+pub(crate) fn raw_statement(request: Request, notify: bool) -> Result<AnyStatement, Error> {
     match request {
-        Request::Enqueue(jobs) => Ok(Enqueue { calls: vec![jobs], channel, keeps_ids: false }.into()),
-        Request::Keyed(it) => Ok(EnqueueKeyed { rows: vec![it.keyed], wait: true, notify: channel.is_some() }.into()),
+        Request::Enqueue(jobs) => Ok(Enqueue { calls: vec![jobs], notify, keeps_ids: false }.into()),
+        Request::Keyed(it) => Ok(EnqueueKeyed { rows: vec![it.keyed], wait: true, notify }.into()),
         _ => Err(Error::defect("enqueueing: the request stores no job")),
     }
 }

@@ -5,6 +5,8 @@
 //!    while nothing is locked.
 //! 3. The next request stores the decision if the pending job has not changed. If it has, the response is its new
 //!    state, and `merge` decides again.
+//!
+//! A task that replaces has decided before it sees the job, so it needs only one request.
 
 mod fold;
 
@@ -84,6 +86,11 @@ impl<'a> KeyedTask<'a> {
     }
 
     pub(super) fn next_request(&mut self) -> KeyedRequest {
+        // Later tasks of the batch can join only a decision about a known job.
+        let is_decided = self.own.dedup_key.is_some() && self.task.as_ref().is_some_and(|task| task.replaces());
+        if is_decided && self.rounds == 0 && !self.has_followers {
+            self.next.stance = Some(Stance::about_any_job(Decision::Replace));
+        }
         self.rounds += 1;
         KeyedRequest { keyed: self.next_job(), followers: Vec::new(), until: self.until }
     }
@@ -195,11 +202,17 @@ type Merged = Result<Decided, String>;
 pub(super) trait Merges: Send + Sync {
     /// `own` is the job of this task. The error says why the pending job can't be read.
     fn merge_with(&self, id: i64, found: Found, own: &Arc<NewJob>, max_payload: usize) -> Result<Merged, String>;
+
+    fn replaces(&self) -> bool;
 }
 
 impl<T: Task> Merges for MaybeOwned<'_, T> {
     fn merge_with(&self, id: i64, found: Found, own: &Arc<NewJob>, max_payload: usize) -> Result<Merged, String> {
         Ok(merge(self.borrow(), pending(id, found)?, own, max_payload))
+    }
+
+    fn replaces(&self) -> bool {
+        T::REPLACES
     }
 }
 

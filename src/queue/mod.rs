@@ -12,9 +12,11 @@ mod cancels;
 pub(crate) mod enqueue_tasks;
 pub(crate) mod following;
 pub(crate) mod grace;
+pub(crate) mod hooks;
 pub(crate) mod in_transaction;
 mod inserting;
 mod keyed;
+pub(crate) mod known_schemas;
 mod merging;
 mod notifying;
 pub(crate) mod prepared;
@@ -381,7 +383,7 @@ impl QueueEngine {
         }
         let jobs = calls.iter().map(|call| call.request.clone()).collect();
         let keeps_ids = self.may_notify_behind() && notifying::naming_of(&calls) == Naming::KeptIds;
-        Some((Enqueue { calls: jobs, channel: None, keeps_ids }.into(), QueuePurpose::Enqueue(calls, None)))
+        Some((Enqueue { calls: jobs, notify: false, keeps_ids }.into(), QueuePurpose::Enqueue(calls, None)))
     }
 
     /// A call that shares its statement with no other. `gather` stopped at it.

@@ -175,6 +175,10 @@ impl RawJob {
         self
     }
 
+    pub(crate) fn kind(&self) -> &str {
+        &self.job.kind
+    }
+
     pub(crate) fn set_default_trace(&mut self, trace: Option<&str>) {
         self.job.set_default_trace(trace);
     }
@@ -219,8 +223,7 @@ impl RawJob {
             OnDuplicate::Independent => Some(Decision::Independent),
             OnDuplicate::Coalesce => None,
         };
-        // The star means any pending job, or none.
-        let stance = decision.map(|decision| Stance { decision, expected: "*".to_owned() });
+        let stance = decision.map(Stance::about_any_job);
         let keyed = Arc::new(first_round(Arc::new(job), stance));
         Ok(Request::Keyed(KeyedRequest { keyed, followers: Vec::new(), until: None }))
     }

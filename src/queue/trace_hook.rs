@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use log::Level;
 
+use crate::handler::current::running_trace;
 use crate::job::submit::checked_trace;
 use crate::panic_boundary::{Contained, guarded, log_safely};
 
@@ -19,8 +20,17 @@ impl TraceHook {
         Self(Some(Arc::new(Contained::new(Box::new(current)))))
     }
 
-    /// The caller's trace context. A panic or an invalid value loses the trace, and never the job.
+    pub(super) fn has_function(&self) -> bool {
+        self.0.is_some()
+    }
+
+    /// The caller's trace context. In a handler that has none, it is that of the running job.
     pub(crate) fn current(&self) -> Option<String> {
+        self.ask().or_else(running_trace)
+    }
+
+    /// A panic or an invalid value loses the trace, and never the job.
+    fn ask(&self) -> Option<String> {
         let current = self.0.as_ref()?.0.as_ref()?;
         let trace = guarded(current).inspect_err(warn).ok()?.filter(|trace| !trace.is_empty())?;
         checked_trace("job", trace).inspect_err(warn).ok()

@@ -14,7 +14,7 @@ use crate::sql::citus::{IS_DISTRIBUTED, TELL};
 use crate::sql::client::{ClientError, Rows, Statement};
 use crate::sql::param::param;
 use crate::sql::rows::{Row, get};
-use crate::sql::statement::AnyOperation;
+use crate::sql::statement::{AnyOperation, AnyStatement, Reply};
 use crate::sql::text::Texts;
 use crate::sql::{Command, Operation};
 
@@ -70,23 +70,26 @@ impl<C: Client> Borrowed<C> {
         I: Iterator<Item: Into<Submit<'a, T>>>,
     {
         while let Some(statement) = tasks.next() {
-            let results = self.results(&*statement).await;
-            tasks.answered(results.and_then(|results| Ok(statement.read(&results)?)));
+            tasks.answered(self.reply_to(&statement).await);
         }
+    }
+
+    pub(super) async fn reply_to(&mut self, statement: &AnyStatement) -> Result<Reply, ClientError> {
+        Ok(statement.read(&self.results(&**statement).await?)?)
     }
 
     pub(crate) async fn enqueue_raw(
         &mut self,
         request: Request,
         check: Option<FindMissingKey>,
-        channel: Option<String>,
+        notify: bool,
     ) -> Result<Enqueued, Error> {
         if let Some(check) = check {
             RawJob::refuse_missing_key(self.try_ask(&check).await.map_err(failed)?)?;
         }
-        let statement = raw_statement(request, channel)?;
-        let results = self.results(&*statement).await;
-        let mut answers = results.and_then(|it| Ok(responses(statement.read(&it)?, false)?)).map_err(failed)?;
+        let statement = raw_statement(request, notify)?;
+        let reply = self.reply_to(&statement).await;
+        let mut answers = reply.and_then(|reply| Ok(responses(reply, false)?)).map_err(failed)?;
         RawJob::stored_one(answers.pop().ok_or_else(|| Error::defect("enqueueing: there was no answer"))?)
     }
 

@@ -9,9 +9,10 @@ use tokio_postgres::types::{ToSql, Type};
 
 use super::param::{Param, param, typed};
 use super::rows::Row;
+use super::search_path::Guess;
 use super::text::{ColumnNames, Text, Texts};
 use super::text_form;
-use crate::connection::fault::{Fault, FaultKind, ReadError, kind_of};
+use crate::connection::fault::{Fault, ReadError, kind_of};
 use crate::error::{Error, ErrorKind};
 use crate::text::chain;
 
@@ -22,6 +23,7 @@ pub struct Statement<'a> {
     form: Form<'a>,
     params: Vec<Param<'a>>,
     call_columns: Option<ColumnNames>,
+    may_stay_prepared: bool,
 }
 
 enum Form<'a> {
@@ -46,8 +48,24 @@ impl<'a> Statement<'a> {
         self.params.iter().map(|param| param.text()).collect()
     }
 
+    /// `true` if the statement only calls a function, so that one plan is right for all values. The usual enqueues,
+    /// signals, steps and completions do.
+    ///
+    /// Keep no other statement prepared. The server may keep a plan that it has made while the queue was empty.
+    #[must_use]
+    pub fn may_stay_prepared(&self) -> bool {
+        self.may_stay_prepared
+    }
+
     pub(crate) fn typed(texts: &'a Texts, text: Text, params: Vec<Param<'a>>) -> Self {
-        Self { form: Form::Typed(texts, text), params, call_columns: text.call_columns }
+        let call_columns = text.call_columns;
+        Self { form: Form::Typed(texts, text), params, call_columns, may_stay_prepared: call_columns.is_some() }
+    }
+
+    /// The same for a schema that is not known yet. `None` means that the text is no plain call.
+    pub(crate) fn guessing(default: &Texts, guess: Guess, text: Text, params: Vec<Param<'a>>) -> Option<Self> {
+        let form = Form::Text(default.guessing(text, guess)?);
+        Some(Self { form, params, call_columns: text.call_columns, may_stay_prepared: true })
     }
 
     /// The same for a schema that Citus has put onto a node. All clients get it in the text form.
@@ -56,12 +74,14 @@ impl<'a> Statement<'a> {
             form: Form::Text(texts.text_form_for_node(text, writes, params.len()).into()),
             params: params.iter().map(|it| param(it.text())).collect(),
             call_columns: text.call_columns,
+            // Citus decides where to send it when it knows the values.
+            may_stay_prepared: false,
         }
     }
 
     /// It has neither parameters nor rows.
     pub(crate) fn command(sql: &str) -> Self {
-        Self { form: Form::Text(sql.into()), params: Vec::new(), call_columns: None }
+        Self { form: Form::Text(sql.into()), params: Vec::new(), call_columns: None, may_stay_prepared: false }
     }
 
     pub(crate) fn for_postgres(&self) -> (Arc<str>, Vec<(&(dyn ToSql + Sync), Type)>) {
@@ -75,12 +95,15 @@ impl<'a> Statement<'a> {
     pub(crate) fn read(&self, Rows(rows): Rows) -> Result<Vec<Row>, ReadError> {
         match (rows, &self.form) {
             (Returned::Postgres(rows), Form::Typed(..)) => Ok(Row::all(rows)),
-            (Returned::Postgres(rows), Form::Text(_)) => {
-                let values = rows.iter().map(|row| row.try_get(0).map_err(|error| ReadError::new(chain(&error))));
-                text_form::rows(&values.collect::<Result<Vec<String>, _>>()?, self.call_columns)
-            }
-            (Returned::Text(values), _) => text_form::rows(&values, self.call_columns),
+            (rows, _) => text_form::rows(&rows.into_values()?, self.call_columns),
         }
+    }
+
+    /// The row of a statement that was [`guessing`](Self::guessing), and its schema. `None` means that the guess was wrong.
+    pub(crate) fn read_guess(&self, Rows(rows): Rows) -> Result<Option<(Vec<Row>, String)>, ReadError> {
+        let Some(value) = rows.into_values()?.pop() else { return Ok(None) };
+        let (row, schema) = value.split_once(' ').ok_or_else(|| ReadError::new("the session has changed a row"))?;
+        Ok(Some((text_form::rows(&[row.to_owned()], self.call_columns)?, schema.to_owned())))
     }
 }
 
@@ -97,6 +120,18 @@ pub struct Rows(Returned);
 enum Returned {
     Postgres(Vec<tokio_postgres::Row>),
     Text(Vec<String>),
+}
+
+impl Returned {
+    /// For the text form.
+    fn into_values(self) -> Result<Vec<String>, ReadError> {
+        match self {
+            Self::Postgres(rows) => {
+                rows.iter().map(|row| row.try_get(0).map_err(|error| ReadError::new(chain(&error)))).collect()
+            }
+            Self::Text(values) => Ok(values),
+        }
+    }
 }
 
 impl Rows {
@@ -141,16 +176,10 @@ impl ClientError {
         Self { fault: Box::new(fault), source: Some(source) }
     }
 
-    /// For an adapter that has begun a transaction for one job, or has tried to commit it.
-    pub(crate) fn into_enqueue_error(self, is_commit: bool) -> Error {
-        // A connection that ends during the commit leaves its result open.
-        let (kind, result) = if is_commit && self.fault.kind == FaultKind::Connection {
-            (ErrorKind::Unknown, "the job may or may not be enqueued")
-        } else {
-            (ErrorKind::NotEnqueued, "the job is not enqueued")
-        };
-        let what = format!("enqueueing with a connection of the pool: {}; {result}", self.fault.message);
-        self.cause_of(Error::new(kind, what))
+    /// For an adapter whose pool has given it no connection.
+    pub(crate) fn into_pool_error(self) -> Error {
+        let what = format!("enqueueing with a connection of the pool: {}; the job is not enqueued", self.fault.message);
+        self.cause_of(Error::new(ErrorKind::NotEnqueued, what))
     }
 
     pub(crate) fn into_error(self, doing: &str) -> Error {

@@ -19,6 +19,7 @@ pub(crate) mod rows;
 #[cfg(any(test, fuzzing))]
 #[path = "tests/samples.rs"]
 pub(crate) mod samples;
+pub(crate) mod search_path;
 pub(crate) mod session;
 pub(crate) mod spans;
 pub(crate) mod statement;

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
+use super::search_path::Guess;
 use super::spans::with_span_scans;
 use super::{code, hints, text_form};
 use crate::connection::database::SchemaName;
@@ -168,6 +169,7 @@ pub(crate) struct Texts {
 struct Rendered {
     typed: Mutex<HashMap<Text, Arc<str>>>,
     text_forms: Mutex<HashMap<Text, Arc<str>>>,
+    guesses: Mutex<HashMap<(Text, Guess), Arc<str>>>,
 }
 
 impl Texts {
@@ -182,6 +184,13 @@ impl Texts {
     pub(super) fn text_form(&self, text: Text) -> Arc<str> {
         let render = || text.render_text_form(&self.schema).into();
         Arc::clone(self.rendered.text_forms.lock().entry(text).or_insert_with(render))
+    }
+
+    /// For the texts of the default schema. `None` means that the text is no plain call.
+    pub(super) fn guessing(&self, text: Text, guess: Guess) -> Option<Arc<str>> {
+        let columns = text.call_columns?;
+        let rendered = || text.with_name(render(&guess.template(&(text.template)(), columns), &self.schema)).into();
+        Some(Arc::clone(self.rendered.guesses.lock().entry((text, guess)).or_insert_with(rendered)))
     }
 }
 

@@ -52,11 +52,14 @@ pub(super) fn with_room_for_result(sql: &str) -> (String, &str) {
     (format!("{head}\n{joint}"), main)
 }
 
-/// A function with one column returns a plain value instead of a row.
 pub(super) fn of_call(sql: &str, columns: ColumnNames) -> String {
+    row_of_call(sql, columns) + " AS value"
+}
+
+/// A function with one column returns a plain value instead of a row.
+pub(super) fn row_of_call(sql: &str, columns: &[&str]) -> String {
     let row = if columns.len() == 1 { "ROW" } else { "" };
-    sql.trim_end().replacen("\nSELECT * FROM ", &format!("\nSELECT encode(record_send({row}("), 1)
-        + ")), 'hex') AS value"
+    sql.trim_end().replacen("\nSELECT * FROM ", &format!("\nSELECT encode(record_send({row}("), 1) + ")), 'hex')"
 }
 
 pub(crate) struct EncodedRow {

@@ -4,7 +4,7 @@ use futures_lite::future::block_on;
 
 use crate::handler::batch::{BatchCall, BatchRuns, Returned};
 use crate::handler::context::{Context, WorkerHandle};
-use crate::handler::current::as_jobs;
+use crate::handler::current::Caller;
 use crate::handler::ending::{end_batch, outcome};
 use crate::handler::function::arguments::CallWith;
 use crate::handler::function::lent;
@@ -65,8 +65,8 @@ fn run_batch<S, T: BlockingBatchHandler<S>>(runs: BatchRuns, state: &S) -> Vec<R
         return Vec::new();
     }
     let surroundings = call.surroundings(&payloads, Layers::surround_threads);
-    let ids = call.jobs.iter().map(|job| job.context().job_id()).collect();
-    let handler = || as_jobs(&ids, || T::handle_batch(&mut call.jobs, state));
+    let caller = Caller::of_batch(&call.jobs);
+    let handler = || caller.enter(|| T::handle_batch(&mut call.jobs, state));
     let returned = match surroundings {
         Some((batch, layers)) => BlockingBatchNext::new(&batch, &layers, handler).run(),
         None => unpanicked(guarded(handler)),
@@ -107,7 +107,7 @@ fn handle<S, T: Task>(
     state: &S,
 ) -> Result<Result<Outcome, TaskError>, String> {
     let mut handle = |context: &mut Context<T::Carry>| {
-        let returned = as_jobs(&[context.job_id()].into(), || handler(task, context, state));
+        let returned = Caller::of_job(context).enter(|| handler(task, context, state));
         block_on(outcome(context, returned))
     };
     if !context.layers().surround_threads() {

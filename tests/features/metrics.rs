@@ -8,8 +8,10 @@ use std::time::Duration;
 use futures_lite::future::block_on;
 use metrics::{Counter, Gauge, Histogram, Key, KeyName, Metadata, Recorder, SharedString, Unit};
 use parking_lot::Mutex;
+use test_support::cluster;
 use test_support::wait::until;
-use venturi::{Metrics, TaskError, r#async, blocking};
+use venturi::blocking::Enqueue;
+use venturi::{Metrics, RawJob, Submit, TaskError, r#async, blocking};
 
 use super::import::{Import, Page};
 use crate::harness::spare::SpareSchema;
@@ -94,5 +96,46 @@ fn counters_start_at_zero_and_count_children_and_failed_attempts() -> Result<(),
             await_value(&format!("{series} {front}"), &schema, expected);
         }
     }
+    Ok(())
+}
+
+#[test]
+fn a_job_in_a_transaction_is_counted_once_and_for_its_own_schema() -> Result<(), TaskError> {
+    let (north, south) = (SpareSchema::fresh(), SpareSchema::fresh());
+    let queue = blocking::Queue::builder(&north.database()).observer(observer()).lazy();
+    let _second = r#async::Queue::builder(&north.database()).observer(observer()).lazy();
+    let _other = blocking::Queue::builder(&south.database()).observer(observer()).lazy();
+    let mut client = postgres::Client::connect(&cluster::shared_url()?, postgres::NoTls)?;
+    let mut tx = client.transaction()?;
+    tx.batch_execute(&format!("SET search_path = {}", north.name()))?;
+    for _ in 0..2 {
+        tx.enqueue(Submit::new(Page).once("one", Duration::from_secs(3_600)))?;
+    }
+    blocking::enqueue_raw_with(&mut tx, RawJob::new("page", "null")?)?;
+    queue.enqueue_with(&mut tx, Page)?;
+    queue.enqueue_raw_with(&mut tx, RawJob::new("page", "null")?)?;
+    queue.enqueue_many_with(&mut tx, [Page, Page])?;
+    tx.batch_execute(&format!("SET search_path = {}", south.name()))?;
+    tx.enqueue(Page)?;
+    tx.commit()?;
+    await_value("venturi_jobs_enqueued_total page", &north, 6);
+    await_value("venturi_jobs_merged_total page repeated", &north, 1);
+    await_value("venturi_jobs_enqueued_total page", &south, 1);
+    Ok(())
+}
+
+#[test]
+fn without_a_queue_a_worker_counts_the_jobs_in_transactions() -> Result<(), TaskError> {
+    fn enqueue_page(_: Import, schema: &String) -> Result<(), TaskError> {
+        let mut client = postgres::Client::connect(&cluster::shared_url()?, postgres::NoTls)?;
+        client.batch_execute(&format!("SET search_path = {schema}"))?;
+        Ok(client.enqueue(Page).map(drop)?)
+    }
+
+    let schema = SpareSchema::fresh();
+    blocking::Queue::lazy(&schema.database()).enqueue(Import("one page".into()))?;
+    let worker = blocking::Worker::builder(schema.name().to_owned()).database(schema.database()).observer(observer());
+    worker.register_fn(enqueue_page).build()?.drain()?;
+    await_value("venturi_jobs_enqueued_total page", &schema, 1);
     Ok(())
 }

@@ -1,6 +1,9 @@
 //! Enqueues that find their schema through the connection.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
 
+mod guessing;
+mod round_trips;
+
 use postgres::{Client, NoTls};
 use serde::{Deserialize, Serialize};
 use test_support::cluster;

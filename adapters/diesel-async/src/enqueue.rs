@@ -12,7 +12,7 @@ pub trait Enqueue {
     /// Stores a job in this transaction. The job appears, and wakes a worker, when you commit.
     ///
     /// This is [`enqueue_with`], which needs no `Queue`. It uses the first schema of venturi on the connection's
-    /// `search_path`, or else `venturi`. Finding that takes a round trip, which `Queue::enqueue_with` saves.
+    /// `search_path`, or else `venturi`.
     ///
     /// # Errors
     /// As [`enqueue_with`].

@@ -71,7 +71,8 @@
 //!
 //! # Behind PgBouncer
 //!
-//! diesel-async prepares each statement of venturi under a name, runs it, and closes it. In transaction mode that works
+//! The usual statements of venturi stay in the cache of their connection, so a call takes one round trip. Without the cache,
+//! diesel-async prepares each statement under a name, runs it, and closes it. In transaction mode that works
 //! inside a transaction. Outside of one, PgBouncer has to keep prepared statements, which it can since version 1.21.
 //! That also holds for the two statements with which diesel-async sets up each connection.
 //!
@@ -80,19 +81,19 @@
 //! stay prepared even without the cache.
 
 mod enqueue;
+mod query;
 mod sqlstate;
 
 use std::fmt;
 use std::ops::{Deref, DerefMut};
 
 use diesel::pg::Pg;
-use diesel::sql_types::{Nullable, Text};
-use diesel::{QueryableByName, sql_query};
-use diesel_async::{AnsiTransactionManager, AsyncConnectionCore, AsyncPgConnection, RunQueryDsl, TransactionManager};
+use diesel_async::{AnsiTransactionManager, AsyncConnectionCore, AsyncPgConnection, TransactionManager};
 use venturi::r#async::Session;
 use venturi::session::{ClientError, Rows, Statement};
 
 pub use crate::enqueue::Enqueue;
+use crate::query::TextQuery;
 use crate::sqlstate::with_sqlstate;
 
 /// Lends a connection to venturi, with the transaction that it is in: `DieselAsync(tx)`.
@@ -147,17 +148,7 @@ async fn run(
     connection: &mut impl AsyncConnectionCore<Backend = Pg>,
     statement: &Statement<'_>,
 ) -> Result<Rows, ClientError> {
-    // diesel never keeps an `sql_query` prepared.
-    let query = sql_query(statement.sql()).into_boxed();
-    let query = statement.params().into_iter().fold(query, |query, param| query.bind::<Nullable<Text>, _>(param));
-    let rows = query.load::<Row>(connection).await.map_err(with_sqlstate)?;
-    Ok(rows.into_iter().map(|row| row.value).collect())
-}
-
-#[derive(QueryableByName)]
-struct Row {
-    #[diesel(sql_type = Text)]
-    value: String,
+    TextQuery::new(statement).values(connection).await.map(Rows::from_iter).map_err(with_sqlstate)
 }
 
 impl Deref for DieselAsync<'_> {

@@ -10,10 +10,10 @@ use crate::SeaOrm;
 /// Adds `tx.enqueue(task)` to the transactions and connections of SeaORM.
 pub trait Enqueue {
     /// Stores a job in this transaction. The job appears, and wakes a worker, when you commit. A
-    /// `DatabaseConnection` uses a transaction of its own, and commits it. It panics unless it is to PostgreSQL.
+    /// `DatabaseConnection` commits it at once. It panics unless it is to PostgreSQL.
     ///
     /// This is [`enqueue_with`], which needs no `Queue`. It uses the first schema of venturi on the connection's
-    /// `search_path`, or else `venturi`. Finding that takes a round trip, which `Queue::enqueue_with` saves.
+    /// `search_path`, or else `venturi`.
     ///
     /// # Errors
     /// As [`enqueue_with`].

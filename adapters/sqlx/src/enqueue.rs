@@ -1,21 +1,22 @@
 //! `tx.enqueue(task)`. The packages for both versions of sqlx have this file.
 
-use sqlx::{PgConnection, PgPool};
-use venturi::r#async::enqueue_with;
+use sqlx::{Connection, PgConnection, PgPool};
+use venturi::r#async::{Session, enqueue_with};
 use venturi::enqueue::Enqueued;
-use venturi::internal::into_enqueue_error;
+use venturi::internal::into_pool_error;
+use venturi::session::{ClientError, Rows, Statement};
 use venturi::{Error, Submit, Task};
 
 use crate::Sqlx;
-use crate::session::with_sqlstate;
+use crate::session::{fetch, stays_prepared, with_sqlstate};
 
 /// Adds `tx.enqueue(task)` to the transactions, connections and pools of sqlx.
 pub trait Enqueue {
-    /// Stores a job in this transaction. The job appears, and wakes a worker, when you commit. A pool uses a
-    /// transaction of its own, and commits it.
+    /// Stores a job in this transaction. The job appears, and wakes a worker, when you commit. A pool
+    /// commits it at once.
     ///
     /// This is [`enqueue_with`], which needs no `Queue`. It uses the first schema of venturi on the connection's
-    /// `search_path`, or else `venturi`. Finding that takes a round trip, which `Queue::enqueue_with` saves.
+    /// `search_path`, or else `venturi`.
     ///
     /// # Errors
     /// As [`enqueue_with`]. For a pool, [`Unknown`](venturi::ErrorKind::Unknown) means that the job may be stored.
@@ -33,10 +34,31 @@ impl Enqueue for &mut PgConnection {
 
 impl Enqueue for &PgPool {
     async fn enqueue<'a, T: Task>(self, task: impl Into<Submit<'a, T>> + Send) -> Result<Enqueued, Error> {
-        // Without a transaction, a pooler might send the parts of one statement to different sessions.
-        let mut tx = self.begin().await.map_err(|error| into_enqueue_error(with_sqlstate(error), false))?;
-        let enqueued = enqueue_with(&mut Sqlx(&mut tx), task).await?;
-        tx.commit().await.map_err(|error| into_enqueue_error(with_sqlstate(error), true))?;
-        Ok(enqueued)
+        let mut connection = self.acquire().await.map_err(|error| into_pool_error(with_sqlstate(error)))?;
+        enqueue_with(&mut Committing(&mut connection), task).await
     }
+}
+
+/// A connection of a pool, which commits each statement.
+struct Committing<'a>(&'a mut PgConnection);
+
+impl Session for Committing<'_> {
+    async fn run_statement(&mut self, statement: &Statement<'_>) -> Result<Rows, ClientError> {
+        commit(self.0, statement).await.map_err(|error| {
+            // The end of the session may have come after the commit. Without its code, it counts as such.
+            let code = error.as_database_error().and_then(|refusal| refusal.code());
+            let has_ended = code.is_some_and(|code| code.starts_with("57P") || code.starts_with("08"));
+            if has_ended { ClientError::new(error, None) } else { with_sqlstate(error) }
+        })
+    }
+}
+
+async fn commit(connection: &mut PgConnection, statement: &Statement<'_>) -> Result<Rows, sqlx::Error> {
+    if stays_prepared(connection, statement) {
+        return fetch(connection, statement).await;
+    }
+    // Without a transaction, a pooler might send the parts of this statement to different sessions.
+    let mut tx = connection.begin().await?;
+    let rows = fetch(&mut tx, statement).await?;
+    tx.commit().await.map(|()| rows)
 }

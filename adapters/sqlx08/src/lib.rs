@@ -54,10 +54,10 @@
 //!
 //! # Behind PgBouncer
 //!
-//! No statement of venturi stays prepared. In transaction mode, **always pass a transaction**. sqlx parses and runs a
-//! statement in two round trips. Without a transaction, these may reach different connections of the server.
+//! venturi keeps a statement prepared only on a connection on which you have prepared one. A call then takes one round trip.
 //!
-//! If PgBouncer keeps no prepared statements, your own queries need a transaction, too, and `.persistent(false)`.
+//! If PgBouncer keeps no prepared statements, each of your queries needs `.persistent(false)`. sqlx then parses and runs a
+//! statement in two round trips, which may reach different connections of the server. So **always use a transaction** there.
 //! Send and return enums as text there (`$1::mood`, `mood::text`), because sqlx 0.8 keeps the statements prepared with which it
 //! looks up a type.
 

@@ -131,7 +131,7 @@ BEGIN
       skip             => NULL,
       wait             => true,
       notify           => coalesce(notify, true),
-      trace            => current_trace(),
+      trace            => NULL,
       start_within     => start_within,
       once_key         => once_key,
       once_for         => once_for,

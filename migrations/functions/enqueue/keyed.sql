@@ -85,9 +85,9 @@ $venturi_news_of_kind$;
 --   wait              false: answer 'busy' instead of waiting for another transaction. true: wait
 --                     for up to 5 seconds, or for the session's lock_timeout if it has one.
 --   notify            wake workers when the transaction commits, if there is a reason
---   trace             the context of the trace that the job belongs to. NULL or empty means none.
---                     'replace' and 'with' give it to the candidate, if there is one. 'keep' leaves
---                     the candidate's.
+--   trace             the context of the trace that the job belongs to. Empty means none, and NULL
+--                     that of current_trace. 'replace' and 'with' give it to the candidate, if
+--                     there is one. 'keep' leaves the candidate's.
 --   start_within      seconds from the due time. A job that has not started by then is cancelled.
 --                     NULL means no deadline. 'replace' gives the deadline to the candidate. With
 --                     'keep' and 'with' the later one applies, or else this task could be lost with
@@ -149,7 +149,8 @@ SET plan_cache_mode = force_generic_plan
 AS $venturi_store_keyed$
 DECLARE
   task    new_task := (
-    kind, payload, priority, delay, due_at, dedup_key, carry, nullif(trace, ''),
+    kind, payload, priority, delay, due_at, dedup_key, carry,
+    nullif(coalesce(trace, current_trace()), ''),
     start_within, once_key, once_for, nullif(lane, ''), debounce_at_most, until_ended);
   names   text[];
   met     record;
@@ -255,8 +256,8 @@ BEGIN
     found_created_at, found_visible_at, found_run_count, found_failure_count
   FROM store_keyed(
     kind, payload, priority, delay, due_at, dedup_key, decision, expected, carry, skip, wait,
-    notify, trace, start_within, once_key, once_for, created_at, lane, debounce_at_most,
-    until_ended) stored;
+    notify, coalesce(trace, ''), start_within, once_key, once_for, created_at, lane,
+    debounce_at_most, until_ended) stored;
 END
 $venturi_enqueue_keyed$;
 

@@ -34,50 +34,42 @@ $venturi_outbox_key$;
 --          because more are work for all workers
 CREATE OR REPLACE FUNCTION {schema}.announce_ids(news text, jobs bigint[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
-SET enable_bitmapscan = off
 AS $venturi_announce_ids$
 DECLARE
   -- NOTIFY takes less than 8,000 bytes, and the IDs are still to be added.
   most_bytes CONSTANT int := 7000;
-  channel    CONSTANT text := (current_schemas(false))[2];
   ids        CONSTANT bigint[] :=
     CASE WHEN cardinality(jobs) <= {notification.few_jobs} THEN jobs ELSE ARRAY[NULL::bigint] END;
   -- The jobs of this transaction's earlier calls. Only a setting can count them without a write,
   -- and is undone by a rollback.
   earlier    CONSTANT bigint :=
     coalesce(nullif(current_setting('venturi.announced', true), '')::bigint, 0);
-  total      CONSTANT bigint := earlier + cardinality(ids);
-  -- An assignment costs much less than PERFORM.
-  ignored    CONSTANT text := set_config('venturi.announced', total::text, true);
+  total      CONSTANT bigint :=
+    set_config('venturi.announced', (earlier + cardinality(ids))::text, true);
   began      CONSTANT timestamptz := clock_timestamp();
-  closes     timestamptz;
 BEGIN
   -- Without IDs, the notifications of an import are equal, and the server merges them. A text that
   -- may be too long must fail here, and not in the worker that sends it.
   IF total > {notification.few_jobs} OR octet_length(news) > most_bytes THEN
-    PERFORM pg_notify(channel, news);
+    PERFORM pg_notify((current_schemas(false))[2], news);
     RETURN;
   END IF;
 
   IF has_table_privilege('outbox', 'INSERT') THEN
-    SELECT opening.open_until INTO closes
-    FROM relay opening
-    -- A later time is from a clock that was set back.
-    WHERE opening.open_until BETWEEN began AND began + interval '2 s'
-      AND NOT opening.is_over
-    ORDER BY opening.open_until DESC
-    LIMIT 1;
-  END IF;
-
-  -- The lock comes before the look at the clock. So a worker that gets the lock after `closes`
-  -- knows that no row will follow.
-  IF closes IS NOT NULL AND pg_try_advisory_xact_lock_shared(outbox_key(purpose => 'write')) THEN
     FOR nth_id IN 1 .. cardinality(ids) LOOP
       INSERT INTO outbox (xid, nth, job, news)
       SELECT txid_current(), earlier + nth_id, ids[nth_id], announce_ids.news
-      WHERE clock_timestamp() < closes
+      FROM relay opening
+      -- A later time is from a clock that was set back.
+      WHERE opening.open_until BETWEEN began AND began + interval '2 s'
+        AND CASE
+          WHEN opening.is_over THEN false
+          -- The lock comes before the look at the clock. So a worker that gets the lock after
+          -- `open_until` knows that no row will follow.
+          WHEN pg_try_advisory_xact_lock_shared(outbox_key(purpose => 'write'))
+            THEN clock_timestamp() < opening.open_until
+        END
       ON CONFLICT DO NOTHING;
       EXIT WHEN NOT FOUND;
       IF nth_id = cardinality(ids) THEN
@@ -87,7 +79,7 @@ BEGIN
   END IF;
 
   -- The outbox is closed. Workers count the commits, to know when to open it.
-  PERFORM pg_notify(channel, concat(
+  PERFORM pg_notify((current_schemas(false))[2], concat(
     news,
     ';job=' || nullif(array_to_string(ids, ','), ''),
     CASE WHEN earlier = 0 THEN ';commits=1' END));

@@ -104,7 +104,6 @@ SET search_path = pg_catalog, {schema}, pg_temp
 SET plan_cache_mode = force_generic_plan
 AS $venturi_store_all_keyed$
 DECLARE
-  own_trace  CONSTANT text := current_trace();
   only_looks boolean := false;
   bytes      bigint;
   used       bigint := 0;
@@ -121,7 +120,7 @@ BEGIN
       skip             => skips[nth]::bigint[],
       wait             => wait,
       notify           => notify,
-      trace            => coalesce(traces[nth], own_trace),
+      trace            => traces[nth],
       start_within     => starts_within[nth],
       once_key         => once_keys[nth],
       once_for         => once_for[nth],

@@ -19,14 +19,15 @@ DECLARE
     ELSE {state.ready}
   END;
   late    CONSTANT timestamptz := visible + make_interval(secs => start_within);
+  -- An assignment costs much less than PERFORM.
+  ignored text;
 BEGIN
-  trace := coalesce(trace, current_trace());
   INSERT INTO live AS job (
     created_at, visible_at, state, lane, kind, priority, dedup_key,
     payload, trace, start_by)
   VALUES (
     at, visible, state, lane, kind, priority, dedup_key,
-    CASE WHEN NOT large THEN payload END, trace, late)
+    CASE WHEN NOT large THEN payload END, coalesce(trace, current_trace()), late)
   RETURNING job.id INTO id;
   IF large THEN
     INSERT INTO payload (job_id, body) VALUES (id, payload);
@@ -34,9 +35,9 @@ BEGIN
 
   due_in := nullif(date_part('epoch', visible - at), 0);
   IF news IS NOT NULL AND due_in IS NULL THEN
-    PERFORM announce_ids(news || ';0', jobs => ARRAY[id]);
+    ignored := announce_ids(news || ';0', jobs => ARRAY[id]);
   ELSIF news IS NOT NULL THEN
-    PERFORM announce_ids(
+    ignored := announce_ids(
       format('%s;%s;at=%s',
         news,
         ceil(1000 * extract(epoch FROM visible - at)),

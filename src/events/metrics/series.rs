@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::facades::{self, Change, Label};
 use crate::connection::database::DEFAULT_SCHEMA;
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Series {
     /// The labels that the application has chosen.
     common: Vec<Label>,

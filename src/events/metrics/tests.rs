@@ -241,7 +241,9 @@ fn any_number_of_kinds_makes_a_limited_number_of_series() {
 
 fn attached(metrics: Metrics, schema: &str) -> BTreeMap<String, f64> {
     let kept = KeptMetrics::default();
-    with_local_recorder(&kept, || metrics.attach_to(&EventSource { schema, kinds: &["resize"] }));
+    with_local_recorder(&kept, || {
+        metrics.attach_to(&EventSource { schema, kinds: &["resize"], counters: &Default::default() })
+    });
     kept.values.lock().clone()
 }
 

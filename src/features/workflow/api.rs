@@ -76,8 +76,7 @@ impl crate::r#async::Queue {
         name: &str,
         value: &(impl Serialize + Sync),
     ) -> Result<SignalOutcome, Error> {
-        let signal =
-            SendSignalInside { signal: signal(job.into(), name, value)?, notifies: self.handle.channel().is_some() };
+        let signal = SendSignalInside { signal: signal(job.into(), name, value)?, notifies: self.handle.notifies() };
         crate::r#async::session::borrow(client, &self.handle.texts).ask(&signal, SendSignalInside::DOING).await
     }
 
@@ -124,7 +123,7 @@ impl crate::r#async::Queue {
         id: Option<&str>,
     ) -> Result<SignalOutcome, Error> {
         let signal = pushed(job.into(), name, value, id)?;
-        let signal = SendSignalInside { signal, notifies: self.handle.channel().is_some() };
+        let signal = SendSignalInside { signal, notifies: self.handle.notifies() };
         crate::r#async::session::borrow(client, &self.handle.texts).ask(&signal, SendSignalInside::DOING).await
     }
 
@@ -177,7 +176,7 @@ impl crate::r#async::Queue {
         id: Option<&str>,
     ) -> Result<SignalOutcome, Error> {
         let push = push_or_start::<T>(self.handle.new_job(task)?, name, value, id)?;
-        let push = PushOrStart { notifies: self.handle.channel().is_some(), ..push };
+        let push = PushOrStart { notifies: self.handle.notifies(), ..push };
         Ok(crate::r#async::session::borrow(client, &self.handle.texts).ask(&push, PushOrStart::DOING).await?.0)
     }
 
@@ -260,8 +259,7 @@ impl crate::blocking::Queue {
         name: &str,
         value: &(impl Serialize + Sync),
     ) -> Result<SignalOutcome, Error> {
-        let signal =
-            SendSignalInside { signal: signal(job.into(), name, value)?, notifies: self.handle.channel().is_some() };
+        let signal = SendSignalInside { signal: signal(job.into(), name, value)?, notifies: self.handle.notifies() };
         block_on(crate::blocking::session::borrow(client, &self.handle.texts).ask(&signal, SendSignalInside::DOING))
     }
 
@@ -308,7 +306,7 @@ impl crate::blocking::Queue {
         id: Option<&str>,
     ) -> Result<SignalOutcome, Error> {
         let signal = pushed(job.into(), name, value, id)?;
-        let signal = SendSignalInside { signal, notifies: self.handle.channel().is_some() };
+        let signal = SendSignalInside { signal, notifies: self.handle.notifies() };
         block_on(crate::blocking::session::borrow(client, &self.handle.texts).ask(&signal, SendSignalInside::DOING))
     }
 
@@ -361,7 +359,7 @@ impl crate::blocking::Queue {
         id: Option<&str>,
     ) -> Result<SignalOutcome, Error> {
         let push = push_or_start::<T>(self.handle.new_job(task)?, name, value, id)?;
-        let push = PushOrStart { notifies: self.handle.channel().is_some(), ..push };
+        let push = PushOrStart { notifies: self.handle.notifies(), ..push };
         Ok(block_on(crate::blocking::session::borrow(client, &self.handle.texts).ask(&push, PushOrStart::DOING))?.0)
     }
 

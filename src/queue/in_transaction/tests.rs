@@ -33,7 +33,7 @@ impl Task for Word {
 
 fn enqueue(words: &[&str]) -> EnqueueInTransaction<'static, Word, std::vec::IntoIter<Word>> {
     let words: Vec<Word> = words.iter().map(|word| Word((*word).to_owned())).collect();
-    EnqueueInTransaction::new(words, 1_000, Some("venturi".to_owned()))
+    EnqueueInTransaction::new(words, 1_000, true)
 }
 
 fn ids(count: i64) -> Reply {
@@ -69,10 +69,7 @@ fn keys(inside: Option<AnyStatement>) -> Vec<String> {
 fn a_job_without_a_key_is_one_statement() {
     let mut enqueue = enqueue(&["plain"]);
     let asked = enqueue.next();
-    let Some(Enqueue { channel: Some(channel), .. }) = asked.as_ref().and_then(AnyStatement::get) else {
-        panic!("{asked:?}")
-    };
-    assert_eq!(channel, "venturi");
+    assert!(matches!(asked.as_ref().and_then(AnyStatement::get), Some(Enqueue { notify: true, .. })), "{asked:?}");
     enqueue.answered(Ok(ids(1)));
     assert!(enqueue.next().is_none() && !enqueue.has_failed());
     assert_eq!(enqueue.finish_one().unwrap().id, JobId(0));

@@ -4,5 +4,5 @@
 -- Rows: one, the function's.  Locks: as the function.  Index: as the function.
 SELECT * FROM {schema}.store_keyed(
   $11::text, $13::json, $12::smallint, $15::float8, $16::timestamptz, $14::text, $1::text, $2::text, $3::json, $4::bigint[],
-  $5::bool, $6::bool, coalesce($17::text, {schema}.current_trace()), $18::float8, $7::text, $8::float8,
+  $5::bool, $6::bool, $17::text, $18::float8, $7::text, $8::float8,
   NULL, $19::text, $9::float8, $10::bool, $20::text[])

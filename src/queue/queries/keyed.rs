@@ -70,6 +70,13 @@ pub(crate) struct Stance {
     pub(crate) expected: String,
 }
 
+impl Stance {
+    /// It holds whichever job is pending, and also if none is.
+    pub(crate) fn about_any_job(decision: Decision) -> Self {
+        Self { decision, expected: "*".to_owned() }
+    }
+}
+
 #[derive(Clone, Debug)]
 pub(crate) enum Decision {
     Keep,

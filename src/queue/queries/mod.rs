@@ -25,16 +25,6 @@ const ENQUEUE_ONE: Text = sql!("enqueue_one")
     .passed_on_as(|| include_str!("enqueue_one.sql").replace(".insert_job(", ".deliver_job("));
 const COPY_PAYLOAD: Text = sql!("copy_payload").on_any_server();
 
-/// The first schema on the session's `search_path` in which venturi is installed, or else `$1`. The server answers from its caches.
-pub(crate) const FIND_SCHEMA: Text = Text::new("find_schema", || {
-    "-- find_schema: which schema does this session mean, and has Citus distributed it?\n\
-     SELECT name, to_regproc(format('%I.run_on_node', name)) IS NOT NULL AS is_distributed \
-     FROM unnest(current_schemas(false)::text[] || $1::text) name \
-     WHERE to_regproc(format('%I.enqueue_keyed', name)) IS NOT NULL \
-     LIMIT 1"
-        .to_owned()
-});
-
 /// Larger payloads go to a table of their own, as in the SQL function `insert_jobs`.
 const INLINE: usize = 1_024;
 
@@ -52,8 +42,8 @@ const ROW: usize = 96;
 #[derive(Clone, Debug)]
 pub(crate) struct Enqueue {
     pub(crate) calls: Vec<NewJobs>,
-    /// Where to notify workers with the commit. `None` means that the caller does it afterwards.
-    pub(crate) channel: Option<String>,
+    /// Notifies workers with the commit. Otherwise the caller does it afterwards.
+    pub(crate) notify: bool,
     /// Leaves the IDs of several jobs in the session, so that the notification behind it can name them.
     pub(crate) keeps_ids: bool,
 }
@@ -80,7 +70,7 @@ impl Operation for Enqueue {
 
     fn commands(&self) -> Vec<Command<'_>> {
         let rows: Vec<&NewJob> = self.calls.iter().flat_map(NewJobs::rows).collect();
-        let notification = self.channel.is_some().then(|| notification(&rows));
+        let notification = self.notify.then(|| notification(&rows));
         if let [job] = rows[..] {
             return vec![Command::new(ENQUEUE_ONE, [param(notification)].into_iter().chain(values(job)).collect())];
         }
@@ -103,7 +93,7 @@ impl Operation for Enqueue {
     }
 
     fn notified_kinds(&self) -> Option<Vec<&str>> {
-        self.channel.is_some().then(|| self.calls.iter().flat_map(NewJobs::rows).map(|job| &*job.kind).collect())
+        self.notify.then(|| self.calls.iter().flat_map(NewJobs::rows).map(|job| &*job.kind).collect())
     }
 }
 

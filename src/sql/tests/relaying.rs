@@ -147,7 +147,7 @@ fn a_few_jobs_are_announced_by_id_with_their_commit_behind_it_and_through_the_ou
     let mut db = Db::new();
     let mut listener = listener(&db);
     let channel = db.schema.as_str().to_owned();
-    let told = |jobs| Enqueue { channel: Some(channel.clone()), ..enqueue(jobs) };
+    let told = |jobs| Enqueue { notify: true, ..enqueue(jobs) };
     let store = |db: &mut Db, jobs: Enqueue| Vec::from_iter(db.ask(jobs).iter().map(|it| it.id));
 
     let ids = store(&mut db, told(vec![job("a"); 16]));

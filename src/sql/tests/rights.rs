@@ -310,7 +310,8 @@ fn a_reader_can_neither_open_nor_fill_the_outbox() {
     assert!(is_denied(&mut db, "SELECT {schema}.relay_notifications(true)"));
     let reader = format!("{}_reader", db.schema.as_str());
     db.run(&format!(
-        "RESET ROLE; SELECT {{schema}}.relay_notifications(true); SET ROLE {reader}; SELECT {{schema}}.announce_ids('v1;a;0', '{{1}}')"
+        "RESET ROLE; SELECT {{schema}}.relay_notifications(true); SET ROLE {reader};
+         SET LOCAL search_path = pg_catalog, {{schema}}; SELECT announce_ids('v1;a;0', '{{1}}')"
     ));
     end(&mut db, &["reader"]);
     assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.outbox"), 0);

@@ -8,6 +8,7 @@ use crate::job::submit::NewJob;
 
 use super::*;
 use crate::sql::citus::{HAS_CITUS, IS_COORDINATOR, IS_DISTRIBUTED, MAY_PASS_ON, MAY_WORK_HERE, TELL, TEXT_ON_NODE};
+use crate::sql::search_path::FIND_SCHEMA;
 
 #[test]
 fn every_text_prepares_and_takes_the_parameters_that_its_command_encodes() {

@@ -4,8 +4,10 @@ use std::cell::Cell;
 
 use futures_lite::future::block_on;
 use serde::{Deserialize, Serialize};
+use test_support::alone::in_own_process;
 use test_support::cluster;
-use venturi::{JobFilter, RawJob, Submit, Task, TaskError, r#async, blocking};
+use venturi::blocking::Enqueue;
+use venturi::{Context, JobFilter, RawJob, Submit, Task, TaskError, r#async, blocking};
 
 use crate::harness::spare::SpareSchema;
 
@@ -84,4 +86,63 @@ fn a_panic_or_an_invalid_context_loses_the_trace_and_not_the_job() -> Result<(),
     }
     assert_eq!(stored_contexts(&schema)?, ["none"; 10].join(" "));
     Ok(())
+}
+
+#[test]
+fn a_call_without_a_queue_asks_the_function_of_a_queue_while_that_lives() {
+    in_own_process(|| {
+        let schema = SpareSchema::fresh();
+        let mut client = connect_with_path(schema.name()).unwrap();
+        let queue = r#async::Queue::builder(&schema.database()).trace_with(next_context).lazy();
+        let _without_a_function = blocking::Queue::lazy(&schema.database());
+        for mail in three_mails() {
+            client.enqueue(mail).unwrap();
+        }
+        blocking::enqueue_raw_with(&mut client, RawJob::new("mail", "null").unwrap()).unwrap();
+        drop(queue);
+        client.enqueue(Mail).unwrap();
+        assert_eq!(stored_contexts(&schema).unwrap(), "1 own 3 4 none");
+    });
+}
+
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "order")]
+struct Order;
+
+#[test]
+fn a_job_that_a_handler_enqueues_continues_its_trace() {
+    fn on_a_thread(_: Order, _: &mut Context, (schema, queue): &(String, blocking::Queue)) -> Result<(), TaskError> {
+        let mut client = connect_with_path(schema)?;
+        client.enqueue(Mail)?;
+        client.enqueue(Submit::new(Mail).trace("own"))?;
+        queue.enqueue(Mail)?;
+        Ok(())
+    }
+
+    async fn in_a_future(_: Order, _: &mut Context, queue: &r#async::Queue) -> Result<(), TaskError> {
+        queue.enqueue(Mail).await?;
+        queue.enqueue(Mail).await?;
+        Ok(())
+    }
+
+    // The function of another test's queue would take precedence.
+    in_own_process(|| {
+        let schema = SpareSchema::fresh();
+        let queue = r#async::Queue::lazy(&schema.database());
+        block_on(queue.enqueue(Submit::new(Order).trace("a"))).unwrap();
+        let state = (schema.name().to_owned(), blocking::Queue::lazy(&schema.database()));
+        let threads = blocking::Worker::builder(state).database(schema.database()).register_fn(on_a_thread);
+        threads.build().unwrap().drain().unwrap();
+        block_on(queue.enqueue(Submit::new(Order).trace("b"))).unwrap();
+        let futures = r#async::Worker::builder(queue.clone()).database(schema.database()).register_fn(in_a_future);
+        block_on(futures.build().unwrap().drain()).unwrap();
+        block_on(queue.enqueue(Mail)).unwrap();
+        assert_eq!(stored_contexts(&schema).unwrap(), "a a own a b b b none");
+    });
+}
+
+fn connect_with_path(schema: &str) -> Result<postgres::Client, TaskError> {
+    let mut client = postgres::Client::connect(&cluster::shared_url()?, postgres::NoTls)?;
+    client.batch_execute(&format!("SET search_path = {schema}"))?;
+    Ok(client)
 }

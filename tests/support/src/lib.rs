@@ -1,6 +1,7 @@
 //! What the tests and benches of all packages share. It does not depend on venturi, so the unit tests can use it, too.
 #![expect(clippy::disallowed_methods, reason = "real servers and processes are waited for by the real clock")]
 
+pub mod alone;
 pub mod cluster;
 pub mod dice;
 pub mod interest;

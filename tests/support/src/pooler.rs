@@ -43,10 +43,22 @@ impl PgBouncer {
             SAID.call_once(|| writeln!(std::io::stdout().lock(), "\nskipped: {why}").expect("an output"));
             return None;
         };
-        let settings = format!("{}\n{settings}", without_prepared_statements(&program));
+        // From 1.24 on, it keeps them by default, which would hide a client that relies on them.
+        let unprepared = if can_keep_statements(&program) { "max_prepared_statements = 0" } else { "" };
+        let settings = format!("{unprepared}\n{settings}");
         // Another process may take a free port first, so try again.
         let pooler = (0..10).find_map(|_| Self::on_a_free_port(&program, server, &settings));
         Some(pooler.expect("a port that stays free"))
+    }
+
+    /// The same for one that keeps prepared statements. The test is skipped if PgBouncer is too old for that.
+    pub fn start_keeping_statements(server: &str, settings: &str) -> Option<Self> {
+        if installed().is_some_and(|program| !can_keep_statements(&program)) {
+            writeln!(std::io::stdout().lock(), "\nskipped: prepared statements need PgBouncer 1.21")
+                .expect("an output");
+            return None;
+        }
+        Self::start(server, &format!("max_prepared_statements = 100\n{settings}"))
     }
 
     pub fn port(&self) -> u16 {
@@ -107,12 +119,11 @@ fn installed() -> Option<PathBuf> {
     folders.map(|folder| folder.join("pgbouncer")).find(|program| program.is_file())
 }
 
-/// From 1.24 on, PgBouncer keeps prepared statements by default, which would hide a client that relies on them.
 /// Versions before 1.21 refuse the setting.
-fn without_prepared_statements(program: &Path) -> &'static str {
+fn can_keep_statements(program: &Path) -> bool {
     let output = Command::new(program).arg("--version").output().expect("pgbouncer runs");
     let text = String::from_utf8_lossy(&output.stdout);
     let version = text.split_whitespace().nth(1).expect("a first line such as `PgBouncer 1.24.1`");
     let numbers: Vec<u32> = version.split('.').map_while(|number| number.parse().ok()).collect();
-    if numbers >= vec![1, 21] { "max_prepared_statements = 0" } else { "" }
+    numbers >= vec![1, 21]
 }

@@ -2,6 +2,7 @@
 
 use sqlx::{Connection as _, Executor};
 pub(crate) use sqlx::{Error, PgConnection as Connection};
+use test_support::alone::in_own_process;
 use venturi::r#async::{CompleteIn, Steps};
 use venturi::{Context, TaskError};
 
@@ -70,4 +71,15 @@ fn a_spawned_closure_transaction_enqueues() {
     };
     let id = block_on(async { tokio::spawn(work).await }).unwrap().unwrap().id;
     assert_eq!(stage.job(id).kind, "order");
+}
+
+/// One query of the application has forgotten `.persistent(false)`, and has been lucky.
+#[test]
+fn a_pooler_that_loses_a_statement_fails_one_call_only() {
+    in_own_process(|| {
+        let (stage, _pooler) = Stage::behind_two_servers();
+        stage.transaction(End::Commit, |tx| block_on(sqlx::query("SELECT $1").bind(1).execute(&mut **tx)).unwrap());
+        let enqueue = || stage.transaction(End::RollBack, |tx| block_on(stage.queue.enqueue_with(tx, Order::plain())));
+        assert_eq!((0..20).filter(|_| enqueue().is_err()).count(), 1);
+    });
 }

@@ -1,9 +1,14 @@
 //! The pool of sqlx, in either version.
 
 pub(crate) use sqlx::PgPool as UsualPool;
+use sqlx::postgres::PgPoolOptions;
+use test_support::cluster::{PASSWORD, USER};
+use test_support::proxy::Proxy;
+use test_support::wait::until;
 use venturi::{Context, ErrorKind, TaskError};
 
-use crate::suite::stage::{Stage, block_on};
+use crate::suite::round_trips::round_trips;
+use crate::suite::stage::{SERVER, Stage, block_on, fresh_database};
 use crate::suite::tasks::Order;
 use crate::suite::timeouts::{Pool, Work};
 use crate::{Enqueue, Sqlx};
@@ -24,9 +29,37 @@ impl Pool for UsualPool {
 }
 
 #[test]
+fn a_pool_takes_the_round_trips_of_a_plain_query() {
+    let (name, proxy) = (fresh_database(), Proxy::before_port("127.0.0.1", SERVER.port()).unwrap());
+    let url = format!("postgres://{USER}:{PASSWORD}@127.0.0.1:{}/{name}", proxy.port());
+    let pool = block_on(PgPoolOptions::new().max_connections(1).connect(&url)).unwrap();
+    // The pool checks a connection when it lends it, and again when it gets it back.
+    let count = |call: &dyn Fn()| {
+        let until_idle = || {
+            call();
+            until("the connection is back", || pool.num_idle() == 1);
+        };
+        [(); 3].map(|()| round_trips(&proxy.wire(0), until_idle).1)[2]
+    };
+    let plain = count(&|| _ = block_on(sqlx::query("SELECT $1").bind(1).execute(&pool)).unwrap());
+    assert_eq!(count(&|| _ = block_on(pool.enqueue(Order::plain())).unwrap()), plain);
+}
+
+#[test]
 fn a_pool_commits_its_job_or_says_whether_it_may_be_stored() {
     let stage = Stage::new();
-    let pool = block_on(UsualPool::open(&stage.url));
+    assert_outcomes(&stage, block_on(UsualPool::open(&stage.url)));
+}
+
+#[test]
+fn so_does_a_pool_with_prepared_statements() {
+    let stage = Stage::new();
+    let pool = block_on(PgPoolOptions::new().max_connections(1).connect(&stage.url)).unwrap();
+    block_on(sqlx::query("SELECT $1").bind(1).execute(&pool)).unwrap();
+    assert_outcomes(&stage, pool);
+}
+
+fn assert_outcomes(stage: &Stage, pool: UsualPool) {
     let enqueue = || {
         let pool = pool.clone();
         block_on(async { tokio::spawn(async move { pool.enqueue(&Order::plain()).await }).await }).unwrap()
@@ -38,7 +71,7 @@ fn a_pool_commits_its_job_or_says_whether_it_may_be_stored() {
          CREATE CONSTRAINT TRIGGER at_commit AFTER INSERT ON venturi.live INITIALLY DEFERRED
          FOR EACH ROW EXECUTE FUNCTION at_commit()",
     );
-    assert_eq!(enqueue().unwrap_err().kind(), ErrorKind::NotEnqueued);
+    assert_eq!(enqueue().unwrap_err().kind(), ErrorKind::Database);
     stage.sql(
         "CREATE OR REPLACE FUNCTION at_commit() RETURNS trigger LANGUAGE plpgsql
          AS 'BEGIN PERFORM pg_terminate_backend(pg_backend_pid()); RETURN NULL; END'",

@@ -1,0 +1,44 @@
+//! Which schemas this process has met, so that `tx.enqueue` can guess the next one.
+//!
+//! No client tells one of its connections from another, so all of them share this knowledge.
+
+use parking_lot::Mutex;
+
+use crate::connection::database::DEFAULT_SCHEMA;
+use crate::sql::search_path::Guess;
+
+static KNOWN: Mutex<Known> = Mutex::new(Known { has_default: false, has_other: false, has_answer: false });
+
+struct Known {
+    has_default: bool,
+    has_other: bool,
+    /// A connection of the application has said which schema it means.
+    has_answer: bool,
+}
+
+/// A guess that fails aborts the caller's transaction. So there is none once the process has met
+/// both the default schema and another one.
+pub(super) fn guess() -> Option<Guess> {
+    match *KNOWN.lock() {
+        Known { has_answer: true, has_default: true, has_other: false } => Some(Guess::Default),
+        Known { has_answer: true, has_default: false, has_other: true } => Some(Guess::OnPath),
+        _ => None,
+    }
+}
+
+/// For each schema that the process uses, or that one of its databases has.
+pub(crate) fn note(schema: &str) {
+    let mut known = KNOWN.lock();
+    known.has_default |= schema == DEFAULT_SCHEMA;
+    known.has_other |= schema != DEFAULT_SCHEMA;
+}
+
+pub(super) fn note_answer(schema: &str) {
+    note(schema);
+    KNOWN.lock().has_answer = true;
+}
+
+pub(super) fn stop_guessing() {
+    let mut known = KNOWN.lock();
+    (known.has_default, known.has_other) = (true, true);
+}
