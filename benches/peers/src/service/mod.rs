@@ -20,7 +20,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use sqlx::postgres::PgPoolOptions;
-use sqlx::{PgPool, PgTransaction};
+use sqlx::{Connection, PgPool, PgTransaction};
 use tokio::time::{Instant, sleep};
 
 use self::cases::Beside;
@@ -79,6 +79,18 @@ async fn wait_until<F: Future<Output = Result<bool>>>(what: &str, is_true: impl 
     Ok(())
 }
 
+/// Each connection has prepared a query, as those of an application have.
 async fn pool(url: &str, connections: u32) -> Result<PgPool> {
-    Ok(PgPoolOptions::new().max_connections(connections).connect(url).await?)
+    pool_that(url, connections, true).await
+}
+
+async fn pool_that(url: &str, connections: u32, prepares: bool) -> Result<PgPool> {
+    let options = PgPoolOptions::new().max_connections(connections).after_connect(move |connection, _| {
+        Box::pin(async move {
+            let mut transaction = connection.begin().await?;
+            sqlx::query("SELECT $1").bind(1).persistent(prepares).execute(&mut *transaction).await?;
+            transaction.commit().await
+        })
+    });
+    Ok(options.connect(url).await?)
 }

@@ -78,6 +78,11 @@ async fn measure(queue: &str, case: Case) -> Result<Measured> {
     let early = waits_ms(&fleet.take_starts()).len();
 
     let requests = produce(&service, &pool, case, time).await?;
+    let server_version = meter.server.version().await?;
+    if case.workers == 0 {
+        let cost = meter.for_each_job(before, requests).await?;
+        return Ok(Measured { server_version, seconds: time.as_secs(), cost, waits_ms: vec![0.0], busiest: 0.0 });
+    }
     let starts = fleet.take_starts();
     let cost = meter.for_each_job(before, starts.len()).await?;
     eprintln!("  {} jobs of {:.2} ms and {:.0} buffers", starts.len(), cost.cpu_ms, cost.buffers);
@@ -99,7 +104,7 @@ async fn measure(queue: &str, case: Case) -> Result<Measured> {
     }
     fleet.stop().await?;
 
-    let (server_version, busiest) = (meter.server.version().await?, busiest(&starts, case.workers));
+    let busiest = busiest(&starts, case.workers);
     Ok(Measured { server_version, seconds: time.as_secs(), cost, waits_ms: waits, busiest })
 }
 

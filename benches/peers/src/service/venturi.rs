@@ -10,7 +10,7 @@ use venturi::r#async::{BatchHandler, Handler, Queue, Steps, Worker, migrate};
 use venturi::{
     Batch, BatchJob, CancellationToken, Context, Database, Limits, Outcome, Priority, Submit, Task, TaskError,
 };
-use venturi_queue_sqlx::Sqlx;
+use venturi_queue_sqlx::{Enqueue, Sqlx};
 
 use super::cases::{Beside, Work};
 use super::jobs::{Handlers, Payload};
@@ -208,6 +208,8 @@ impl Service for Venturi {
             let job = Submit::new(Job::<K>(payload)).delay(delay);
             let job = if self.work.has_lanes(kind) { job.lane(fastrand::u32(..100).to_string()) } else { job };
             match transaction {
+                Some(transaction) if self.notify => transaction.enqueue::<Job<K>>(job).await?,
+                // Only a queue has that setting.
                 Some(transaction) => self.queue.enqueue_with::<Job<K>>(&mut Sqlx(transaction), job).await?,
                 None => self.queue.enqueue::<Job<K>>(job).await?,
             }

@@ -7,7 +7,7 @@ use sqlx::{PgPool, PgTransaction};
 use tokio_postgres::Client;
 use venturi::r#async::{CompleteIn, Handler, Queue, Steps, Worker, migrate};
 use venturi::{CancellationToken, Context, Database, Lane, Limits, Outcome, Submit, TaskError};
-use venturi_queue_sqlx::Sqlx;
+use venturi_queue_sqlx::{Enqueue, Sqlx};
 
 use super::cases::{Beside, Feature};
 use super::jobs::{Handlers, Payload, STEPS, work_in_step};
@@ -92,7 +92,7 @@ impl Service for VenturiFeature {
             let job = Submit::new(Job::<K>(request.payload));
             let job = if let Some(lane) = random_lane(self.feature) { job.lane(lane) } else { job };
             match transaction {
-                Some(transaction) => self.queue.enqueue_with::<Job<K>>(&mut Sqlx(transaction), job).await?,
+                Some(transaction) => transaction.enqueue::<Job<K>>(job).await?,
                 None => self.queue.enqueue::<Job<K>>(job).await?,
             }
         });

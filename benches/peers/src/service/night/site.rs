@@ -14,7 +14,7 @@ use crate::service::meter::Meter;
 use crate::service::riverqueue::{FetchCooldown, River};
 use crate::service::run::HISTORY;
 use crate::service::venturi::Venturi;
-use crate::service::{Service, pool};
+use crate::service::{Service, pool_that};
 
 /// With an ID, the transaction also shows as open in the snapshot of each statement.
 const FORGOTTEN: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT txid_current()";
@@ -85,7 +85,7 @@ impl Site {
             client.execute(insert, &[&HISTORY]).await?;
             client.batch_execute("ANALYZE").await?;
         }
-        Ok(Application { route, service, pool: pool(&url, 10).await?, _pooler: pooler })
+        Ok(Application { route, service, pool: pool_that(&url, 10, pooler.is_none()).await?, _pooler: pooler })
     }
 
     /// The transaction stays open until the client is dropped.

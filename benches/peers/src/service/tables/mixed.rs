@@ -16,10 +16,23 @@ const fn import_in_lanes(name: &'static str, lanes: usize) -> Case {
 }
 
 /// The first is the reference for all others.
-pub(super) const CASES: [Case; 13] = [
+pub(super) const CASES: [Case; 15] = [
     Case { peers: &["riverqueue", "riverqueue with its defaults", "graphile_worker"], ..USUAL },
     Case { name: "a limit for each customer", work: Work::Every(Feature::PerLane), ..USUAL },
-    Case { name: "400 jobs a second", rate: 400.0, peers: &["riverqueue"], ..USUAL },
+    Case { name: "400 jobs a second", rate: 400.0, peers: &["riverqueue", "riverqueue with its defaults"], ..USUAL },
+    Case {
+        name: "400 a second with a limit for each customer",
+        rate: 400.0,
+        work: Work::Every(Feature::PerLane),
+        ..USUAL
+    },
+    Case {
+        name: "400 requests a second, no worker",
+        rate: 400.0,
+        workers: 0,
+        peers: &["riverqueue with its defaults"],
+        ..USUAL
+    },
     Case { name: "20 jobs a second", rate: 20.0, peers: &["riverqueue"], ..SLOW_TO_SETTLE },
     Case { name: "32 workers", workers: 32, peers: &["riverqueue"], ..SLOW_TO_SETTLE },
     Case { name: "a snapshot", ..SNAPSHOT },
