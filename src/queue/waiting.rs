@@ -188,8 +188,13 @@ impl Waiters {
     }
 
     /// Returns the answers for those whose jobs have ended.
-    fn looked(&mut self, now: Instant, look: &Look, ends: &Ends) -> Vec<(CallId, Result<Response, Error>)> {
-        self.others_until = later(now, (now.saturating_duration_since(look.sent) * OTHERS).min(LONGEST_REST));
+    fn looked(
+        &mut self,
+        now: Instant,
+        look: &Look,
+        ends: &Ends,
+        has_other_calls: bool,
+    ) -> Vec<(CallId, Result<Response, Error>)> {
         let mut answers = Vec::new();
         self.keep(|waiter| {
             let job = waiter.request.job.get();
@@ -201,6 +206,10 @@ impl Waiters {
             answers.push((waiter.id, answer));
             false
         });
+        // A look that has answered everybody was a call like any other, so the next caller need not wait for a rest.
+        if !self.all.is_empty() || has_other_calls {
+            self.others_until = later(now, (now.saturating_duration_since(look.sent) * OTHERS).min(LONGEST_REST));
+        }
         answers
     }
 
@@ -243,7 +252,8 @@ impl QueueEngine {
             // A standby gets new jobs a little later.
             ends.ended.retain(|_, end| !matches!(end, JobEnd::Known(Ended::Gone)));
         }
-        for (id, answer) in self.waiters.looked(now, look, &ends) {
+        let has_other_calls = !self.waiting.is_empty() || !self.keyed.is_empty();
+        for (id, answer) in self.waiters.looked(now, look, &ends, has_other_calls) {
             self.answer(id, answer);
         }
     }

@@ -81,6 +81,16 @@ fn a_thousand_callers_share_each_look() {
 }
 
 #[test]
+fn a_caller_does_not_pay_for_the_look_that_has_answered_the_one_before() {
+    let mut queue = TestQueue::ready();
+    for job in 1..=3 {
+        let _caller = queue.wait(job, 10_000 * MS);
+        assert_eq!(queue.next_look(), 2 * MS);
+        queue.ended(20 * MS, &[job]);
+    }
+}
+
+#[test]
 fn more_callers_are_served_one_after_another() {
     let mut queue = TestQueue::ready();
     let _callers: Vec<_> = (1..=2_500).map(|job| queue.wait(job, 60_000 * MS)).collect();
