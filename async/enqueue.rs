@@ -15,9 +15,8 @@ use crate::queue::raw_job::RawJob;
 /// ```no_run
 /// use venturi::r#async::prelude::*;
 ///
-/// # async fn example(client: &mut tokio_postgres::Client, receipt: impl Task) -> Result<(), TaskError> {
-/// let tx = client.transaction().await?;
-/// tx.enqueue(receipt).await?;
+/// # async fn example(client: &mut tokio_postgres::Client, receipt: impl Task) -> Result<(),
+/// TaskError> { let tx = client.transaction().await?; tx.enqueue(receipt).await?;
 /// tx.commit().await?;
 /// # Ok(())
 /// # }
@@ -50,10 +49,11 @@ impl Enqueue for Transaction<'_> {
 /// As [`Queue::enqueue_with`](super::Queue::enqueue_with), for code that has a connection but no `Queue`.
 ///
 /// The job goes into the first schema on the connection's `search_path` in which venturi is installed, or else into `venturi`. So
-/// each test can have its own schema. The first call of a process asks for that schema, and later ones take one round trip.
+/// each test can have its own schema. The first call of a process asks for that schema, and later
+/// ones take one round trip.
 ///
-/// The job gets its trace context from the `trace_with` of any queue of this process. The `Metrics` of a queue or a worker of its
-/// schema count it. All other settings are the defaults of a queue.
+/// The job gets its trace context from the `trace_with` of any queue of this process. The `Metrics`
+/// of a queue or a worker of its schema count it. All other settings are the defaults of a queue.
 ///
 /// ```no_run
 /// # async fn example(client: &mut tokio_postgres::Client, receipt: impl venturi::Task) -> Result<(), venturi::TaskError> {

@@ -11,7 +11,8 @@ use crate::job::task::Task;
 use crate::queue::by_search_path;
 use crate::queue::raw_job::RawJob;
 
-/// Adds `tx.enqueue(task)` to the transactions and clients of the crate `postgres`. The prelude has it.
+/// Adds `tx.enqueue(task)` to the transactions and clients of the crate `postgres`. The prelude has
+/// it.
 ///
 /// ```no_run
 /// use venturi::blocking::prelude::*;
@@ -48,10 +49,11 @@ impl Enqueue for Transaction<'_> {
 /// As [`Queue::enqueue_with`](super::Queue::enqueue_with), for code that has a connection but no `Queue`.
 ///
 /// The job goes into the first schema on the connection's `search_path` in which venturi is installed, or else into `venturi`. So
-/// each test can have its own schema. The first call of a process asks for that schema, and later ones take one round trip.
+/// each test can have its own schema. The first call of a process asks for that schema, and later
+/// ones take one round trip.
 ///
-/// The job gets its trace context from the `trace_with` of any queue of this process. The `Metrics` of a queue or a worker of its
-/// schema count it. All other settings are the defaults of a queue.
+/// The job gets its trace context from the `trace_with` of any queue of this process. The `Metrics`
+/// of a queue or a worker of its schema count it. All other settings are the defaults of a queue.
 ///
 /// ```no_run
 /// # fn example(client: &mut postgres::Client, receipt: impl venturi::Task) -> Result<(), venturi::TaskError> {

@@ -77,8 +77,8 @@ pub struct EventSource<'a> {
 
 type Counter = Arc<dyn Fn(&str, Effect) + Send + Sync>;
 
-/// They count the tasks that are enqueued in transactions of the application, on the caller's thread. Such a task has no
-/// event, because it may be rolled back.
+/// They count the tasks that are enqueued in transactions of the application, on the caller's
+/// thread. Such a task has no event, because it may be rolled back.
 #[derive(Default)]
 pub(crate) struct Counters(Mutex<Vec<Counter>>);
 
@@ -103,7 +103,8 @@ impl Counters {
     }
 }
 
-// A panic leaves the list complete, and an observer may hold an `EventSource` across `catch_unwind`.
+// A panic leaves the list complete, and an observer may hold an `EventSource` across
+// `catch_unwind`.
 impl std::panic::RefUnwindSafe for Counters {}
 
 impl fmt::Debug for Counters {

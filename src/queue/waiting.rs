@@ -206,7 +206,8 @@ impl Waiters {
             answers.push((waiter.id, answer));
             false
         });
-        // A look that has answered everybody was a call like any other, so the next caller need not wait for a rest.
+        // A look that has answered everybody was a call like any other, so the next caller need not
+        // wait for a rest.
         if !self.all.is_empty() || has_other_calls {
             self.others_until = later(now, (now.saturating_duration_since(look.sent) * OTHERS).min(LONGEST_REST));
         }

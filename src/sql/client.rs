@@ -48,10 +48,11 @@ impl<'a> Statement<'a> {
         self.params.iter().map(|param| param.text()).collect()
     }
 
-    /// `true` if the statement only calls a function, so that one plan is right for all values. The usual enqueues,
-    /// signals, steps and completions do.
+    /// `true` if the statement only calls a function, so that one plan is right for all values. The
+    /// usual enqueues, signals, steps and completions do.
     ///
-    /// Keep no other statement prepared. The server may keep a plan that it has made while the queue was empty.
+    /// Keep no other statement prepared. The server may keep a plan that it has made while the
+    /// queue was empty.
     #[must_use]
     pub fn may_stay_prepared(&self) -> bool {
         self.may_stay_prepared
@@ -99,7 +100,8 @@ impl<'a> Statement<'a> {
         }
     }
 
-    /// The row of a statement that was [`guessing`](Self::guessing), and its schema. `None` means that the guess was wrong.
+    /// The row of a statement that was [`guessing`](Self::guessing), and its schema. `None` means
+    /// that the guess was wrong.
     pub(crate) fn read_guess(&self, Rows(rows): Rows) -> Result<Option<(Vec<Row>, String)>, ReadError> {
         let Some(value) = rows.into_values()?.pop() else { return Ok(None) };
         let (row, schema) = value.split_once(' ').ok_or_else(|| ReadError::new("the session has changed a row"))?;

@@ -71,10 +71,11 @@
 //!
 //! # Behind PgBouncer
 //!
-//! The usual statements of venturi stay in the cache of their connection, so a call takes one round trip. Without the cache,
-//! diesel-async prepares each statement under a name, runs it, and closes it. In transaction mode that works
-//! inside a transaction. Outside of one, PgBouncer has to keep prepared statements, which it can since version 1.21.
-//! That also holds for the two statements with which diesel-async sets up each connection.
+//! The usual statements of venturi stay in the cache of their connection, so a call takes one round
+//! trip. Without the cache, diesel-async prepares each statement under a name, runs it, and closes
+//! it. In transaction mode that works inside a transaction. Outside of one, PgBouncer has to keep
+//! prepared statements, which it can since version 1.21. That also holds for the two statements
+//! with which diesel-async sets up each connection.
 //!
 //! If PgBouncer keeps no prepared statements, your own queries need `set_prepared_statement_cache_size(CacheSize::Disabled)` on
 //! each connection. Send and return enums as text there (`$1::mood`, `mood::text`), because the statements that look up a type

@@ -1,4 +1,5 @@
-//! A statement of venturi as a query of diesel. `sql_query` won't do, because it never stays prepared.
+//! A statement of venturi as a query of diesel. `sql_query` won't do, because it never stays
+//! prepared.
 
 use diesel::QueryResult;
 use diesel::deserialize::FromSqlRow;

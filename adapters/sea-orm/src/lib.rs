@@ -54,7 +54,8 @@
 //! # Prepared statements
 //!
 //! SeaORM keeps each statement in the cache of its connection, and so it does with those of venturi. They don't pile up.
-//! The server still makes a plan for each of those that read tables, unless `plan_cache_mode` is `force_generic_plan`.
+//! The server still makes a plan for each of those that read tables, unless `plan_cache_mode` is
+//! `force_generic_plan`.
 //!
 //! If you use that mode, set it before the connection's first call of venturi, for example on the role. If you switch to it later,
 //! reconnect or run `DISCARD PLANS`. Otherwise the connection uses earlier plans that look so costly that the JIT compiles each call.
@@ -134,8 +135,9 @@ const COSTLY_BRANCH: &str = "SELECT '' FROM pg_catalog.generate_series(1, \
 
 /// SeaORM keeps every statement prepared. After five calls the server may keep a generic plan, made for an empty queue.
 ///
-/// It does so only if that plan looks cheaper than those for given values. So a query that reads tables gets a branch that looks very
-/// costly, and that a parameter switches off. A plan for given values does not have this branch.
+/// It does so only if that plan looks cheaper than those for given values. So a query that reads
+/// tables gets a branch that looks very costly, and that a parameter switches off. A plan for given
+/// values does not have this branch.
 fn without_stale_plan(statement: &Statement<'_>) -> sea_orm::Statement {
     let mut sql = statement.sql();
     let mut values: Vec<Value> = statement.params().into_iter().map(Value::from).collect();

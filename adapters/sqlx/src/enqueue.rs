@@ -12,8 +12,8 @@ use crate::session::{fetch, stays_prepared, with_sqlstate};
 
 /// Adds `tx.enqueue(task)` to the transactions, connections and pools of sqlx.
 pub trait Enqueue {
-    /// Stores a job in this transaction. The job appears, and wakes a worker, when you commit. A pool
-    /// commits it at once.
+    /// Stores a job in this transaction. The job appears, and wakes a worker, when you commit. A
+    /// pool commits it at once.
     ///
     /// This is [`enqueue_with`], which needs no `Queue`. It uses the first schema of venturi on the connection's
     /// `search_path`, or else `venturi`.
@@ -45,7 +45,8 @@ struct Committing<'a>(&'a mut PgConnection);
 impl Session for Committing<'_> {
     async fn run_statement(&mut self, statement: &Statement<'_>) -> Result<Rows, ClientError> {
         commit(self.0, statement).await.map_err(|error| {
-            // The end of the session may have come after the commit. Without its code, it counts as such.
+            // The end of the session may have come after the commit. Without its code, it counts as
+            // such.
             let code = error.as_database_error().and_then(|refusal| refusal.code());
             let has_ended = code.is_some_and(|code| code.starts_with("57P") || code.starts_with("08"));
             if has_ended { ClientError::new(error, None) } else { with_sqlstate(error) }

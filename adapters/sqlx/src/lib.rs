@@ -54,10 +54,12 @@
 //!
 //! # Behind PgBouncer
 //!
-//! venturi keeps a statement prepared only on a connection on which you have prepared one. A call then takes one round trip.
+//! venturi keeps a statement prepared only on a connection on which you have prepared one. A call
+//! then takes one round trip.
 //!
-//! If PgBouncer keeps no prepared statements, each of your queries needs `.persistent(false)`. sqlx then parses and runs a
-//! statement in two round trips, which may reach different connections of the server. So **always use a transaction** there.
+//! If PgBouncer keeps no prepared statements, each of your queries needs `.persistent(false)`. sqlx
+//! then parses and runs a statement in two round trips, which may reach different connections of
+//! the server. So **always use a transaction** there.
 
 mod database;
 mod enqueue;

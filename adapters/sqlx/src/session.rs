@@ -49,7 +49,8 @@ pub(crate) async fn fetch(connection: &mut PgConnection, statement: &Statement<'
 /// Set once a pooler has lost or mixed up a prepared statement, although the application had one.
 static LOSES_STATEMENTS: AtomicBool = AtomicBool::new(false);
 
-/// Behind a pooler that keeps no prepared statements, the application prepares none. Then venturi doesn't either.
+/// Behind a pooler that keeps no prepared statements, the application prepares none. Then venturi
+/// doesn't either.
 pub(crate) fn stays_prepared(connection: &PgConnection, statement: &Statement<'_>) -> bool {
     statement.may_stay_prepared()
         && connection.cached_statements_size() > 0

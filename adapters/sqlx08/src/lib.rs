@@ -54,12 +54,14 @@
 //!
 //! # Behind PgBouncer
 //!
-//! venturi keeps a statement prepared only on a connection on which you have prepared one. A call then takes one round trip.
+//! venturi keeps a statement prepared only on a connection on which you have prepared one. A call
+//! then takes one round trip.
 //!
-//! If PgBouncer keeps no prepared statements, each of your queries needs `.persistent(false)`. sqlx then parses and runs a
-//! statement in two round trips, which may reach different connections of the server. So **always use a transaction** there.
-//! Send and return enums as text there (`$1::mood`, `mood::text`), because sqlx 0.8 keeps the statements prepared with which it
-//! looks up a type.
+//! If PgBouncer keeps no prepared statements, each of your queries needs `.persistent(false)`. sqlx
+//! then parses and runs a statement in two round trips, which may reach different connections of
+//! the server. So **always use a transaction** there. Send and return enums as text there
+//! (`$1::mood`, `mood::text`), because sqlx 0.8 keeps the statements prepared with which it looks
+//! up a type.
 
 mod database;
 mod enqueue;

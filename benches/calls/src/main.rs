@@ -4,11 +4,12 @@
 //! cargo build --release --package venturi-cli     # in the root, for the row of the import
 //! cd benches/calls
 //! cargo run --release              # both tables
-//! cargo run --release -- sqlx      # the clients with this text in their names; `Queue` is the second table
+//! cargo run --release -- sqlx      # only these clients; `Queue` is the second table
 //! ```
 //!
-//! One caller repeats a call on a private server that does not wait for the disk. It does so directly,
-//! through a proxy that counts round trips, and through one that adds 1 ms to each. It needs Linux and libpq.
+//! One caller repeats a call on a private server that does not wait for the disk. It does so
+//! directly, through a proxy that counts round trips, and through one that adds 1 ms to each. It
+//! needs Linux and libpq.
 
 #![expect(clippy::disallowed_methods, reason = "a benchmark reads the clock")]
 

@@ -98,7 +98,8 @@ impl Meter<'_> {
         let (round_trips, cpu_ms, began) = (self.site.round_trips(), self.site.cpu_ms()?, Instant::now());
         self.calls += work()?;
         self.time += began.elapsed();
-        // The time of a session that has just ended is in no count until the server has noticed that.
+        // The time of a session that has just ended is in no count until the server has noticed
+        // that.
         std::thread::sleep(Duration::from_millis(50));
         self.cpu_ms += self.site.cpu_ms()? - cpu_ms;
         self.round_trips += self.site.round_trips() - round_trips;

@@ -205,6 +205,7 @@ pub(super) fn causes(history: &History, snapshot: &Snapshot, job: &JobRow) -> Op
 /// The last run of a job that is not due soon.
 fn waiting_run<'a>(history: &'a History, snapshot: &Snapshot, job: &JobRow) -> Option<&'a Run> {
     let is_far = job.status == Status::Pending && job.due > snapshot.at + ms(60 * SOON);
-    // A job whose values no worker can read waits for other code, and for nothing that it has asked for.
+    // A job whose values no worker can read waits for other code, and for nothing that it has asked
+    // for.
     history.runs.get(&(job.id, job.runs)).filter(|run| is_far && run.origin == job.origin && !run.asks_for_other_type)
 }

@@ -51,7 +51,8 @@ impl PgBouncer {
         Some(pooler.expect("a port that stays free"))
     }
 
-    /// The same for one that keeps prepared statements. The test is skipped if PgBouncer is too old for that.
+    /// The same for one that keeps prepared statements. The test is skipped if PgBouncer is too old
+    /// for that.
     pub fn start_keeping_statements(server: &str, settings: &str) -> Option<Self> {
         if installed().is_some_and(|program| !can_keep_statements(&program)) {
             writeln!(std::io::stdout().lock(), "\nskipped: prepared statements need PgBouncer 1.21")
