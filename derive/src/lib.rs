@@ -56,6 +56,7 @@ fn implement(input: TokenStream) -> Result<TokenStream> {
             const KIND: &'static str = #kind;
             const FORMERLY: &'static [&'static str] = &[#(#formerly),*];
             const REPLACES: bool = true;
+            const IS_DERIVED: bool = true;
             type Carry = #carry;
             #(#methods)*
         }

@@ -83,9 +83,13 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
     ///
     /// The last task then wins: its job starts when the earlier run has ended, and the earlier job
     /// is not run again. Otherwise the kind *combines*, and no retry or call from SQL drops a task.
-    /// Set it if you implement this trait yourself, and write no `merge`, because an enqueue need
-    /// not call that.
+    /// Set it if you implement this trait yourself, and write no `merge`.
     const REPLACES: bool = false;
+
+    /// Only for `#[derive(Task)]`, which writes no `merge`. So an enqueue need not read the pending
+    /// job.
+    #[doc(hidden)]
+    const IS_DERIVED: bool = false;
 
     /// Says that each task of this type has a [dedup key](Self::dedup_key).
     /// `#[task(dedup_key = …)]` sets it. Default: `false`.

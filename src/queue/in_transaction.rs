@@ -16,7 +16,7 @@ use crate::job::submit::Submit;
 use crate::job::task::Task;
 use crate::queue::call::{Request, Response};
 use crate::queue::keyed::MAX_KEYED;
-use crate::queue::queries::Enqueue;
+use crate::queue::queries::InsertJobs;
 use crate::queue::queries::keyed::{EnqueueChain, EnqueueKeyed};
 use crate::sql::client::ClientError;
 use crate::sql::statement::{AnyStatement, Reply};
@@ -81,7 +81,7 @@ where
             return Some(if self.is_chain { EnqueueChain(keyed).into() } else { keyed.into() });
         }
         let Some(Request::Enqueue(jobs)) = self.requests.pop_front() else { return None };
-        Some(Enqueue { calls: vec![jobs], notify: self.notify, keeps_ids: false }.into())
+        Some(InsertJobs { calls: vec![jobs], notify: self.notify, keeps_ids: false }.into())
     }
 
     /// Gets the next requests when all are answered. Calls `merge` for each task that has met a pending job.
@@ -134,7 +134,7 @@ pub(crate) fn failed(error: ClientError) -> Error {
 /// The statement for the request of a raw job, which needs no second round.
 pub(crate) fn raw_statement(request: Request, notify: bool) -> Result<AnyStatement, Error> {
     match request {
-        Request::Enqueue(jobs) => Ok(Enqueue { calls: vec![jobs], notify, keeps_ids: false }.into()),
+        Request::Enqueue(jobs) => Ok(InsertJobs { calls: vec![jobs], notify, keeps_ids: false }.into()),
         Request::Keyed(it) => Ok(EnqueueKeyed { rows: vec![it.keyed], wait: true, notify }.into()),
         _ => Err(Error::defect("enqueueing: the request stores no job")),
     }
@@ -142,7 +142,7 @@ pub(crate) fn raw_statement(request: Request, notify: bool) -> Result<AnyStateme
 
 /// An insert or a chain serves one request. Any other statement serves one for each row.
 pub(crate) fn responses(reply: Reply, is_chain: bool) -> Result<Vec<Response>, Fault> {
-    if let Some(ids) = reply.get::<Enqueue>() {
+    if let Some(ids) = reply.get::<InsertJobs>() {
         return Ok(vec![Response::Enqueued(ids.iter().map(|new| new.id).collect())]);
     }
     let rounds = reply.take::<EnqueueKeyed>()?.into_iter().map(|answer| KeyedResponse::new(answer, None));

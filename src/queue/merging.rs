@@ -6,7 +6,7 @@
 //! 3. The next request stores the decision if the pending job has not changed. If it has, the response is its new
 //!    state, and `merge` decides again.
 //!
-//! A task that replaces has decided before it sees the job, so it needs only one request.
+//! A derived task replaces whatever job it meets, so it needs only one request.
 
 mod fold;
 
@@ -203,6 +203,7 @@ pub(super) trait Merges: Send + Sync {
     /// `own` is the job of this task. The error says why the pending job can't be read.
     fn merge_with(&self, id: i64, found: Found, own: &Arc<NewJob>, max_payload: usize) -> Result<Merged, String>;
 
+    /// True if it is known to have the default `merge`.
     fn replaces(&self) -> bool;
 }
 
@@ -212,7 +213,7 @@ impl<T: Task> Merges for MaybeOwned<'_, T> {
     }
 
     fn replaces(&self) -> bool {
-        T::REPLACES
+        T::IS_DERIVED
     }
 }
 

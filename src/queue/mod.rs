@@ -49,7 +49,7 @@ use crate::handler::queries::wake::Wake;
 use crate::job::submit::NewJobs;
 use crate::queue::queries::ends::ReadEnds;
 use crate::queue::queries::keyed::EnqueueKeyed;
-use crate::queue::queries::{Enqueue, ReserveIds};
+use crate::queue::queries::{InsertJobs, ReserveIds};
 use crate::schema::check::CheckVersion;
 use crate::schema::setup::CheckSetup;
 use crate::sql::notify::{Naming, Notify};
@@ -383,7 +383,7 @@ impl QueueEngine {
         }
         let jobs = calls.iter().map(|call| call.request.clone()).collect();
         let keeps_ids = self.may_notify_behind() && notifying::naming_of(&calls) == Naming::KeptIds;
-        Some((Enqueue { calls: jobs, notify: false, keeps_ids }.into(), QueuePurpose::Enqueue(calls, None)))
+        Some((InsertJobs { calls: jobs, notify: false, keeps_ids }.into(), QueuePurpose::Enqueue(calls, None)))
     }
 
     /// A call that shares its statement with no other. `gather` stopped at it.
@@ -445,7 +445,7 @@ impl QueueEngine {
             QueuePurpose::Check => self.version_checked(&reply.take::<CheckVersion>()?),
             QueuePurpose::CheckSetup => self.setup_checked(now, &reply.take::<CheckSetup>()?),
             QueuePurpose::Enqueue(calls, sent_notification) => {
-                self.inserted(calls, &reply.take::<Enqueue>()?, sent_notification.is_some());
+                self.inserted(calls, &reply.take::<InsertJobs>()?, sent_notification.is_some());
                 self.expect_notification(now, sent_notification);
             }
             QueuePurpose::Reserve(call) => self.reserved(call, reply.take::<ReserveIds>()?),

@@ -169,7 +169,7 @@ impl TestQueue {
     fn copy(&mut self) {
         let copy = self.sent().get::<CopyJobs>().unwrap();
         let ids = copy.numbers.ids.iter().map(|id| NewId { id: *id, due_in: None }).collect();
-        self.reply(Reply::new::<Enqueue>(ids));
+        self.reply(Reply::new::<InsertJobs>(ids));
     }
 
     fn cut(&mut self) {
@@ -187,7 +187,7 @@ impl TestQueue {
     }
 
     fn rows(&self) -> usize {
-        let enqueue = self.sent().get::<Enqueue>().unwrap();
+        let enqueue = self.sent().get::<InsertJobs>().unwrap();
         enqueue.len()
     }
 
@@ -197,10 +197,10 @@ impl TestQueue {
     }
 
     fn store(&mut self) {
-        let enqueue = self.sent().get::<Enqueue>().unwrap();
+        let enqueue = self.sent().get::<InsertJobs>().unwrap();
         let jobs = enqueue.calls.iter().flat_map(NewJobs::rows);
         let ids = (1..).zip(jobs).map(|(id, job)| NewId { id, due_in: Some(job.delay) }).collect();
-        self.reply(Reply::new::<Enqueue>(ids));
+        self.reply(Reply::new::<InsertJobs>(ids));
     }
 
     /// Refuses the first statement in flight. If that stores jobs, the notification behind them still gets its answer.
@@ -208,7 +208,7 @@ impl TestQueue {
         let (id, refused) = self.in_flight.pop_front().expect("a statement is in flight");
         let fault = Fault { kind, outcome: OutcomeKnown::NotDone, ..Fault::connection("refused") };
         self.tell(QueueInput::Reply(id, Err(fault)));
-        if refused.is::<Enqueue>() && !self.in_flight.is_empty() {
+        if refused.is::<InsertJobs>() && !self.in_flight.is_empty() {
             self.reply(Reply::new::<Notify>(true));
         }
     }
@@ -266,7 +266,7 @@ fn new_jobs_and_their_notification_are_sent_together() {
     queue.store();
     queue.reply(Reply::new::<Notify>(true));
     queue.enqueue_many(2, 3);
-    assert!(queue.in_flight[0].1.get::<Enqueue>().unwrap().keeps_ids);
+    assert!(queue.in_flight[0].1.get::<InsertJobs>().unwrap().keeps_ids);
     assert_eq!(queue.in_flight[1].1.get::<Notify>().unwrap().naming, Naming::KeptIds);
     queue.store();
     queue.reply(Reply::new::<Notify>(true));
@@ -279,7 +279,7 @@ fn behind_a_pooler_a_few_jobs_are_announced_by_id_and_leave_nothing_in_the_sessi
     for (jobs, announced) in [(16, Some(16)), (17, None)] {
         let mut queue = TestQueue::ready_with(QueueSettings { pooled: true, ..QueueSettings::default() });
         queue.enqueue_many(1, jobs);
-        assert!(!queue.sent().get::<Enqueue>().unwrap().keeps_ids);
+        assert!(!queue.sent().get::<InsertJobs>().unwrap().keeps_ids);
         queue.store();
         let notification = crate::sql::notification::parse(&queue.sent().get::<Notify>().unwrap().payload);
         assert_eq!(notification.jobs.map(|(_, ids)| ids.len()), announced);
@@ -950,7 +950,7 @@ fn sent_over(line: usize) -> Vec<usize> {
     }
     let mut sent = Vec::new();
     while !queue.in_flight.is_empty() {
-        let enqueue = queue.sent().get::<Enqueue>().unwrap();
+        let enqueue = queue.sent().get::<InsertJobs>().unwrap();
         let bytes = enqueue.calls.iter().map(NewJobs::bytes).sum();
         sent.push(bytes);
         queue.now += Duration::from_secs(1) * u32::try_from(bytes).unwrap() / u32::try_from(line).unwrap();

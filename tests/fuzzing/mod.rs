@@ -25,7 +25,7 @@ use crate::job::filter::Cursor;
 use crate::job::submit::{NewJob, NewJobs};
 use crate::job::task::{Priority, Task, check_kind};
 use crate::limits::{MAX_DELAY, MAX_KEY, MAX_NAME};
-use crate::queue::queries::Enqueue;
+use crate::queue::queries::InsertJobs;
 use crate::queue::queries::keyed::{EnqueueKeyed, KeyedJob};
 use crate::sql::notification::{self, CancelledJobs, Kinds};
 use crate::sql::samples::samples;
@@ -301,7 +301,7 @@ pub fn rows(results: &[Vec<Row>; 2]) {
 fn new_jobs(rows: usize) -> [AnyStatement; 2] {
     let job = NewJob::new("a".into(), Priority::Normal, RawValue::NULL.to_owned());
     let keyed = Arc::new(KeyedJob { job: Arc::new(job.clone()), stance: None, skip: Vec::new() });
-    let plain = Enqueue { calls: vec![NewJobs::new(vec![job; rows])], notify: false, keeps_ids: false };
+    let plain = InsertJobs { calls: vec![NewJobs::new(vec![job; rows])], notify: false, keeps_ids: false };
     let keyed = EnqueueKeyed { rows: vec![keyed; rows], wait: false, notify: false };
     [plain.into(), keyed.into()]
 }

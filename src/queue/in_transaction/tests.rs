@@ -37,7 +37,7 @@ fn enqueue(words: &[&str]) -> EnqueueInTransaction<'static, Word, std::vec::Into
 }
 
 fn ids(count: i64) -> Reply {
-    Reply::new::<Enqueue>((0..count).map(|id| NewId { id, due_in: None }).collect())
+    Reply::new::<InsertJobs>((0..count).map(|id| NewId { id, due_in: None }).collect())
 }
 
 fn stored(id: i64) -> KeyedAnswer {
@@ -69,7 +69,7 @@ fn keys(inside: Option<AnyStatement>) -> Vec<String> {
 fn a_job_without_a_key_is_one_statement() {
     let mut enqueue = enqueue(&["plain"]);
     let asked = enqueue.next();
-    assert!(matches!(asked.as_ref().and_then(AnyStatement::get), Some(Enqueue { notify: true, .. })), "{asked:?}");
+    assert!(matches!(asked.as_ref().and_then(AnyStatement::get), Some(InsertJobs { notify: true, .. })), "{asked:?}");
     enqueue.answered(Ok(ids(1)));
     assert!(enqueue.next().is_none() && !enqueue.has_failed());
     assert_eq!(enqueue.finish_one().unwrap().id, JobId(0));
@@ -99,7 +99,7 @@ fn a_call_without_tasks_or_with_an_unusable_first_one_sends_nothing() {
 fn keys_are_taken_in_their_order_and_the_results_are_in_the_order_of_the_tasks() {
     let words: Vec<String> = (0..150).rev().map(|nth| format!("{nth:03}:1")).collect();
     let mut enqueue = enqueue(&words.iter().map(String::as_str).chain(["plain"]).collect::<Vec<_>>());
-    assert!(enqueue.next().unwrap().is::<Enqueue>());
+    assert!(enqueue.next().unwrap().is::<InsertJobs>());
     enqueue.answered(Ok(ids(1)));
     let mut taken = Vec::new();
     for most in [100, 50] {

@@ -40,7 +40,7 @@ const ROW: usize = 96;
 
 /// The jobs of several calls, which become one insert.
 #[derive(Clone, Debug)]
-pub(crate) struct Enqueue {
+pub(crate) struct InsertJobs {
     pub(crate) calls: Vec<NewJobs>,
     /// Notifies workers with the commit. Otherwise the caller does it afterwards.
     pub(crate) notify: bool,
@@ -48,7 +48,7 @@ pub(crate) struct Enqueue {
     pub(crate) keeps_ids: bool,
 }
 
-impl Enqueue {
+impl InsertJobs {
     pub(crate) fn len(&self) -> usize {
         self.calls.iter().map(NewJobs::len).sum()
     }
@@ -62,7 +62,7 @@ pub(crate) struct NewId {
     pub(crate) due_in: Option<f64>,
 }
 
-impl Operation for Enqueue {
+impl Operation for InsertJobs {
     /// In the order of the request.
     type Output = Vec<NewId>;
     const TEXT: Text = sql!("enqueue").plain_call(&["ids", "due_in"]);

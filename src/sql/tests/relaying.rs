@@ -147,8 +147,8 @@ fn a_few_jobs_are_announced_by_id_with_their_commit_behind_it_and_through_the_ou
     let mut db = Db::new();
     let mut listener = listener(&db);
     let channel = db.schema.as_str().to_owned();
-    let told = |jobs| Enqueue { notify: true, ..enqueue(jobs) };
-    let store = |db: &mut Db, jobs: Enqueue| Vec::from_iter(db.ask(jobs).iter().map(|it| it.id));
+    let told = |jobs| InsertJobs { notify: true, ..enqueue(jobs) };
+    let store = |db: &mut Db, jobs: InsertJobs| Vec::from_iter(db.ask(jobs).iter().map(|it| it.id));
 
     let ids = store(&mut db, told(vec![job("a"); 16]));
     assert_eq!(announced(&mut db, &mut listener), [ids]);
@@ -157,7 +157,7 @@ fn a_few_jobs_are_announced_by_id_with_their_commit_behind_it_and_through_the_ou
         assert_eq!(announced(&mut db, &mut listener), [[0_i64; 0]]);
     }
 
-    let ids = store(&mut db, Enqueue { keeps_ids: true, ..enqueue(vec![job("a"); 3]) });
+    let ids = store(&mut db, InsertJobs { keeps_ids: true, ..enqueue(vec![job("a"); 3]) });
     db.ask(Notify { naming: Naming::KeptIds, keys: Vec::new(), ..Notify::new(&channel, &["a"], Duration::ZERO, &[]) });
     assert_eq!(announced(&mut db, &mut listener), [ids]);
 

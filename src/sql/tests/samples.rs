@@ -184,7 +184,7 @@ pub(crate) fn samples_inside() -> Vec<AnyStatement> {
         StoreStepInside { worker: ME.into(), step: step_result(id, "s"), lease: Some(900.0) }.into(),
         LimitSilence(Some(900.0)).into(),
         enqueue(vec![job("a"), job("a")]).into(),
-        Enqueue { calls: vec![NewJobs::new(vec![job("a")])], notify: true, keeps_ids: false }.into(),
+        InsertJobs { calls: vec![NewJobs::new(vec![job("a")])], notify: true, keeps_ids: false }.into(),
         EnqueueKeyed {
             rows: vec![keyed("k", Some(Decision::With(Some(json("1"))))), keyed("l", None)],
             wait: true,
@@ -468,8 +468,8 @@ pub(crate) fn job(kind: &str) -> NewJob {
     NewJob::new(kind.to_owned().into(), Priority::Normal, json("{}"))
 }
 
-pub(crate) fn enqueue(rows: Vec<NewJob>) -> Enqueue {
-    Enqueue { calls: vec![NewJobs::new(rows)], notify: false, keeps_ids: false }
+pub(crate) fn enqueue(rows: Vec<NewJob>) -> InsertJobs {
+    InsertJobs { calls: vec![NewJobs::new(rows)], notify: false, keeps_ids: false }
 }
 
 pub(crate) fn poll_of(kinds: &[&'static str], worker: &str) -> NextWork {

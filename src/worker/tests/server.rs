@@ -27,7 +27,7 @@ use crate::job::id::RunId;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
 use crate::queue::queries::keyed::EnqueueKeyed;
-use crate::queue::queries::{CopyJobs, Enqueue, NewId, ReserveIds, ReservedIds};
+use crate::queue::queries::{CopyJobs, InsertJobs, NewId, ReserveIds, ReservedIds};
 use crate::schema::check::{CheckVersion, Version};
 use crate::schema::setup::{CheckSetup, Problem, Setup};
 use crate::sql::notify::{Listen, Notify, ShowInterest};
@@ -346,8 +346,8 @@ impl Server {
             Reply::new::<Checkpoint>(self.checkpoint(checkpoint))
         } else if statement.is::<History>() {
             Reply::new::<History>(Vec::new())
-        } else if let Some(enqueue) = statement.get::<Enqueue>() {
-            Reply::new::<Enqueue>(self.enqueue_all(enqueue))
+        } else if let Some(enqueue) = statement.get::<InsertJobs>() {
+            Reply::new::<InsertJobs>(self.enqueue_all(enqueue))
         } else if let Some(keyed) = statement.get::<EnqueueKeyed>() {
             Reply::new::<EnqueueKeyed>(keyed.rows.iter().map(|job| self.enqueue_keyed(job)).collect())
         } else if statement.is::<CheckVersion>() {
@@ -387,7 +387,7 @@ impl Server {
         Version { version, compatible_from, at: self.clock(), installed_at: std::time::UNIX_EPOCH }
     }
 
-    fn enqueue_all(&mut self, enqueue: &Enqueue) -> Vec<NewId> {
+    fn enqueue_all(&mut self, enqueue: &InsertJobs) -> Vec<NewId> {
         let jobs: Vec<&NewJob> = enqueue.calls.iter().flat_map(|call| call.rows()).collect();
         jobs.into_iter().map(|job| self.enqueue_new(job)).collect()
     }

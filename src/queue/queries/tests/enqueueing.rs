@@ -200,7 +200,7 @@ fn the_tables_refuse_what_no_statement_writes() {
 
 /// What workers hear when this is stored in a transaction of the caller's.
 fn heard(db: &mut Db, rows: Vec<NewJob>) -> Vec<String> {
-    let enqueue = Enqueue { calls: vec![NewJobs::new(rows)], notify: true, keeps_ids: false };
+    let enqueue = InsertJobs { calls: vec![NewJobs::new(rows)], notify: true, keeps_ids: false };
     db.run("LISTEN {schema}");
     let mut transaction = db.client.transaction().unwrap();
     ask_inside(&mut transaction, &db.texts, &enqueue).unwrap();

@@ -128,7 +128,7 @@ fn jobs_that_are_copied_long_after_their_numbers_were_given_out_count_from_then(
     let rows = vec![job("a"), NewJob { delay: 5.0, ..job("a") }];
     let copy = CopyJobs { jobs: NewJobs::new(rows), numbers };
     let told = copy.ids();
-    let answered = model.execute(&copy.into()).take::<Enqueue>().unwrap();
+    let answered = model.execute(&copy.into()).take::<InsertJobs>().unwrap();
     assert_eq!(answered, told);
     let stored = model.live.values().map(|row| (row.created.as_secs(), row.visible.as_secs()));
     assert_eq!(stored.collect::<Vec<_>>(), [(1_000, 1_000), (1_000, 1_005)]);

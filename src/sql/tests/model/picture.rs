@@ -63,7 +63,7 @@ pub(super) fn answer(reply: &Reply) -> Vec<Line> {
         rows.iter().map(|(id, asked)| plain(format!("renewed {id}, asked: {asked}"))).collect()
     } else if let Some(rows) = reply.get::<OwnClaims>() {
         rows.iter().map(|(id, done)| plain(format!("held {id}, completed: {done}"))).collect()
-    } else if let Some(ids) = reply.get::<Enqueue>() {
+    } else if let Some(ids) = reply.get::<InsertJobs>() {
         let one = |(nth, it): (usize, &NewId)| line(format!("new {nth}: {} {}", it.id, it.due_in.is_some()), it.due_in);
         ids.iter().enumerate().map(one).collect()
     } else if let Some(answers) = reply.get::<EnqueueKeyed>() {

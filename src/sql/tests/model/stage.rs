@@ -214,7 +214,7 @@ impl Stage<'_> {
         self.set_clock();
         let jobs = NewJobs::new(jobs.iter().map(|job| self.new_job(job)).collect());
         if !copied {
-            return self.both(&Enqueue { calls: vec![jobs], notify: false, keeps_ids: false }.into());
+            return self.both(&InsertJobs { calls: vec![jobs], notify: false, keeps_ids: false }.into());
         }
         let reserve = ReserveIds(i32::try_from(jobs.len()).unwrap()).into();
         let (model, server) = self.ask(&reserve, &reserve)?;
