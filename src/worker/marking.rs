@@ -5,7 +5,7 @@
 //! reads the entries of all jobs that have ended since. So a worker stores the next one
 //!
 //! 1. before its first search, because there may be none for its kinds;
-//! 2. after each few hundred jobs that it has claimed;
+//! 2. after each few hundred jobs that it has claimed, or each two dozen searches through lanes;
 //! 3. after each `poll_max`, when it also looks for rows that were written without triggers;
 //! 4. at once, while the server says that a census goes on.
 //!
@@ -22,6 +22,11 @@ use crate::worker::prelude::*;
 /// A mark reads each index of each kind. So with many kinds, it has to be worth more jobs.
 const LEAST_JOBS: usize = 500;
 const JOBS_FOR_EACH_KIND: usize = 25;
+
+/// A search through lanes writes late keys for lanes whose jobs it doesn't take, and reads those of
+/// all searches since the last mark. If only jobs counted, slow searches would make marks rare, and
+/// so become slower still.
+const JOBS_FOR_SEARCH_OF_LANES: usize = 20;
 
 /// The shortest time between two marks.
 const PAUSE: Duration = Duration::from_millis(250);
@@ -79,6 +84,7 @@ impl Duty for Marking {
         match *notice {
             Notice::Connected(ConnectionId::Work) => self.goes_first = true,
             Notice::Claimed { jobs, .. } => self.jobs = self.jobs.saturating_add(jobs),
+            Notice::SearchedLanes => self.jobs = self.jobs.saturating_add(JOBS_FOR_SEARCH_OF_LANES),
             // Keys may have been written behind the mark, and still have looked on time.
             Notice::Outage(Outage::ClockJumped) => self.restarts = true,
             _ => {}

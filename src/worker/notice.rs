@@ -75,6 +75,8 @@ pub(crate) enum Notice {
         jobs: usize,
         may_be_more: bool,
     },
+    /// A search through lanes has found jobs.
+    SearchedLanes,
     PollWanted,
     PollSent,
     Polled(WorkAhead),

@@ -322,7 +322,7 @@ BEGIN
   SELECT array_agg(oldest.id), array_agg(oldest.ctid) INTO ids, tids
   FROM (
     SELECT job.*
-    FROM ready_ranges(queue.kind, queue.priority, since => queue.first_job) span
+    FROM ready_ranges(NULL, queue.kind, queue.priority, since => queue.first_job) span
     CROSS JOIN LATERAL (
       {scan_span job}
       SELECT job.id, job.ctid, job.losses

@@ -44,7 +44,16 @@ AS $venturi_offer_jobs$
 DECLARE
   -- For so long after it has become due, a lane waits for a worker that may read its next job.
   reader_wait CONSTANT interval := '2 s';
+  known       mark;
 BEGIN
+  -- Otherwise each queue with older jobs that have no lane would read the mark again.
+  IF EXISTS (
+    SELECT FROM unnest(visits) visited
+    WHERE visited.lane = '' AND visited.since < at - interval '0.5 s')
+  THEN
+    known := current_mark();
+  END IF;
+
   SELECT
     array_agg(ranked.offer
       ORDER BY urgency(favour, ranked.priority, ranked.age), ranked.age, ranked.behind DESC)
@@ -140,7 +149,7 @@ BEGIN
           FOR NO KEY UPDATE SKIP LOCKED) in_lane
         UNION ALL
         SELECT in_none.*
-        FROM ready_ranges(source.kind, source.priority, source.since) span
+        FROM ready_ranges(known, source.kind, source.priority, source.since) span
         CROSS JOIN LATERAL (
           {scan_span ready}
           SELECT ready.ctid, ready.id, ready.created_at, ready.losses, ready.start_by,

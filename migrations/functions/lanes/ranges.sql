@@ -89,13 +89,14 @@ $venturi_times_to_read$;
 
 -- The ranges of `live_ready` that have the jobs of a queue, from the age `since` on. The jobs of
 -- one import have the same age, so only their IDs can tell the ended ones from the rest.
-CREATE OR REPLACE FUNCTION {schema}.ready_ranges(kind text, priority int, since timestamptz)
+--   known  NULL: it reads the mark itself, if it needs one
+CREATE OR REPLACE FUNCTION {schema}.ready_ranges(
+  known {schema}.mark, kind text, priority int, since timestamptz)
 RETURNS TABLE (first_at timestamptz, first_id bigint, last_at timestamptz, last_id bigint)
-LANGUAGE plpgsql STABLE STRICT
+LANGUAGE plpgsql STABLE
 AS $venturi_ready_ranges$
 DECLARE
   lowest CONSTANT bigint := -9223372036854775808;
-  known     mark;
 BEGIN
   -- No mark has passed such a recent job.
   IF since > clock_timestamp() - interval '0.5 s' THEN
@@ -103,7 +104,9 @@ BEGIN
     RETURN;
   END IF;
 
-  known := current_mark();
+  IF known.kinds IS NULL THEN
+    known := current_mark();
+  END IF;
   RETURN QUERY
   SELECT greatest(span.first_at, since),
     CASE WHEN span.first_at < since THEN lowest ELSE span.first_id END,

@@ -76,6 +76,9 @@ impl Claimer {
             cx.out.direct(Directive::StartBatch(kind));
         }
         cx.out.notice(Notice::Claimed { jobs: got, may_be_more });
+        if got > 0 && sent.round.is_some() && sent.by_id.is_none() {
+            cx.out.notice(Notice::SearchedLanes);
+        }
     }
 
     fn note_jobs(&mut self, cx: &WorkerContext, reply: &ClaimReply) {

@@ -113,6 +113,17 @@ fn a_fleet_stores_a_mark_for_each_few_hundred_jobs_and_rests_without_jobs() {
 }
 
 #[test]
+fn searches_through_lanes_that_take_few_jobs_lead_to_marks_too() {
+    let mut world = held(1);
+    world.behave(|_, _| Behaviour::takes(ms(100)));
+    world.add(Config { poll_max: S(1_000), ..config(1) }, vec![kind("a")]);
+    (0..200).for_each(|_| _ = world.server.enqueue_new(&NewJob { lane: Some("x".into()), ..new_job("a") }));
+    world.run_until(S(30));
+    let marks = world.nodes[0].sent("advance_mark");
+    assert!(world.all_finished() && (8..=12).contains(&marks), "{marks}");
+}
+
+#[test]
 fn a_mark_that_keeps_failing_stops_no_job() {
     let mut world = World::new(1);
     world.refuses = |statement| statement.is::<AdvanceMark>();
