@@ -15,8 +15,10 @@ use crate::queue::raw_job::RawJob;
 /// ```no_run
 /// use venturi::r#async::prelude::*;
 ///
-/// # async fn example(client: &mut tokio_postgres::Client, receipt: impl Task) -> Result<(),
-/// TaskError> { let tx = client.transaction().await?; tx.enqueue(receipt).await?;
+/// # use tokio_postgres::Client;
+/// # async fn example(client: &mut Client, receipt: impl Task) -> Result<(), TaskError> {
+/// let tx = client.transaction().await?;
+/// tx.enqueue(receipt).await?;
 /// tx.commit().await?;
 /// # Ok(())
 /// # }

@@ -77,8 +77,8 @@ pub struct EventSource<'a> {
 
 type Counter = Arc<dyn Fn(&str, Effect) + Send + Sync>;
 
-/// They count the tasks that are enqueued in transactions of the application, on the caller's
-/// thread. Such a task has no event, because it may be rolled back.
+/// The functions that count each task that the application enqueues in its own transaction. They
+/// run on the caller's thread. Such a task has no event, because it may be rolled back.
 #[derive(Default)]
 pub(crate) struct Counters(Mutex<Vec<Counter>>);
 

@@ -271,7 +271,8 @@ impl<'a, T: Task> Submit<'a, T> {
     }
 
     /// Gives the job a trace context, such as a `traceparent` of W3C. An empty text counts as none.
-    /// Default: the context from the queue's `trace_with`. A child of a workflow inherits the context of its parent.
+    /// Default: the context from the queue's `trace_with`. Without one, a job that a handler
+    /// enqueues gets the context of the running job, as a child does.
     ///
     /// A context has at most 512 bytes and no control characters. venturi does not inspect it. It is stored beside
     /// the payload, and every run gets it: [`Context::trace`](crate::Context::trace),

@@ -45,8 +45,7 @@ struct Committing<'a>(&'a mut PgConnection);
 impl Session for Committing<'_> {
     async fn run_statement(&mut self, statement: &Statement<'_>) -> Result<Rows, ClientError> {
         commit(self.0, statement).await.map_err(|error| {
-            // The end of the session may have come after the commit. Without its code, it counts as
-            // such.
+            // The session may have ended after the commit. An error without a code says so.
             let code = error.as_database_error().and_then(|refusal| refusal.code());
             let has_ended = code.is_some_and(|code| code.starts_with("57P") || code.starts_with("08"));
             if has_ended { ClientError::new(error, None) } else { with_sqlstate(error) }

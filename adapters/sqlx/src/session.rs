@@ -34,7 +34,8 @@ pub(crate) async fn fetch(connection: &mut PgConnection, statement: &Statement<'
     } else {
         let stays = stays_prepared(connection, statement);
         if stays {
-            // sqlx uses a statement of its cache even for a query that is not persistent.
+            // sqlx finds a cached statement by its text, even for a query that is not persistent.
+            // With another text, such a query can't get one that a pooler has lost.
             sql.push('\n');
         }
         let query = sqlx::query(trusted(&sql)).persistent(stays);
