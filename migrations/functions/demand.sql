@@ -134,7 +134,7 @@ BEGIN
       FROM xid_ranges(known, 'wake') span
       CROSS JOIN LATERAL (
         SELECT noted.job_id
-        FROM wake noted
+        FROM wake noted, {hint.in_index_order}
         WHERE noted.xid BETWEEN span.first_xid AND span.last_xid
         ORDER BY noted.xid
         LIMIT most_rows + 1) noted) noted

@@ -214,6 +214,8 @@ CREATE TABLE {schema}.turn (
   -- Its position in the round-robin, kept while another priority uses up the lane's capacity.
   kept_at       timestamptz,
   -- It ends with the time, so that a scan from the end finds the row before its deleted versions.
+  -- The planner may read it whole for any of its columns. So scans of the other indexes need the
+  -- hint `in_index_order`.
   CONSTRAINT turn_pkey PRIMARY KEY (lane, kind, priority, checked_at) WITH (deduplicate_items = off)
 ) WITH (
   autovacuum_vacuum_scale_factor = 0,

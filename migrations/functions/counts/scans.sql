@@ -149,7 +149,7 @@ BEGIN
     CROSS JOIN time_ranges(known, 'turn', of_kind, level.priority) span
     CROSS JOIN LATERAL (
       SELECT own.lane, own.since
-      FROM turn own
+      FROM turn own, {hint.in_index_order}
       WHERE own.kind = of_kind AND own.priority = level.priority
         AND own.due BETWEEN span.first_at AND span.last_at
       ORDER BY own.due
@@ -159,7 +159,7 @@ BEGIN
     FROM time_ranges(known, 'blocked', of_kind) span
     CROSS JOIN LATERAL (
       SELECT own.priority, own.lane, own.since
-      FROM turn own
+      FROM turn own, {hint.in_index_order}
       WHERE own.kind = of_kind AND own.due IS NULL AND own.since IS NOT NULL
         AND own.checked_at BETWEEN span.first_at AND span.last_at
       ORDER BY own.checked_at

@@ -20,7 +20,8 @@ BEGIN
   RETURN (
     SELECT min(run.claim_expires_at)
     FROM live run
-    WHERE run.id = ANY (runs) AND NOT is_live_worker(run.claimed_by)
+    -- The test for an empty array is for the planner, as in `mark_runs`.
+    WHERE runs <> '{}' AND run.id = ANY (runs) AND NOT is_live_worker(run.claimed_by)
     HAVING cardinality(runs) - count(*) < most);
 END
 $venturi_abandoned_until$;

@@ -101,7 +101,7 @@ BEGIN
     -- serve_round has put up to 100 turns a microsecond apart, so all are within 0.1 ms.
     in_round := ARRAY(
       SELECT own.lane
-      FROM turn own
+      FROM turn own, {hint.in_index_order}
       WHERE own.kind = of_kind
         AND own.priority = (backlog.queue_index - 1) % 3
         AND NOT own.lane ^@ '/'

@@ -136,7 +136,7 @@ BEGIN
     FROM time_ranges(known, 'turn', of_kind, of_priority) span
     CROSS JOIN LATERAL (
       SELECT own.lane, own.since
-      FROM turn own
+      FROM turn own, {hint.in_index_order}
       WHERE own.kind = of_kind AND own.priority = of_priority
         AND own.due BETWEEN span.first_at AND span.last_at
       ORDER BY own.due

@@ -40,9 +40,10 @@ BEGIN
      FROM time_ranges(known, 'recent') span, unnest(priorities) level (priority)
      CROSS JOIN LATERAL (
        SELECT own.kind
-       FROM turn own
+       FROM turn own, {hint.in_index_order}
        WHERE own.kind = ANY (kinds) AND own.priority = level.priority
          AND own.due BETWEEN span.first_at AND span.last_at
+       ORDER BY own.kind, own.due
        LIMIT 1) own)
     UNION
     -- A shared lane has more capacity, for which any kind may wait.

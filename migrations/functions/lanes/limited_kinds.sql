@@ -30,7 +30,8 @@ BEGIN
   WHERE job.id = ANY (ARRAY(
     SELECT run.id
     FROM live run
-    WHERE run.id = ANY (runs)
+    -- An empty array implies the condition of any partial index, which the server might read whole.
+    WHERE runs <> '{}' AND run.id = ANY (runs)
       AND num_nulls(run.lane) = 1  -- IS NULL, hidden from the indexes
     FOR NO KEY UPDATE SKIP LOCKED));
   GET DIAGNOSTICS marked = ROW_COUNT;

@@ -211,7 +211,7 @@ BEGIN
   SELECT min(future.due) INTO due
   FROM unnest(kinds) own (kind), generate_series(0, 2) level (priority), LATERAL (
     SELECT future.due
-    FROM turn future
+    FROM turn future, {hint.in_index_order}
     WHERE future.kind = own.kind AND future.priority = level.priority AND future.due > at
     ORDER BY future.due
     LIMIT 1) future;
@@ -231,7 +231,7 @@ BEGIN
          FROM (SELECT unnest(possible_times(known, 'turn', own.kind, level.priority))) span (times)
          CROSS JOIN LATERAL (
            SELECT due_turn.lane
-           FROM turn due_turn
+           FROM turn due_turn, {hint.in_index_order}
            WHERE due_turn.kind = own.kind AND due_turn.priority = level.priority
              AND due_turn.due BETWEEN lower(span.times) AND least(upper(span.times), at)
              AND due_turn.lane <> ALL (changed)

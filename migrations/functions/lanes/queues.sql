@@ -39,7 +39,7 @@ BEGIN
   FROM (SELECT unnest(possible_times(known, 'turn', of_kind, of_priority))) span (times)
   CROSS JOIN LATERAL (
     SELECT entry.due, entry.since
-    FROM turn entry
+    FROM turn entry, {hint.in_index_order}
     WHERE entry.kind = of_kind
       AND entry.priority = of_priority
       AND entry.due BETWEEN lower(span.times) AND upper(span.times)
@@ -174,7 +174,7 @@ BEGIN
       LIMIT 1) head_change ON true
     LEFT JOIN LATERAL (
       SELECT entry.due, entry.since
-      FROM turn entry
+      FROM turn entry, {hint.in_index_order}
       WHERE num_nulls(own.ranged) = 1 AND own.kind > ''
         AND entry.kind = own.kind
         AND entry.priority = own.priority

@@ -108,10 +108,12 @@ BEGIN
     known := current_mark();
   END IF;
   RETURN QUERY
-  SELECT greatest(span.first_at, since),
-    CASE WHEN span.first_at < since THEN lowest ELSE span.first_id END,
+  SELECT CASE WHEN is_cut THEN since ELSE span.first_at END,
+    CASE WHEN is_cut THEN lowest ELSE span.first_id END,
     span.last_at, span.last_id
-  FROM time_ranges(known, 'ready', kind, priority) span
+  FROM time_ranges(known, 'ready', kind, priority) span,
+    -- A range with one time may be read in the primary key, so it must not begin at the lowest ID.
+    LATERAL (SELECT span.first_at < since AND since < span.last_at) cut (is_cut)
   WHERE span.last_at >= since;
 END
 $venturi_ready_ranges$;

@@ -99,7 +99,7 @@ AS $venturi_due_turns$
   CROSS JOIN LATERAL (
     SELECT own.ctid, own.xmax, own.lane, own.due, own.since, own.checked_at, own.running_since,
       own.misses, own.job_ids[1]
-    FROM turn own
+    FROM turn own, {hint.in_index_order}
     WHERE own.kind = of_kind
       AND own.priority = of_priority
       AND own.due BETWEEN lower(span.times) AND least(upper(span.times), last)
@@ -145,7 +145,7 @@ BEGIN
     -- Usually the first turn just waits for a slow rate, or for the end of a cooldown.
     CONTINUE WHEN future >= (
       SELECT own.checked_at
-      FROM turn own
+      FROM turn own, {hint.in_index_order}
       WHERE own.kind = queue.kind AND own.priority = queue.priority AND own.due >= queue.first_turn
       ORDER BY own.due
       LIMIT 1);
@@ -156,7 +156,7 @@ BEGIN
       SELECT front.tid
       FROM (
         SELECT own.ctid AS tid, own.lane, own.checked_at
-        FROM turn own
+        FROM turn own, {hint.in_index_order}
         WHERE own.kind = queue.kind
           AND own.priority = queue.priority
           AND own.due >= queue.first_turn

@@ -62,7 +62,7 @@ BEGIN
   WHEN 'turn' THEN
     RETURN ARRAY(
       SELECT key_of(own.due, 0)
-      FROM turn own
+      FROM turn own, {hint.in_index_order}
       WHERE own.kind = kind AND own.priority = priority
         AND own.due BETWEEN span.first_at AND span.last_at
       ORDER BY own.due
@@ -70,7 +70,7 @@ BEGIN
   WHEN 'blocked' THEN
     RETURN ARRAY(
       SELECT key_of(own.checked_at, 0)
-      FROM turn own
+      FROM turn own, {hint.in_index_order}
       WHERE own.kind = kind AND own.due IS NULL AND own.since IS NOT NULL
         AND own.checked_at BETWEEN span.first_at AND span.last_at
       ORDER BY own.checked_at
@@ -86,7 +86,7 @@ BEGIN
   WHEN 'wake' THEN
     RETURN ARRAY(
       SELECT noted.xid::numeric
-      FROM wake noted
+      FROM wake noted, {hint.in_index_order}
       WHERE noted.xid BETWEEN first_xid AND last_xid
       ORDER BY noted.xid
       LIMIT most);

@@ -35,7 +35,9 @@ found AS (
     j.waits_for, j.waits_until, NULL::jsonb AS waits, j.parent, j.children, NULL::json AS payload, NULL::json AS carry, j.attachment
   FROM ended e
   -- The second condition takes the unfinished jobs out of the plan.
-  CROSS JOIN LATERAL (SELECT j.* FROM {schema}.jobs j WHERE j.id = e.id AND j.finished_at IS NOT NULL OFFSET 0) j),
+  CROSS JOIN LATERAL (
+    SELECT j.* FROM {schema}.jobs j WHERE j.id = e.id AND num_nulls(j.finished_at) = 0
+    {hint.keep_subquery}) j),
 {sized}
 SELECT s.*, o.is_open, o.dead,
   CASE WHEN o.is_open AND $6::bool THEN ARRAY(

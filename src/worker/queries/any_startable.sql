@@ -26,11 +26,12 @@ SELECT EXISTS (
          FROM {schema}.time_ranges(marked.known, 'turn', asked.kind, each_of.priority) span
          CROSS JOIN LATERAL (
            SELECT turn.lane
-           FROM {schema}.turn turn
+           FROM {schema}.turn turn, {hint.in_index_order}
            WHERE turn.kind = asked.kind
              AND turn.priority = each_of.priority
              AND turn.due BETWEEN span.first_at AND least(span.last_at, now() + interval '2 s')
              AND (turn.due <= now() OR turn.misses > 0)
+           ORDER BY turn.due
            {hint.keep_subquery}) turn
          UNION
          -- Or it has changed since a claim has looked at it. A change of priority 0 may stand for
@@ -103,8 +104,9 @@ OR EXISTS (
   CROSS JOIN LATERAL {schema}.xid_ranges(marked.known, 'wake') span
   CROSS JOIN LATERAL (
     SELECT wake.job_id, wake.cancels
-    FROM {schema}.wake wake
+    FROM {schema}.wake wake, {hint.in_index_order}
     WHERE wake.xid BETWEEN span.first_xid AND span.last_xid
+    ORDER BY wake.xid
     {hint.keep_subquery}) wake
   CROSS JOIN LATERAL (
     SELECT job.kind

@@ -27,7 +27,7 @@ SELECT EXISTS (
     CROSS JOIN LATERAL {schema}.xid_ranges(known.mark, 'wake') span
     CROSS JOIN LATERAL (
       SELECT 1
-      FROM {schema}.wake wake
+      FROM {schema}.wake wake, {hint.in_index_order}
       WHERE wake.xid BETWEEN span.first_xid AND span.last_xid
       ORDER BY wake.xid
       LIMIT 1) wake) AS wakes,
