@@ -23,50 +23,6 @@ AS $venturi_place_of_room$
   SELECT CASE WHEN room[nth] < 0 THEN -room[nth] ELSE nth END
 $venturi_place_of_room$;
 
--- The heads of one queue, from all ranges that the mark has for it.
--- It fills `first_change`, `first_turn` and `first_job`, and `age` with the turn's `since`.
-CREATE OR REPLACE FUNCTION {schema}.heads_in_ranges(
-  known {schema}.mark, claim {schema}.claim_request, of_kind text, of_priority smallint,
-  OUT heads {schema}.claim_queue)
-LANGUAGE plpgsql STABLE
-AS $venturi_heads_in_ranges$
-BEGIN
-  SELECT change.xid INTO heads.first_change
-  FROM changes_of_queue(known, of_kind, of_priority) change
-  LIMIT 1;
-
-  SELECT entry.* INTO heads.first_turn, heads.age
-  FROM (SELECT unnest(possible_times(known, 'turn', of_kind, of_priority))) span (times)
-  CROSS JOIN LATERAL (
-    SELECT entry.due, entry.since
-    FROM turn entry, {hint.in_index_order}
-    WHERE entry.kind = of_kind
-      AND entry.priority = of_priority
-      AND entry.due BETWEEN lower(span.times) AND upper(span.times)
-    ORDER BY entry.due
-    LIMIT 1) entry
-  LIMIT 1;
-
-  SELECT ready.created_at INTO heads.first_job
-  FROM time_ranges(known, 'ready', of_kind, of_priority) span
-  CROSS JOIN LATERAL (
-    {scan_span ready}
-    SELECT ready.created_at
-    FROM live ready
-    WHERE ready.state = {state.ready}
-      AND ready.kind = of_kind
-      AND ready.priority = of_priority
-      AND {in_span}
-      AND coalesce(ready.lane, '') = ''
-      AND ready.id <> ALL (claim.skip)
-      AND (claim.suspect OR ready.losses < {losses.of_suspect})
-    ORDER BY ready.created_at, ready.id
-    LIMIT 1
-    {end_scan}) ready
-  LIMIT 1;
-END
-$venturi_heads_in_ranges$;
-
 -- Reads the heads of all queues of a claim. It locks nothing. The changes of shared lanes have one
 -- more queue, whose index follows those of the kinds. Its kind is empty, and it has neither turns
 -- nor jobs.
@@ -86,14 +42,14 @@ LANGUAGE plpgsql VOLATILE
 AS $venturi_survey_queues$
 DECLARE
   -- Most queues have only the recent range of the mark, which begins here.
-  first_xid bigint;
-  first_at  timestamptz;
-  has_gaps  boolean;
+  recent_xid bigint;
+  recent_at  timestamptz;
+  has_gaps   boolean;
 BEGIN
-  known     := replace_future_mark(current_mark());
-  first_xid := coalesce(lower(known.xids), 0);
-  first_at  := coalesce(time_of_key(lower(known.times)), '-infinity');
-  has_gaps  := NOT range_merge(known.xids) <@ known.xids
+  known      := replace_future_mark(current_mark());
+  recent_xid := coalesce(lower(known.xids), 0);
+  recent_at  := coalesce(time_of_key(lower(known.times)), '-infinity');
+  has_gaps   := NOT range_merge(known.xids) <@ known.xids
     OR NOT range_merge(known.times) <@ known.times;
 
   SELECT
@@ -109,22 +65,22 @@ BEGIN
   INTO queues, room, limited, in_lanes, has_kin, opens_at
   FROM (
     SELECT own.capacity, own.limited, own.names,
-      num_nonnulls(first.change, first.due, first.job) > 0 AS has_any,
-      first.change IS NOT NULL
+      num_nonnulls(head_change.xid, head_turn.due, head_job.created_at) > 0 AS has_any,
+      head_change.xid IS NOT NULL
         OR own.capacity > 0
-          AND (first.due <= at OR own.limited AND first.job IS NOT NULL)
+          AND (head_turn.due <= at OR own.limited AND head_job.created_at IS NOT NULL)
         AS in_lanes,
       CASE
         WHEN own.cools_until > at THEN own.cools_until
-        WHEN first.due > at THEN first.due
+        WHEN head_turn.due > at THEN head_turn.due
       END AS opens_at,
       (
         own.queue_index, own.kind, own.priority, own.names, own.limited,
-        first.change, first.due, first.job,
+        head_change.xid, head_turn.due, head_job.created_at,
         -- age: of the first job without a lane, or of the first due lane's job if that is older
         CASE
           WHEN own.capacity > 0
-          THEN least(first.job, CASE WHEN first.due <= at THEN first.since END)
+          THEN least(head_job.created_at, CASE WHEN head_turn.due <= at THEN head_turn.since END)
         END
       )::claim_queue AS queue
     FROM (
@@ -142,16 +98,9 @@ BEGIN
           THEN 0
           ELSE least(claim.room[place_of_room(claim.room, asked.nth::int)], claim.want)
         END AS capacity,
-        -- NULL: the recent range is all that it has. Three plain lookups then cost much less.
-        CASE
-          WHEN has_gaps
-            OR asked.kind <> ALL (known.kinds) AND asked.kind > '' AND known.xid IS NOT NULL
-            OR known.older <> '{}' AND known.older ?| ARRAY[
-              part_of_index('change', asked.kind, level.priority),
-              part_of_index('turn', asked.kind, level.priority),
-              part_of_index('ready', asked.kind, level.priority)]
-          THEN heads_in_ranges(known, claim, asked.kind, level.priority)
-        END AS ranged
+        -- The mark says nothing of a kind that it lacks.
+        has_gaps OR asked.kind <> ALL (known.kinds) AND asked.kind > '' AND known.xid IS NOT NULL
+          AS needs_ranges
       -- The appended empty kind is that of the shared lanes. All its changes have priority 0.
       FROM unnest(claim.kinds || ''::text) WITH ORDINALITY asked (kind, nth)
       LEFT JOIN LATERAL (
@@ -163,42 +112,71 @@ BEGIN
         SELECT unnest(CASE asked.kind WHEN '' THEN '{0}'::smallint[] ELSE '{0,1,2}' END)
       ) level (priority)
       {hint.keep_subquery}) own
+    -- Most parts of the indexes have only the recent range. A plain lookup then costs much less.
+    CROSS JOIN LATERAL (
+      SELECT own.needs_ranges OR known.older ? part_of_index('change', own.kind, own.priority),
+        own.needs_ranges OR known.older ? part_of_index('turn', own.kind, own.priority),
+        own.needs_ranges OR known.older ? part_of_index('ready', own.kind, own.priority)
+      {hint.keep_subquery}) ranged (changes, turns, jobs)
     LEFT JOIN LATERAL (
       SELECT change.xid
-      FROM lane_change change
-      WHERE num_nulls(own.ranged) = 1
-        AND change.kind = own.kind
-        AND change.priority = own.priority
-        AND change.xid >= first_xid
-      ORDER BY change.xid
+      FROM (
+        SELECT recent_xid, 9223372036854775807 WHERE NOT ranged.changes
+        UNION ALL
+        SELECT * FROM xid_ranges(known, 'change', own.kind, own.priority) WHERE ranged.changes
+      ) span (first_xid, last_xid)
+      CROSS JOIN LATERAL (
+        SELECT change.xid
+        FROM lane_change change
+        WHERE change.kind = own.kind
+          AND change.priority = own.priority
+          AND change.xid BETWEEN span.first_xid AND span.last_xid
+        ORDER BY change.xid
+        LIMIT 1) change
       LIMIT 1) head_change ON true
     LEFT JOIN LATERAL (
-      SELECT entry.due, entry.since
-      FROM turn entry, {hint.in_index_order}
-      WHERE num_nulls(own.ranged) = 1 AND own.kind > ''
-        AND entry.kind = own.kind
-        AND entry.priority = own.priority
-        AND entry.due >= first_at
-      ORDER BY entry.due
+      SELECT entry.*
+      FROM (
+        SELECT recent_at, timestamptz 'infinity' WHERE NOT ranged.turns AND own.kind > ''
+        UNION ALL
+        SELECT span.first_at, span.last_at
+        FROM time_ranges(known, 'turn', own.kind, own.priority) span
+        WHERE ranged.turns AND own.kind > ''
+      ) span (first_at, last_at)
+      CROSS JOIN LATERAL (
+        SELECT entry.due, entry.since
+        FROM turn entry, {hint.in_index_order}
+        WHERE entry.kind = own.kind
+          AND entry.priority = own.priority
+          AND entry.due BETWEEN span.first_at AND span.last_at
+        ORDER BY entry.due
+        LIMIT 1) entry
       LIMIT 1) head_turn ON true
     LEFT JOIN LATERAL (
       SELECT job.created_at
-      FROM live job
-      WHERE num_nulls(own.ranged) = 1 AND own.kind > ''
-        AND job.state = {state.ready}
-        AND job.kind = own.kind
-        AND job.priority = own.priority
-        AND job.created_at >= first_at
-        AND coalesce(job.lane, '') = ''
-        AND job.id <> ALL (claim.skip)
-        AND (claim.suspect OR job.losses < {losses.of_suspect})
-      ORDER BY job.created_at, job.id
+      FROM (
+        SELECT recent_at, -9223372036854775808, timestamptz 'infinity', 9223372036854775807
+        WHERE NOT ranged.jobs AND own.kind > ''
+        UNION ALL
+        SELECT *
+        FROM time_ranges(known, 'ready', own.kind, own.priority)
+        WHERE ranged.jobs AND own.kind > ''
+      ) span (first_at, first_id, last_at, last_id)
+      CROSS JOIN LATERAL (
+        {scan_span job}
+        SELECT job.created_at
+        FROM live job
+        WHERE job.state = {state.ready}
+          AND job.kind = own.kind
+          AND job.priority = own.priority
+          AND {in_span}
+          AND coalesce(job.lane, '') = ''
+          AND job.id <> ALL (claim.skip)
+          AND (claim.suspect OR job.losses < {losses.of_suspect})
+        ORDER BY job.created_at, job.id
+        LIMIT 1
+        {end_scan}) job
       LIMIT 1) head_job ON true
-    CROSS JOIN LATERAL (
-      SELECT coalesce(head_change.xid, (own.ranged).first_change),
-        coalesce(head_turn.due, (own.ranged).first_turn),
-        coalesce(head_turn.since, (own.ranged).age),
-        coalesce(head_job.created_at, (own.ranged).first_job)) first (change, due, since, job)
     {hint.keep_subquery}) head;
 END
 $venturi_survey_queues$;
