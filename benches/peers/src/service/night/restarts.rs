@@ -86,12 +86,16 @@ async fn play_night(site: &Site, routes: &[Route], settings: &Settings) -> Resul
         rows.push(restart(site, application, Situation::New, settings).await?);
     }
 
-    // The workers of the night keep the mark fresh, however long the rows take.
     let _forgotten = site.forget_transaction().await?;
-    let fleet = start_workers(first).await?;
-    let recipe = if is_river { &dead_rows::OF_RIVER } else { &dead_rows::OF_VENTURI };
-    dead_rows::make(site, recipe, settings.dead_jobs).await?;
-    stop_workers(fleet).await?;
+    if is_river {
+        // Its workers would read the dead rows all the time, and leave no CPU for making them.
+        dead_rows::make(site, &dead_rows::OF_RIVER, settings.dead_jobs).await?;
+    } else {
+        // The workers of the night keep the mark fresh, however long the rows take.
+        let fleet = start_workers(first).await?;
+        dead_rows::make(site, &dead_rows::OF_VENTURI, settings.dead_jobs).await?;
+        stop_workers(fleet).await?;
+    }
 
     for application in &applications {
         rows.push(restart(site, application, Situation::Night, settings).await?);
