@@ -10,6 +10,7 @@ use crate::queue::queries::{CopyJobs, NewId, ReserveIds, ReservedIds};
 use crate::sql::statement::AnyStatement;
 
 use super::call::{Call, Request, Response};
+use super::notifying::TOGETHER;
 use super::{QueueEngine, QueuePurpose};
 
 /// The most rows that calls share in one INSERT. More calls wait for the next.
@@ -66,6 +67,8 @@ impl QueueEngine {
 
     /// `told` says whether the notification was sent behind the jobs.
     pub(super) fn inserted(&mut self, calls: Vec<Call<NewJobs>>, ids: &[NewId], told: bool) {
+        let bytes: usize = calls.iter().map(|call| call.request.bytes()).sum();
+        let has_arrived = told && self.is_heard && bytes <= TOGETHER;
         let mut rest = ids;
         for Call { id: call, request: jobs, .. } in calls {
             let (own, others) = rest.split_at(jobs.len().min(rest.len()));
@@ -76,7 +79,7 @@ impl QueueEngine {
                     self.observe(Event::Enqueued { job: id.id.into(), kind: job.kind.clone() });
                 }
             }
-            if !self.settings.notify || told && self.is_heard {
+            if !self.settings.notify || has_arrived {
                 self.answer(call, Ok(response));
                 continue;
             }

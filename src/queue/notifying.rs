@@ -5,6 +5,7 @@
 //!
 //! The first calls wait until the server has accepted a notification. Later ones are answered when their jobs are
 //! committed. Their notification is on the server then, which executes it even if the program ends.
+//! Behind large payloads it may still be on its way, so those calls wait for it, too.
 
 use std::time::Instant;
 
@@ -24,7 +25,7 @@ use super::{QueueEngine, QueuePurpose};
 pub(super) type SentNotification = (StatementId, Notify);
 
 /// The most bytes of payloads for which a notification certainly reaches the server together with the jobs.
-const TOGETHER: usize = 4_096;
+pub(super) const TOGETHER: usize = 4_096;
 
 impl QueueEngine {
     /// Says whether the connection that has just come up leads to a pooler.
@@ -39,9 +40,9 @@ impl QueueEngine {
 
     /// Sends the notification about new jobs behind them, if it is known without the answer.
     pub(super) fn notify_behind(&mut self, purpose: QueuePurpose) -> QueuePurpose {
-        let small = purpose.bytes() <= TOGETHER && !purpose.is_copy();
+        let may_notify = self.may_notify_behind() && !purpose.is_copy();
         match purpose {
-            QueuePurpose::Enqueue(calls, None) if small && self.may_notify_behind() => {
+            QueuePurpose::Enqueue(calls, None) if may_notify => {
                 let mut notifications = PendingNotifications::default();
                 for job in calls.iter().flat_map(|call| call.request.rows()) {
                     if job.delay > 0.0 || job.due_at.is_some() {

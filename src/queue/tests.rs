@@ -315,6 +315,21 @@ fn once_the_server_has_accepted_a_notification_calls_do_not_wait_for_theirs() {
 }
 
 #[test]
+fn a_large_job_is_sent_together_with_its_notification_and_its_call_waits_for_both() {
+    let mut queue = TestQueue::ready();
+    for call in 1..=2 {
+        let payload = serde_json::value::to_raw_value(&"x".repeat(100_000)).unwrap();
+        let large = NewJob::new("mail".into(), Priority::Normal, payload);
+        queue.tell(QueueInput::Call(call, Request::Enqueue(NewJobs::new(vec![large]))));
+        assert_eq!(queue.in_flight.len(), 2);
+        queue.store();
+        assert!(!queue.answers.contains_key(&call), "the program could end before it has sent the notification");
+        queue.reply(Reply::new::<Notify>(true));
+        assert!(queue.answers[&call].is_ok() && queue.in_flight.is_empty());
+    }
+}
+
+#[test]
 fn a_refused_notification_is_sent_once_more_to_all_workers() {
     let mut queue = TestQueue::ready();
     queue.enqueue(1, 0.0);
