@@ -106,7 +106,7 @@ CREATE TABLE {schema}.throughput (
   -- below 1 ms, and element n those from 2 ^ ((n - 2) / 4) ms.
   run_times           int[],
   waits               int[],
-  -- In the first minute of a half hour: the sums of all its minutes.
+  -- In each fifth minute: a part of the sums of its half hour.
   half_hour_run_times int[],
   half_hour_waits     int[],
   -- When the workers have started that report this kind for the first time.

@@ -37,11 +37,21 @@ impl KindTimings {
     }
 
     pub(super) fn add(&mut self, part: TimedRuns, worker_starts: impl IntoIterator<Item = SystemTime>) {
-        self.whole.run_times.add(&part.run_times);
-        self.whole.waits.add(&part.waits);
-        self.parts.push(part);
+        self.whole.add(&part);
+        match self.parts.last_mut() {
+            // A half hour comes in several rows.
+            Some(last) if last.since == part.since => last.add(&part),
+            _ => self.parts.push(part),
+        }
         self.worker_starts.extend(worker_starts.into_iter().filter(|start| *start >= self.whole.since));
         self.worker_starts.sort_unstable();
         self.worker_starts.dedup();
+    }
+}
+
+impl TimedRuns {
+    fn add(&mut self, other: &Self) {
+        self.run_times.add(&other.run_times);
+        self.waits.add(&other.waits);
     }
 }

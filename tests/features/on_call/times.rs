@@ -49,6 +49,24 @@ fn old_runs_count_only_for_the_day_and_those_of_older_workers_have_no_times() {
 }
 
 #[test]
+fn the_rows_of_a_half_hour_add_up_to_one_part_of_the_day() {
+    on_both(|site| {
+        site.sql(
+            "INSERT INTO throughput (minute, kind, completed, retried, dead, half_hour_run_times, half_hour_waits)
+             SELECT date_bin('30 min', now() - interval '2 hours', 'epoch') + interval '5 min' * nth,
+               'import', 1, 0, 0, '{1}', '{0,2}'
+             FROM generate_series(0, 6) nth",
+        );
+        let parts = ask!(site, daily_timings()).unwrap().remove(0).parts;
+        let counts: Vec<_> = parts.iter().map(|part| (part.run_times.count(), part.waits.count())).collect();
+        assert_eq!(counts, [(6, 12), (1, 2)]);
+        assert_eq!(parts[1].since, parts[0].since + HOUR / 2);
+        let paused: Vec<_> = ask!(site, daily_throughput()).unwrap().iter().map(|it| it.paused).collect();
+        assert_eq!(paused, [6, 1]);
+    });
+}
+
+#[test]
 fn failed_runs_have_waits_but_do_not_lower_the_run_time() {
     on_both(|site| {
         let slow = Duration::from_millis(300);

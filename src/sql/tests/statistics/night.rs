@@ -48,7 +48,7 @@ fn no_statement_reads_more_beside_20_000_dead_rows_of_each_sort_than_beside_2_00
     assert!(growing.is_empty(), "\n{growing}");
 }
 
-/// If a vacuum has seen no living row, all scans look alike, and the height of their indexes decides.
+/// If a vacuum has seen no living row, all scans look alike, and the lower index wins.
 #[test]
 fn no_statement_reads_dead_rows_because_another_index_looks_a_little_cheaper() {
     let early = Night::of(2_000).costs();
