@@ -23,9 +23,12 @@ impl Caller {
         Arc::new(Self { jobs: vec![context.job_id()], trace: context.trace().map(str::to_owned) })
     }
 
-    /// Its jobs belong to different traces, so it continues none.
+    /// If its jobs belong to different traces, it continues none.
     pub(crate) fn of_batch<T: Task>(jobs: &[BatchJob<T>]) -> Arc<Self> {
-        Arc::new(Self { jobs: jobs.iter().map(|job| job.context().job_id()).collect(), trace: None })
+        let mut traces = jobs.iter().map(|job| job.context().trace());
+        let shared = traces.next().flatten().filter(|first| traces.all(|other| other == Some(first)));
+        let jobs = jobs.iter().map(|job| job.context().job_id()).collect();
+        Arc::new(Self { jobs, trace: shared.map(str::to_owned) })
     }
 
     /// `call` runs the handler, or polls it once.

@@ -91,7 +91,7 @@ async fn guess(client: &mut impl Client, operation: &AnyStatement) -> Guessed {
         Err(error) if may_name_wrong_schema(&error) => Some(error),
         Err(error) => return Guessed::Failed(error),
     };
-    known_schemas::stop_guessing();
+    known_schemas::note_wrong_guess();
     Guessed::Not(refusal)
 }
 
@@ -101,14 +101,16 @@ fn may_name_wrong_schema(error: &ClientError) -> bool {
 
 /// For a transaction that the guess has aborted.
 fn wrong_guess(refusal: ClientError) -> Error {
-    if !refusal.fault.misses_object() {
-        return refusal.into_error(DOING);
-    }
+    let (kind, problem, advice) = if refusal.fault.misses_object() {
+        (ErrorKind::SchemaMissing, "doesn't find venturi", "run `migrate`")
+    } else {
+        (ErrorKind::Permission, "may not use venturi", "give the user its privileges with `venturi grant`")
+    };
     let what = format!(
-        "{DOING}: this connection doesn't find venturi where the earlier connections of this program did ({refusal}); \
-         roll back and repeat the transaction; if that fails too, check the search_path, and run `migrate`"
+        "{DOING}: this connection {problem} where the earlier connections of this program did ({refusal}); \
+         roll back and repeat the transaction; if that fails too, check the search_path, and {advice}"
     );
-    let error = refusal.fault.cause_of(Error::new(ErrorKind::SchemaMissing, what));
+    let error = refusal.fault.cause_of(Error::new(kind, what));
     refusal.cause_of(error)
 }
 

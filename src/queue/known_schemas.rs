@@ -7,21 +7,33 @@ use parking_lot::Mutex;
 use crate::connection::database::DEFAULT_SCHEMA;
 use crate::sql::search_path::Guess;
 
-static KNOWN: Mutex<Known> = Mutex::new(Known { has_default: false, has_other: false, has_answer: false });
+/// After a wrong guess, so many calls ask. The repeated transaction is among them, and shows
+/// whether there is another schema. If the cause has passed, as a missing schema may, guesses
+/// resume.
+const CALLS_AFTER_WRONG_GUESS: u32 = 1_000;
+
+static KNOWN: Mutex<Known> =
+    Mutex::new(Known { has_default: false, has_other: false, has_answer: false, calls_that_ask: 0 });
 
 struct Known {
     has_default: bool,
     has_other: bool,
     /// A connection of the application has said which schema it means.
     has_answer: bool,
+    calls_that_ask: u32,
 }
 
 /// A guess that fails aborts the caller's transaction. So there is none once the process has met
 /// both the default schema and another one.
 pub(super) fn guess() -> Option<Guess> {
-    match *KNOWN.lock() {
-        Known { has_answer: true, has_default: true, has_other: false } => Some(Guess::Default),
-        Known { has_answer: true, has_default: false, has_other: true } => Some(Guess::OnPath),
+    let mut known = KNOWN.lock();
+    match *known {
+        Known { calls_that_ask: 1.., .. } => {
+            known.calls_that_ask -= 1;
+            None
+        }
+        Known { has_answer: true, has_default: true, has_other: false, .. } => Some(Guess::Default),
+        Known { has_answer: true, has_default: false, has_other: true, .. } => Some(Guess::OnPath),
         _ => None,
     }
 }
@@ -36,6 +48,10 @@ pub(crate) fn note(schema: &str) {
 pub(super) fn note_answer(schema: &str) {
     note(schema);
     KNOWN.lock().has_answer = true;
+}
+
+pub(super) fn note_wrong_guess() {
+    KNOWN.lock().calls_that_ask = CALLS_AFTER_WRONG_GUESS;
 }
 
 pub(super) fn stop_guessing() {

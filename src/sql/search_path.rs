@@ -8,25 +8,23 @@ use super::text_form;
 const FIRST_ON_PATH: &str = "(pg_catalog.pg_identify_object_as_address(\
     'pg_catalog.pg_class'::regclass, pg_catalog.to_regclass('finished_age'), 0)).object_names[1]";
 
-/// Returns that schema, or else the default one if venturi is installed there. It has no
-/// parameters, so it takes one round trip with each client.
-pub(crate) const FIND_SCHEMA: Text = Text::new("find_schema", || {
-    format!(
-        "-- find_schema: which schema does this session mean, and has Citus distributed it?\n\
-         SELECT name, to_regproc(format('%I.run_on_node', name)) IS NOT NULL AS is_distributed,\n  \
-           to_regnamespace('venturi') IS NOT NULL AS has_default\n\
-         FROM coalesce({FIRST_ON_PATH},\n  \
-           CASE WHEN to_regclass('venturi.finished_age') IS NOT NULL THEN 'venturi' END) name\n\
-         WHERE name IS NOT NULL"
-    )
-});
+/// True if the role may use each schema that the `search_path` names. The server leaves out the
+/// others without a word, so [`FIRST_ON_PATH`] might be a later one. It is also false if such a
+/// schema does not exist, apart from that of the role.
+const SEES_WHOLE_PATH: &str = "cardinality(current_schemas(false)) \
+    >= cardinality(string_to_array(current_setting('search_path'), ',')) \
+    - (strpos(current_setting('search_path'), '$user') > 0 AND current_user <> ALL (current_schemas(false)))::int";
+
+/// It has no parameters, so it takes one round trip with each client.
+pub(crate) const FIND_SCHEMA: Text =
+    Text::new("find_schema", || include_str!("parts/find_schema.sql").replace("{first_on_path}", FIRST_ON_PATH));
 
 /// How a call reaches its function without [`FIND_SCHEMA`]. A wrong guess never writes to the wrong
 /// schema.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Guess {
-    /// It names the default schema, and returns no row if the `search_path` means another one. It
-    /// fails where there is no default schema.
+    /// It names the default schema, and returns no row if the `search_path` may mean another one.
+    /// It fails where there is no default schema.
     Default,
     /// It names no schema. It fails where the `search_path` has none of venturi.
     OnPath,
@@ -37,10 +35,26 @@ impl Guess {
     pub(super) fn template(self, call: &str, columns: &[&str]) -> String {
         let row = text_form::row_of_call(&text_form::with_null_elements(&with_parts(call.to_owned())), columns);
         match self {
-            Self::Default => {
-                format!("{row} || ' venturi' AS value\nWHERE coalesce({FIRST_ON_PATH}, 'venturi') = 'venturi'")
-            }
-            Self::OnPath => format!("{} || ' ' || {FIRST_ON_PATH} AS value", row.replace("{schema}.", "")),
+            Self::Default => format!(
+                "{row} || ' venturi' AS value\n\
+                 WHERE coalesce({FIRST_ON_PATH}, 'venturi') = 'venturi' AND {SEES_WHOLE_PATH}"
+            ),
+            // A schema of an older release may lack the function, which a later schema has.
+            Self::OnPath => format!(
+                "{} || ' ' || {FIRST_ON_PATH} AS value\n\
+                 WHERE {FIRST_ON_PATH} = {} AND {SEES_WHOLE_PATH}",
+                row.replace("{schema}.", ""),
+                schema_of_function(call),
+            ),
         }
     }
+}
+
+/// The schema in which the `search_path` finds the function of a call.
+fn schema_of_function(call: &str) -> String {
+    let name = call.split_once("{schema}.").and_then(|(_, rest)| rest.split_once('(')).unwrap_or_default().0;
+    format!(
+        "(pg_catalog.pg_identify_object_as_address(\
+         'pg_catalog.pg_proc'::regclass, pg_catalog.to_regproc('{name}'), 0)).object_names[1]"
+    )
 }

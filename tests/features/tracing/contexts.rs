@@ -141,6 +141,26 @@ fn a_job_that_a_handler_enqueues_continues_its_trace() {
     });
 }
 
+impl blocking::BatchHandler<blocking::Queue> for Order {
+    fn handle_batch(jobs: &mut [venturi::BatchJob<Self>], queue: &blocking::Queue) -> Result<(), TaskError> {
+        queue.enqueue(Mail)?;
+        jobs.iter_mut().for_each(venturi::BatchJob::complete);
+        Ok(())
+    }
+}
+
+#[test]
+fn a_job_that_a_batch_enqueues_continues_a_trace_that_all_its_jobs_have() {
+    let schema = SpareSchema::fresh();
+    let queue = blocking::Queue::lazy(&schema.database());
+    for traces in [["a", "a"], ["b", "c"]] {
+        queue.enqueue_many(traces.map(|trace| Submit::new(Order).trace(trace))).unwrap();
+        let worker = blocking::Worker::builder(queue.clone()).database(schema.database()).concurrency(1);
+        worker.register_batch::<Order>(venturi::Batch::up_to(2)).build().unwrap().drain().unwrap();
+    }
+    assert_eq!(stored_contexts(&schema).unwrap(), "a a a b c none");
+}
+
 fn connect_with_path(schema: &str) -> Result<postgres::Client, TaskError> {
     let mut client = postgres::Client::connect(&cluster::shared_url()?, postgres::NoTls)?;
     client.batch_execute(&format!("SET search_path = {schema}"))?;

@@ -112,3 +112,50 @@ fn outside_of_a_transaction_a_wrong_guess_goes_unnoticed() {
         assert_eq!(jobs(&mut shop, "venturi"), 1);
     });
 }
+
+/// The role `clerk`, which may enqueue in this schema.
+fn become_producer_of(client: &mut Client, schema: &str) {
+    let sql = format!("CREATE ROLE clerk; SELECT {schema}.grant_role('producer', 'clerk'); SET ROLE clerk");
+    client.batch_execute(&sql).unwrap();
+}
+
+#[test]
+fn a_schema_that_the_role_may_not_use_is_an_error_and_no_other_one_gets_the_job() {
+    in_own_process(|| {
+        let server = Cluster::start().unwrap();
+        let mut client = database_with(&server, "shop", &["venturi", "tenant"]);
+        become_producer_of(&mut client, "venturi");
+        // The first call asks. The one after a success guesses.
+        assert_eq!(enqueue_with_path(&mut client, "Tenant").unwrap_err().kind(), ErrorKind::Permission);
+        enqueue_with_path(&mut client, "public").unwrap();
+        for path in [r#""$user", tenant, public"#, "tenant, venturi"] {
+            assert_eq!(enqueue_with_path(&mut client, path).unwrap_err().kind(), ErrorKind::Permission, "{path}");
+        }
+    });
+}
+
+#[test]
+fn a_role_for_another_schema_is_told_to_repeat_its_first_transaction() {
+    in_own_process(|| {
+        let server = Cluster::start().unwrap();
+        let mut client = database_with(&server, "shop", &["venturi", "other"]);
+        enqueue_with_path(&mut client, "public").unwrap();
+        become_producer_of(&mut client, "other");
+        let error = enqueue_with_path(&mut client, "other").unwrap_err();
+        assert!(error.kind() == ErrorKind::Permission && error.to_string().contains("repeat the"), "{error}");
+        assert_eq!(enqueue_with_path(&mut client, "other").unwrap(), Effect::Inserted);
+    });
+}
+
+#[test]
+fn a_later_schema_on_the_path_gets_no_job_because_the_first_one_lacks_the_function() {
+    in_own_process(|| {
+        let server = Cluster::start().unwrap();
+        let mut client = database_with(&server, "shop", &["old", "shared"]);
+        client.batch_execute("ALTER FUNCTION old.store_keyed RENAME TO of_an_older_release").unwrap();
+        for _ in 0..2 {
+            enqueue_with_path(&mut client, "old, shared").unwrap_err();
+        }
+        assert_eq!(jobs(&mut client, "shared"), 0);
+    });
+}

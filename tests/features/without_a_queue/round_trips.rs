@@ -95,6 +95,22 @@ fn so_does_an_enqueue_with_tokio_postgres_in_each_of_two_schemas() {
     });
 }
 
+#[test]
+fn a_schema_that_was_missing_for_a_while_costs_no_round_trip_for_ever() {
+    in_own_process(|| {
+        let site = Site::with(&["venturi"]);
+        let mut client = Client::connect(&site.through_proxy(), NoTls).unwrap();
+        client.enqueue(Ship).unwrap();
+        client.batch_execute("ALTER SCHEMA venturi RENAME TO away").unwrap();
+        client.enqueue(Ship).unwrap_err();
+        client.batch_execute("ALTER SCHEMA away RENAME TO venturi").unwrap();
+
+        let mut tx = client.transaction().unwrap();
+        let counts: Vec<_> = (0..1_001).map(|_| round_trips(&site.proxy.wire(0), || tx.enqueue(Ship))).collect();
+        assert_eq!((counts[0], counts[1_000]), (2, 1));
+    });
+}
+
 struct Shop {
     client: Mutex<Client>,
     wire: Arc<Wire>,
