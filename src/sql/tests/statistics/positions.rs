@@ -25,24 +25,30 @@ fn add_old_rows(db: &mut Db, rows: u32, hours: f64) {
     ));
 }
 
-/// How many entries of these indexes the statements read.
-fn entries_read(db: &mut Db, indexes: [&str; 2], statements: impl FnOnce(&mut Db)) -> i64 {
+/// How many entries of these indexes the statements read. They share a transaction, because the
+/// server may reset its counters after each one.
+fn entries_read(
+    db: &mut Db,
+    indexes: [&str; 2],
+    statements: impl FnOnce(&mut postgres::Transaction<'_>, &Texts),
+) -> i64 {
     let [one, other] = indexes.map(|it| format!("pg_stat_get_xact_tuples_returned('venturi.{it}'::regclass)"));
     let read = format!("SELECT {one} + {other}");
-    db.run("BEGIN");
-    let before: i64 = db.value(&read);
-    statements(db);
-    let entries = db.value::<i64>(&read) - before;
-    db.run("COMMIT");
-    entries
+    let mut tx = db.client.transaction().unwrap();
+    let before: i64 = tx.query_one(&read, &[]).unwrap().get(0);
+    statements(&mut tx, &db.texts);
+    let after: i64 = tx.query_one(&read, &[]).unwrap().get(0);
+    tx.commit().unwrap();
+    after - before
 }
 
 /// The first round of a worker. Returns how many entries it has read.
 fn round(db: &mut Db, kinds: &[&'static str]) -> i64 {
     let (from, most) = (f64::NEG_INFINITY, 5_000);
-    entries_read(db, ["finished_age", "once_age"], |db| {
-        db.ask(Sweep { status: JobStatus::Completed, age: 0.0, from, most, kinds: kinds.into(), resumes: false });
-        db.ask(CleanupOnce { from, most });
+    entries_read(db, ["finished_age", "once_age"], |tx, texts| {
+        let sweep = Sweep { status: JobStatus::Completed, age: 0.0, from, most, kinds: kinds.into(), resumes: false };
+        try_ask(tx, texts, &sweep).unwrap();
+        try_ask(tx, texts, &CleanupOnce { from, most }).unwrap();
     })
 }
 
@@ -94,8 +100,9 @@ fn each_step_of_an_erasure_reads_few_of_the_deleted_rows() {
     let (mut below, mut jobs) = (Some(i64::MAX), Vec::new());
     while let Some(end) = below {
         let target = Target { lane: "x".into(), kinds: Vec::new() };
-        let entries = entries_read(&mut db, ["live_pkey", "finished_pkey"], |db| {
-            let found = db.ask(FindOfLane { target, ids: 0..end, with_history: true, look: 50, most: 50 });
+        let entries = entries_read(&mut db, ["live_pkey", "finished_pkey"], |tx, texts| {
+            let find = FindOfLane { target, ids: 0..end, with_history: true, look: 50, most: 50 };
+            let found = try_ask(tx, texts, &find).unwrap();
             jobs.extend(found.jobs.iter().map(|job| job.id));
             below = found.lower_bound;
         });

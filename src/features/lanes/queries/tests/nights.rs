@@ -22,7 +22,8 @@ impl Dump {
         let dead = "kind = 'a' AND trace = 'dead'";
         self.store_marks();
         self.db.run(&format!(
-            "INSERT INTO {{schema}}.live (kind, state, lane, trace, payload, created_at, visible_at)
+            "SET LOCAL statement_timeout = 0;
+             INSERT INTO {{schema}}.live (kind, state, lane, trace, payload, created_at, visible_at)
                SELECT 'a', -1, '{lane}', 'dead', to_json(repeat('x', 400)), at, at
                FROM generate_series(1, 20000) n, LATERAL (SELECT now() - interval '1 h' + interval '0.1 s' * n) made (at);
              UPDATE {{schema}}.live
