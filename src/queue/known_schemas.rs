@@ -7,9 +7,9 @@ use parking_lot::Mutex;
 use crate::connection::database::DEFAULT_SCHEMA;
 use crate::sql::search_path::Guess;
 
-/// After a wrong guess, so many calls ask. The repeated transaction is among them, and shows
-/// whether there is another schema. If the cause has passed, as a missing schema may, guesses
-/// resume.
+/// After a wrong guess, so many calls ask for the schema. If one of them meets another schema, the
+/// guesses end for good. Otherwise they resume, because the schema may have been missing only for
+/// a while.
 const CALLS_AFTER_WRONG_GUESS: u32 = 1_000;
 
 static KNOWN: Mutex<Known> =

@@ -7,8 +7,8 @@
 -- Index: throughput_pkey.
 -- Workers send it at each multiple of 10 seconds by the server's clock. So most of these runs have ended before this minute began,
 -- if it has just begun.
--- Those sums let the times of a day be read from few rows. They go to another row each five
--- minutes, because beside an old snapshot each update reads all earlier versions of its row.
+-- The sums of half hours let the times of a day be read from few rows. They go to another row each
+-- five minutes, because beside an old snapshot each update reads all earlier versions of its row.
 WITH times AS (
   SELECT date_trunc('minute', n.at) AS minute, date_bin('5 minutes', n.at, 'epoch') AS of_sums
   FROM (SELECT now() - interval '5 seconds') n (at))
