@@ -26,6 +26,10 @@ static BROWSER: LazyLock<Option<Mutex<Browser>>> = LazyLock::new(|| {
 /// One script follows all links of the site, which takes minutes on a busy machine.
 const SCRIPT_TIMEOUT: Duration = Duration::from_secs(600);
 
+/// The driver picks a port that is free for IPv6, and exits if it is taken for IPv4. That happens,
+/// because the other tests have hundreds of connections.
+const STARTS: usize = 10;
+
 /// Runs the driver until our end of the pipe is closed. That happens even if we are killed. The browser then ends, too, because
 /// its own pipe to the driver is closed.
 const GUARDIAN: &str = r#"
@@ -54,13 +58,7 @@ impl Browser {
         // Its first name is a build without windows, which needs half the time for a page.
         let names = ["chromium-headless-shell", "chromium", "google-chrome", "chromium-browser"];
         let chromium = find_program("VENTURI_CHROMIUM", &names)?;
-        let mut guardian = Command::new("sh");
-        guardian.args(["-c", GUARDIAN, "venturi-browser"]).arg(driver).process_group(0);
-        guardian.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
-        let mut guardian = guardian.spawn().expect("a shell");
-        let mut lines = BufReader::new(guardian.stdout.take().expect("a pipe")).lines().map_while(Result::ok);
-        let port = lines.find_map(|line| Some(line.split_once("successfully on port ")?.1.to_owned()));
-        let port = port.expect("the driver starts").trim_end_matches('.').to_owned();
+        let (guardian, port) = start_driver(&driver);
 
         let http = ureq::Agent::config_builder().http_status_as_error(false).proxy(None);
         let http = http.timeout_global(Some(SCRIPT_TIMEOUT + TIMEOUT)).build().into();
@@ -90,6 +88,26 @@ impl Browser {
     fn complaints(&self) -> Value {
         self.post("/se/log", &json!({ "type": "browser" })).expect("a log")
     }
+}
+
+/// Returns the guardian, and the port of its driver.
+fn start_driver(driver: &Path) -> (Child, String) {
+    let mut output = Vec::new();
+    for _ in 0..STARTS {
+        let mut guardian = Command::new("sh");
+        guardian.args(["-c", GUARDIAN, "venturi-browser"]).arg(driver).process_group(0);
+        guardian.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
+        let mut guardian = guardian.spawn().expect("a shell");
+        for line in BufReader::new(guardian.stdout.take().expect("a pipe")).lines().map_while(Result::ok) {
+            if let Some((_, port)) = line.split_once("successfully on port ") {
+                return (guardian, port.trim_end_matches('.').to_owned());
+            }
+            output.push(line);
+        }
+        // This closes the pipe first, which ends the guardian.
+        guardian.wait().expect("its end");
+    }
+    panic!("the driver does not start:\n{}", output.join("\n"));
 }
 
 /// The result of a command, or its error.
