@@ -1,13 +1,12 @@
 //! A kind of which only two jobs run at once, beside a kind without a limit.
 //!
-//! Run it with `DATABASE_URL=… cargo run --example capped --features blocking,tls-ring`.
+//! Run it with `DATABASE_URL=… cargo run --example capped --features blocking,derive,tls-ring`.
 //!
 //! Resizing takes much memory, so this process allows two at once. Mails may use all other slots. The limit belongs to
 //! one worker, so three workers run up to six resizes.
 
 #![allow(clippy::disallowed_methods, clippy::print_stdout, reason = "a program of its own")]
 
-use std::error::Error;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::time::Duration;
@@ -18,24 +17,16 @@ use venturi::blocking::prelude::*;
 const RESIZES: usize = 6;
 const MAILS: usize = 20;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "resize")]
 struct Resize {
     picture: usize,
 }
 
-impl Task for Resize {
-    const KIND: &'static str = "resize";
-    type Carry = ();
-}
-
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "mail")]
 struct Mail {
     to: usize,
-}
-
-impl Task for Mail {
-    const KIND: &'static str = "mail";
-    type Carry = ();
 }
 
 /// Counts the resizes that run now, the most that ran at once, and the jobs that are left.
@@ -67,7 +58,7 @@ fn mail(task: Mail, app: &App) -> Outcome {
     Outcome::completed_with(format!("to {}", task.to))
 }
 
-fn main() -> Result<(), Box<dyn Error>> {
+fn main() -> anyhow::Result<()> {
     env_logger::init();
     let database = Database::from_env()?;
     migrate(&database)?;

@@ -7,13 +7,11 @@
 #![allow(clippy::print_stdout, reason = "a program of its own")]
 
 use std::collections::BTreeSet;
-use std::error::Error;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use venturi::r#async::{Handler, Queue, Worker, migrate};
+use venturi::r#async::prelude::*;
 use venturi::enqueue::{DedupKey, Merge, Pending};
-use venturi::{CancellationToken, Context, Database, Outcome, Submit, Task, TaskError};
 
 #[derive(Clone, Serialize, Deserialize)]
 struct IndexPage {
@@ -27,6 +25,7 @@ impl IndexPage {
     }
 }
 
+/// `#[derive(Task)]` writes no `merge`, so this task implements the trait itself.
 impl Task for IndexPage {
     const KIND: &'static str = "index_page";
     type Carry = ();
@@ -41,16 +40,13 @@ impl Task for IndexPage {
     }
 }
 
-impl Handler<CancellationToken> for IndexPage {
-    async fn handle(&self, context: &mut Context<()>, done: &CancellationToken) -> Result<Outcome, TaskError> {
-        println!("job {} indexes the lines {:?} of page {}", context.job_id(), self.lines, self.page);
-        done.cancel();
-        Ok(Outcome::completed())
-    }
+async fn index_page(task: IndexPage, context: &Context, done: &CancellationToken) {
+    println!("job {} indexes the lines {:?} of page {}", context.job_id(), task.lines, task.page);
+    done.cancel();
 }
 
 #[tokio::main]
-async fn main() -> Result<(), Box<dyn Error>> {
+async fn main() -> anyhow::Result<()> {
     env_logger::init();
     let database = Database::from_env()?;
     migrate(&database).await?;
@@ -64,7 +60,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let done = CancellationToken::new();
     let token = done.clone();
     ctrlc::set_handler(move || token.cancel())?;
-    let worker = Worker::builder(done.clone()).database(database).register::<IndexPage>().concurrency(4).build()?;
+    let worker = Worker::recommended(done.clone()).database(database).register_fn(index_page).build()?;
     let report = worker.run(done).await?;
     println!("{} run", report.settled);
     Ok(())

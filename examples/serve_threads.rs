@@ -1,37 +1,29 @@
 //! A service with blocking handlers:
-//! `DATABASE_URL=… cargo run --example serve_threads --features blocking,tls-ring`.
+//! `DATABASE_URL=… cargo run --example serve_threads --features blocking,derive,tls-ring`.
 //!
 //! SIGTERM and Ctrl-C stop it in good order. A second signal ends it at once, and its jobs run again after their
 //! leases.
 
-use std::error::Error;
 use std::process;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use venturi::blocking::{Handler, Queue, Worker, migrate};
-use venturi::{CancellationToken, Context, Database, Outcome, Task, TaskError};
+use venturi::blocking::prelude::*;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "nap")]
 struct Nap {
     seconds: u64,
 }
 
-impl Task for Nap {
-    const KIND: &'static str = "nap";
-    type Carry = ();
+fn nap(task: Nap, context: &Context) -> Outcome {
+    eprintln!("job {} naps", context.job_id());
+    // Ends early if the worker stops. Another worker then goes on with the job.
+    let told = context.token().wait_timeout(Duration::from_secs(task.seconds));
+    if told { Outcome::pause_in(Duration::ZERO) } else { Outcome::completed() }
 }
 
-impl Handler<()> for Nap {
-    fn handle(&self, context: &mut Context<()>, _state: &()) -> Result<Outcome, TaskError> {
-        eprintln!("job {} naps", context.job_id());
-        // Ends early if the worker stops. Another worker then goes on with the job.
-        let told = context.token().wait_timeout(Duration::from_secs(self.seconds));
-        Ok(if told { Outcome::pause_in(Duration::ZERO) } else { Outcome::completed() })
-    }
-}
-
-fn main() -> Result<(), Box<dyn Error>> {
+fn main() -> anyhow::Result<()> {
     env_logger::Builder::from_env(env_logger::Env::default().default_filter_or("info")).init();
     let shutdown = CancellationToken::new();
     let token = shutdown.clone();
@@ -44,10 +36,10 @@ fn main() -> Result<(), Box<dyn Error>> {
 
     let database = Database::from_env()?;
     migrate(&database)?;
-    Queue::connect(&database)?.enqueue(&Nap { seconds: 60 })?;
+    Queue::connect(&database)?.enqueue(Nap { seconds: 60 })?;
     // systemd and Kubernetes must allow more time than this before SIGKILL. See docs/operate/shutdown.md.
-    let worker = Worker::builder(()).database(database).register::<Nap>().shutdown_timeout(Duration::from_secs(20));
-    let report = worker.concurrency(4).build()?.run(shutdown)?;
+    let worker = Worker::recommended(()).database(database).register_fn(nap).shutdown_timeout(Duration::from_secs(20));
+    let report = worker.build()?.run(shutdown)?;
     eprintln!("{report:?}");
     Ok(())
 }

@@ -1,40 +1,32 @@
 //! A service with async handlers on tokio:
-//! `DATABASE_URL=… cargo run --example serve_tokio --features async,tls-ring`.
+//! `DATABASE_URL=… cargo run --example serve_tokio --features async,derive,tls-ring`.
 //!
 //! SIGTERM and Ctrl-C stop it in good order. A second signal ends it at once, and its jobs run again after their
 //! leases.
 
-use std::error::Error;
 use std::process;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use venturi::r#async::{Handler, Queue, Worker, migrate};
-use venturi::{CancellationToken, Context, Database, Outcome, Task, TaskError};
+use venturi::r#async::prelude::*;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "nap")]
 struct Nap {
     seconds: u64,
 }
 
-impl Task for Nap {
-    const KIND: &'static str = "nap";
-    type Carry = ();
-}
-
-impl Handler<()> for Nap {
-    async fn handle(&self, context: &mut Context<()>, _state: &()) -> Result<Outcome, TaskError> {
-        eprintln!("job {} naps", context.job_id());
-        // Ends early if the worker stops. Another worker then goes on with the job.
-        tokio::select! {
-            () = tokio::time::sleep(Duration::from_secs(self.seconds)) => Ok(Outcome::completed()),
-            () = context.cancelled() => Ok(Outcome::pause_in(Duration::ZERO)),
-        }
+async fn nap(task: Nap, context: &Context) -> Outcome {
+    eprintln!("job {} naps", context.job_id());
+    // Ends early if the worker stops. Another worker then goes on with the job.
+    tokio::select! {
+        () = tokio::time::sleep(Duration::from_secs(task.seconds)) => Outcome::completed(),
+        () = context.cancelled() => Outcome::pause_in(Duration::ZERO),
     }
 }
 
 #[tokio::main]
-async fn main() -> Result<(), Box<dyn Error>> {
+async fn main() -> anyhow::Result<()> {
     env_logger::Builder::from_env(env_logger::Env::default().default_filter_or("info")).init();
     let shutdown = CancellationToken::new();
     let token = shutdown.clone();
@@ -46,10 +38,10 @@ async fn main() -> Result<(), Box<dyn Error>> {
     })?;
     let database = Database::from_env()?;
     migrate(&database).await?;
-    Queue::connect(&database).await?.enqueue(&Nap { seconds: 60 }).await?;
-    let worker = Worker::builder(()).database(database).register::<Nap>().spawner(tokio::spawn);
+    Queue::connect(&database).await?.enqueue(Nap { seconds: 60 }).await?;
+    let worker = Worker::recommended(()).database(database).register_fn(nap).spawner(tokio::spawn);
     // systemd and Kubernetes must allow more time than this before SIGKILL. See docs/operate/shutdown.md.
-    let report = worker.concurrency(4).shutdown_timeout(Duration::from_secs(20)).build()?.run(shutdown).await?;
+    let report = worker.shutdown_timeout(Duration::from_secs(20)).build()?.run(shutdown).await?;
     eprintln!("{report:?}");
     Ok(())
 }

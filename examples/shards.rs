@@ -1,35 +1,30 @@
 //! One program with two schemas. Each customer's jobs are always in the same one, and both share four slots.
 //!
-//! Run it with `DATABASE_URL=… cargo run --example shards --features blocking,tls-ring`.
+//! Run it with `DATABASE_URL=… cargo run --example shards --features blocking,derive,tls-ring`.
 //!
 //! The schemas could as well be in two databases: only the connection strings would differ.
 
 #![allow(clippy::disallowed_methods, clippy::print_stdout, reason = "a program of its own")]
 
 use std::collections::BTreeMap;
-use std::error::Error;
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::Duration;
 
+use anyhow::anyhow;
 use serde::{Deserialize, Serialize};
-use venturi::blocking::{Handler, Queue, Worker, migrate};
+use venturi::blocking::prelude::*;
 use venturi::enqueue::Shards;
 use venturi::work::SharedSlots;
-use venturi::{CancellationToken, Context, Database, Outcome, Task, TaskError};
 
 const CUSTOMERS: [&str; 6] = ["Ada", "Ben", "Cleo", "Dora", "Emil", "Fay"];
 const INVOICES: usize = 5;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "send_invoice")]
 struct SendInvoice {
     customer: String,
-}
-
-impl Task for SendInvoice {
-    const KIND: &'static str = "send_invoice";
-    type Carry = ();
 }
 
 /// Counts the jobs that run now, the most that ran at once, and those that are left.
@@ -46,21 +41,19 @@ struct Shard {
     done: CancellationToken,
 }
 
-impl Handler<Arc<Shard>> for SendInvoice {
-    fn handle(&self, _context: &mut Context<()>, shard: &Arc<Shard>) -> Result<Outcome, TaskError> {
-        let counts = &shard.counts;
-        counts.most.fetch_max(counts.running.fetch_add(1, SeqCst) + 1, SeqCst);
-        thread::sleep(Duration::from_millis(20));
-        *shard.sent.lock().map_err(|_| "a handler panicked")?.entry(self.customer.clone()).or_default() += 1;
-        counts.running.fetch_sub(1, SeqCst);
-        if counts.left.fetch_sub(1, SeqCst) == 1 {
-            shard.done.cancel();
-        }
-        Ok(Outcome::completed())
+fn send_invoice(task: SendInvoice, shard: &Shard) -> anyhow::Result<()> {
+    let counts = &shard.counts;
+    counts.most.fetch_max(counts.running.fetch_add(1, SeqCst) + 1, SeqCst);
+    thread::sleep(Duration::from_millis(20));
+    *shard.sent.lock().map_err(|_| anyhow!("a handler panicked"))?.entry(task.customer).or_default() += 1;
+    counts.running.fetch_sub(1, SeqCst);
+    if counts.left.fetch_sub(1, SeqCst) == 1 {
+        shard.done.cancel();
     }
+    Ok(())
 }
 
-fn main() -> Result<(), Box<dyn Error>> {
+fn main() -> anyhow::Result<()> {
     env_logger::init();
     let mut databases = Vec::new();
     for name in ["north", "south"] {
@@ -83,13 +76,13 @@ fn main() -> Result<(), Box<dyn Error>> {
     let mut workers = Vec::new();
     for (name, database) in databases.iter() {
         let shard = Arc::new(Shard { counts: Arc::clone(&counts), sent: Mutex::default(), done: done.clone() });
-        let worker = Worker::builder(Arc::clone(&shard)).database(database.clone()).register::<SendInvoice>();
+        let worker = Worker::recommended(Arc::clone(&shard)).database(database.clone()).register_fn(send_invoice);
         let (worker, done) = (worker.shared_slots(&slots).build()?, done.clone());
         workers.push((name, shard, thread::spawn(move || worker.run(done))));
     }
     for (name, shard, worker) in workers {
-        let report = worker.join().map_err(|_| "a worker panicked")??;
-        let sent = shard.sent.lock().map_err(|_| "a handler panicked")?;
+        let report = worker.join().map_err(|_| anyhow!("a worker panicked"))??;
+        let sent = shard.sent.lock().map_err(|_| anyhow!("a handler panicked"))?;
         println!("{name}: {} jobs for {}", report.settled, sent.keys().cloned().collect::<Vec<_>>().join(", "));
     }
     println!("at most {} at once", counts.most.load(SeqCst));

@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use sqlx::{PgConnection, PgPool, query};
-use venturi::r#async::{CompleteIn, Handler, Steps};
-use venturi::{Context, Outcome, Task, TaskError};
+use venturi::r#async::prelude::*;
 use venturi_queue_sqlx::Sqlx;
 
 /// The signal with the bank's answer.
@@ -31,17 +30,15 @@ pub enum Receipt {
     Unpaid,
 }
 
-impl Handler<PgPool> for Checkout {
-    async fn handle(&self, context: &mut Context<()>, pool: &PgPool) -> Result<Outcome, TaskError> {
-        // The step is committed with its effect. So no later run repeats it, wherever this one dies.
-        let mut tx = pool.begin().await?;
-        context.step_via(&mut Sqlx(&mut tx), "reserve", async |tx| self.reserve(context, tx).await).await?;
-        tx.commit().await?;
+pub async fn checkout(order: Checkout, context: &mut Context, pool: &PgPool) -> Result<(), TaskError> {
+    // The step is committed with its effect. So no later run repeats it, wherever this one dies.
+    let mut tx = pool.begin().await?;
+    context.step_via(&mut Sqlx(&mut tx), "reserve", async |tx| order.reserve(context, tx).await).await?;
+    tx.commit().await?;
 
-        // The job takes no slot and no connection while it waits.
-        let is_paid = context.next_signal_or_close("payment", IS_PAID, TIME_TO_PAY).await?.unwrap_or(false);
-        self.finish(context, pool, is_paid).await
-    }
+    // The job takes no slot and no connection while it waits.
+    let is_paid = context.next_signal_or_close("payment", IS_PAID, TIME_TO_PAY).await?.unwrap_or(false);
+    order.finish(context, pool, is_paid).await
 }
 
 /// The second version has the same kind and payload. It screens an order first, and writes an invoice after the payment.
@@ -50,30 +47,27 @@ impl Handler<PgPool> for Checkout {
 #[serde(transparent)]
 pub struct CheckoutV2(Checkout);
 
-impl Handler<PgPool> for CheckoutV2 {
-    async fn handle(&self, context: &mut Context<()>, pool: &PgPool) -> Result<Outcome, TaskError> {
-        let Self(order) = self;
-        // It is too late to screen an order whose goods the first version has reserved.
-        if context.changed("screen first").await? {
-            let mut tx = pool.begin().await?;
-            context.step_via(&mut Sqlx(&mut tx), "screen", async |tx| order.screen(tx).await).await?;
-            tx.commit().await?;
-        }
-
-        // The old steps keep their names and types.
+pub async fn checkout_v2(CheckoutV2(order): CheckoutV2, context: &mut Context, pool: &PgPool) -> Result<(), TaskError> {
+    // It is too late to screen an order whose goods the first version has reserved.
+    if context.changed("screen first").await? {
         let mut tx = pool.begin().await?;
-        context.step_via(&mut Sqlx(&mut tx), "reserve", async |tx| order.reserve(context, tx).await).await?;
+        context.step_via(&mut Sqlx(&mut tx), "screen", async |tx| order.screen(tx).await).await?;
         tx.commit().await?;
-
-        let is_paid = context.next_signal_or_close("payment", IS_PAID, TIME_TO_PAY).await?.unwrap_or(false);
-        // Old orders should get an invoice, too, so this step needs no marker.
-        if is_paid {
-            let mut tx = pool.begin().await?;
-            context.step_via(&mut Sqlx(&mut tx), "invoice", async |tx| order.invoice(tx).await).await?;
-            tx.commit().await?;
-        }
-        order.finish(context, pool, is_paid).await
     }
+
+    // The old steps keep their names and types.
+    let mut tx = pool.begin().await?;
+    context.step_via(&mut Sqlx(&mut tx), "reserve", async |tx| order.reserve(context, tx).await).await?;
+    tx.commit().await?;
+
+    let is_paid = context.next_signal_or_close("payment", IS_PAID, TIME_TO_PAY).await?.unwrap_or(false);
+    // Old orders should get an invoice, too, so this step needs no marker.
+    if is_paid {
+        let mut tx = pool.begin().await?;
+        context.step_via(&mut Sqlx(&mut tx), "invoice", async |tx| order.invoice(tx).await).await?;
+        tx.commit().await?;
+    }
+    order.finish(context, pool, is_paid).await
 }
 
 impl Checkout {
@@ -82,7 +76,7 @@ impl Checkout {
         Ok(())
     }
 
-    async fn reserve(&self, context: &Context<()>, tx: &mut PgConnection) -> Result<(), TaskError> {
+    async fn reserve(&self, context: &Context, tx: &mut PgConnection) -> Result<(), TaskError> {
         query("INSERT INTO reservations (order_id) VALUES ($1)").bind(self.id).execute(&mut *tx).await?;
         query("UPDATE stock SET pieces = pieces - $1").bind(self.pieces).execute(tx).await?;
         // These calls are inside the step, so a replay doesn't repeat them.
@@ -97,7 +91,7 @@ impl Checkout {
         Ok(())
     }
 
-    async fn finish(&self, context: &mut Context<()>, pool: &PgPool, is_paid: bool) -> Result<Outcome, TaskError> {
+    async fn finish(&self, context: &mut Context, pool: &PgPool, is_paid: bool) -> Result<(), TaskError> {
         context.progress(2, STAGES);
         let mut tx = pool.begin().await?;
         let receipt = if is_paid {
@@ -113,7 +107,6 @@ impl Checkout {
         context.progress(STAGES, STAGES);
         context.set_result(self, &receipt)?;
         context.complete_via(&mut Sqlx(&mut tx)).await?;
-        tx.commit().await?;
-        Ok(Outcome::completed())
+        Ok(tx.commit().await?)
     }
 }

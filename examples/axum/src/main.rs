@@ -24,10 +24,9 @@ use sqlx::PgPool;
 use sqlx::migrate::Migrator;
 use sqlx::postgres::PgConnectOptions;
 use tokio::net::TcpListener;
-use venturi::r#async::{Queue, Worker};
-use venturi::{CancellationToken, Database};
+use venturi::r#async::prelude::*;
 
-use checkout::{Checkout, CheckoutV2};
+use checkout::{checkout, checkout_v2};
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
@@ -46,11 +45,12 @@ async fn main() -> Result<(), Error> {
     let queue = Queue::lazy(&database);
     let routes = routes::all(pool.clone(), queue.clone()).merge(tracking::routes(queue, shutdown.clone()));
     // After a crash, a job goes on when its lease has ended.
-    let worker = Worker::builder(pool).database(database).lease(Duration::from_secs(30));
+    let worker = Worker::recommended(pool).database(database).lease(Duration::from_secs(30));
     let worker = match env::var("CHECKOUT_VERSION").as_deref() {
-        Ok("2") => worker.register::<CheckoutV2>(),
-        _ => worker.register::<Checkout>(),
+        Ok("2") => worker.register_fn(checkout_v2),
+        _ => worker.register_fn(checkout),
     };
+    // Four runs at a time leave most of the pool's ten connections to the requests.
     let worker = worker.concurrency(4).spawner(tokio::spawn).build()?;
     let listener = TcpListener::bind(env::var("ADDRESS").unwrap_or_else(|_| "127.0.0.1:3000".into())).await?;
     println!("listening on {}", listener.local_addr()?);

@@ -2,9 +2,8 @@
 //!
 //! venturi would also run on any other executor.
 
-use venturi::r#async::{Handler, Queue, Worker};
+use venturi::r#async::prelude::*;
 use venturi::work::ShutdownReport;
-use venturi::{CancellationToken, Context, Database, Outcome, TaskError};
 
 use crate::Result;
 use crate::arguments::Arguments;
@@ -15,12 +14,10 @@ use crate::task::{BACKSTOP, DigestFile, LEASE, Run};
 /// Small, to notice Ctrl-C soon. Large, so that round trips do not matter.
 const BATCH: usize = 500;
 
-impl Handler<Results> for DigestFile {
-    async fn handle(&self, context: &mut Context<()>, results: &Results) -> std::result::Result<Outcome, TaskError> {
-        let (task, run, results) = (self.clone(), Run::of(context, Front::Async), results.clone());
-        // Reading a file blocks, so it runs on smol's threads for blocking work.
-        smol::unblock(move || task.run(&run, &results)).await
-    }
+async fn digest_file(task: DigestFile, context: &Context, results: Results) -> std::result::Result<Outcome, TaskError> {
+    let run = Run::of(context, Front::Async);
+    // Reading a file blocks, so it runs on smol's threads for blocking work.
+    smol::unblock(move || task.run(&run, &results)).await
 }
 
 pub(crate) fn migrate(database: &Database) -> Result<()> {
@@ -49,9 +46,9 @@ pub(crate) fn work(
     enough: &CancellationToken,
 ) -> Result<Vec<ShutdownReport>> {
     let run_one = || {
-        let worker = Worker::builder(results.clone())
+        let worker = Worker::recommended(results.clone())
             .database(database.clone())
-            .register::<DigestFile>()
+            .register_fn(digest_file)
             .concurrency(arguments.concurrency)
             .lease(LEASE)
             .backstop(Some(BACKSTOP))

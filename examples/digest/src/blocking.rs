@@ -2,9 +2,8 @@
 
 use std::thread;
 
-use venturi::blocking::{Handler, Queue, Worker};
+use venturi::blocking::prelude::*;
 use venturi::work::ShutdownReport;
-use venturi::{CancellationToken, Context, Database, Outcome, TaskError};
 
 use crate::Result;
 use crate::arguments::Arguments;
@@ -15,10 +14,8 @@ use crate::task::{BACKSTOP, DigestFile, LEASE, Run};
 /// Small, to notice Ctrl-C soon. Large, so that round trips do not matter.
 const BATCH: usize = 500;
 
-impl Handler<Results> for DigestFile {
-    fn handle(&self, context: &mut Context<()>, results: &Results) -> std::result::Result<Outcome, TaskError> {
-        self.run(&Run::of(context, Front::Blocking), results)
-    }
+fn digest_file(task: DigestFile, context: &Context, results: &Results) -> std::result::Result<Outcome, TaskError> {
+    task.run(&Run::of(context, Front::Blocking), results)
 }
 
 pub(crate) fn migrate(database: &Database) -> Result<()> {
@@ -45,9 +42,9 @@ pub(crate) fn work(
     enough: &CancellationToken,
 ) -> Result<Vec<ShutdownReport>> {
     let run_one = || -> Result<ShutdownReport> {
-        let worker = Worker::builder(results.clone())
+        let worker = Worker::recommended(results.clone())
             .database(database.clone())
-            .register::<DigestFile>()
+            .register_fn(digest_file)
             .concurrency(arguments.concurrency)
             .lease(LEASE)
             .backstop(Some(BACKSTOP))

@@ -18,15 +18,13 @@ pub(crate) const LEASE: Duration = Duration::from_secs(5);
 pub(crate) const BACKSTOP: u32 = 5;
 
 /// The payload of a job. Size and time are read when it runs, so they are never out of date.
-#[derive(Clone, Serialize, Deserialize)]
+///
+/// Its retries come soon, because somebody waits for the program to end.
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "digest_file", backoff = "200ms".."2s")]
 pub(crate) struct DigestFile {
     /// The path, written by [`path_text`].
     pub(crate) path: String,
-}
-
-impl Task for DigestFile {
-    const KIND: &'static str = "digest_file";
-    type Carry = ();
 }
 
 /// The parts of the run that both kinds of handler need.
@@ -38,7 +36,7 @@ pub(crate) struct Run {
 }
 
 impl Run {
-    pub(crate) fn of(context: &Context<()>, front: Front) -> Self {
+    pub(crate) fn of(context: &Context, front: Front) -> Self {
         Self { job: context.job_id().get(), number: context.run_count(), front, token: context.token() }
     }
 }

@@ -14,11 +14,10 @@ use opentelemetry_sdk::trace::SdkTracerProvider;
 use tracing::{Instrument, Level};
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::SubscriberExt;
-use venturi::r#async::{Queue, Worker, migrate};
+use venturi::r#async::prelude::*;
 use venturi::monitor::Tracing;
-use venturi::{CancellationToken, Database};
 
-use jobs::{Label, Ship, Survey};
+use jobs::{Ship, label, ship, survey};
 use propagation::{continue_trace, current_trace};
 
 async fn trade() -> Result<(), Box<dyn Error>> {
@@ -31,9 +30,9 @@ async fn trade() -> Result<(), Box<dyn Error>> {
     let token = done.clone();
     ctrlc::set_handler(move || token.cancel())?;
     let tracing = Tracing::new().on_start(continue_trace);
-    let worker = Worker::builder(done.clone()).database(database).middleware(tracing);
-    let worker = worker.register::<Ship>().register::<Label>().register::<Survey>();
-    let report = worker.concurrency(4).build()?.run(done).await?;
+    let worker = Worker::recommended(done.clone()).database(database).middleware(tracing);
+    let worker = worker.register_fn(ship).register_fn(label).register_fn(survey);
+    let report = worker.build()?.run(done).await?;
     println!("{} runs settled", report.settled);
     Ok(())
 }

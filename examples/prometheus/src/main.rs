@@ -10,30 +10,24 @@ use std::time::Duration;
 
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder};
 use serde::{Deserialize, Serialize};
-use venturi::blocking::{Handler, Queue, Worker, migrate};
+use venturi::blocking::prelude::*;
 use venturi::monitor::Metrics;
-use venturi::{CancellationToken, Context, Database, Outcome, Task, TaskError};
 
 /// In seconds, because jobs wait and run from milliseconds to hours.
 const BUCKETS: &[f64] = &[0.001, 0.01, 0.1, 1.0, 10.0, 60.0, 600.0, 3_600.0];
 
-#[derive(Serialize, Deserialize)]
+/// The first retry comes at once, so that the first scrapes show it.
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "resize", backoff = ["0s", "1m"])]
 struct Resize {
     width: u32,
 }
 
-impl Task for Resize {
-    const KIND: &'static str = "resize";
-    type Carry = ();
-}
-
-impl Handler<()> for Resize {
-    fn handle(&self, context: &mut Context<()>, _state: &()) -> Result<Outcome, TaskError> {
-        match self.width {
-            0 => Err(TaskError::permanent("an image without a width")),
-            13 if context.run_count() == 1 => Err("the disk is busy".into()),
-            _ => Ok(Outcome::completed()),
-        }
+fn resize(task: Resize, context: &Context) -> Result<(), TaskError> {
+    match task.width {
+        0 => Err(TaskError::permanent("an image without a width")),
+        13 if context.run_count() == 1 => Err("the disk is busy".into()),
+        _ => Ok(()),
     }
 }
 
@@ -54,8 +48,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     let shutdown = CancellationToken::new();
     let token = shutdown.clone();
     ctrlc::set_handler(move || token.cancel())?;
-    let builder = Worker::builder(()).database(database).observer(Metrics::new()).register::<Resize>();
-    let report = builder.concurrency(4).build()?.run(shutdown)?;
+    let builder = Worker::recommended(()).database(database).observer(Metrics::new()).register_fn(resize);
+    let report = builder.build()?.run(shutdown)?;
     println!("{} runs settled", report.settled);
     Ok(())
 }

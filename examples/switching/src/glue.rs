@@ -2,10 +2,10 @@
 
 use sentry::{Hub, SentryFutureExt};
 use sqlx::{PgConnection, PgPool};
-use venturi::r#async::{Handler, Middleware, Next, enqueue_with};
+use venturi::r#async::prelude::*;
+use venturi::r#async::{Middleware, Next, enqueue_with};
 use venturi::lanes::{Lane, Limits};
 use venturi::work::RunInfo;
-use venturi::{Context, Outcome, Priority, Task, TaskError};
 use venturi_queue_sqlx::Sqlx;
 
 use crate::jobs::Job;
@@ -31,11 +31,8 @@ impl<J: Job> Task for Queued<J> {
     }
 }
 
-impl<J: Job> Handler<PgPool> for Queued<J> {
-    async fn handle(&self, _: &mut Context<()>, pool: &PgPool) -> Result<Outcome, TaskError> {
-        self.0.run(pool).await?;
-        Ok(Outcome::completed())
-    }
+pub async fn run<J: Job>(Queued(job): Queued<J>, pool: &PgPool) -> anyhow::Result<()> {
+    job.run(pool).await
 }
 
 pub async fn enqueue(connection: &mut PgConnection, job: impl Job) -> anyhow::Result<()> {

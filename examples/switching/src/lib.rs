@@ -5,17 +5,17 @@ pub mod jobs;
 pub mod old_queue;
 
 use sqlx::PgPool;
-use venturi::Database;
-use venturi::r#async::{Worker, WorkerBuilder};
+use venturi::r#async::WorkerBuilder;
+use venturi::r#async::prelude::*;
 
-use crate::glue::{Queued, Sentry};
+use crate::glue::{Sentry, run};
 use crate::jobs::{ArchiveEdit, ArchiveNote, BuildSitemap};
 
 pub fn worker(database: Database, pool: PgPool) -> WorkerBuilder<PgPool> {
     Worker::recommended(pool)
         .database(database)
         .middleware(Sentry(sentry::Hub::current()))
-        .register::<Queued<ArchiveEdit>>()
-        .register::<Queued<ArchiveNote>>()
-        .register::<Queued<BuildSitemap>>()
+        .register_fn(run::<ArchiveEdit>)
+        .register_fn(run::<ArchiveNote>)
+        .register_fn(run::<BuildSitemap>)
 }

@@ -8,8 +8,7 @@ use axum::response::{Html, IntoResponse};
 use axum::routing::get;
 use futures_util::{StreamExt, TryStreamExt};
 use serde_json::json;
-use venturi::CancellationToken;
-use venturi::r#async::Queue;
+use venturi::r#async::prelude::*;
 use venturi::enqueue::Ended;
 use venturi::progress::Update;
 

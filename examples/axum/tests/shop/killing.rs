@@ -18,7 +18,7 @@ const KILLS: u32 = 60;
 const VERSIONS: [u32; 3] = [1, 2, 1];
 /// The first of two orders that are placed under one version, and paid under the next one.
 const LATE_ORDER: i64 = 1_000_001;
-/// A job is dead after 20 losses. So lost jobs come back only after each fourth kill.
+/// A job is dead after 60 losses in a row. So lost jobs come back only after each fourth kill.
 const KILLS_PER_RECOVERY: u32 = 4;
 const CUSTOMERS: i64 = 3;
 /// More than a process lives to reserve. It bounds the load on a slow machine.

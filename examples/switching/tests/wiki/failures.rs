@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use sqlx::PgPool;
 use venturi::Backoff;
 use venturi::r#async::Queue;
-use wiki::glue::{Queued, enqueue};
+use wiki::glue::{enqueue, run};
 use wiki::jobs::{ArchiveEdit, BuildSitemap, Job};
 
 use crate::fresh_schema;
@@ -101,7 +101,7 @@ async fn the_errors_of_reqwest_sqlx_and_files_make_one_group_for_each_cause() ->
             enqueue(&mut *pool.acquire().await?, Export { page: page.into(), cause: cause.into(), port }).await?;
         }
     }
-    let worker = wiki::worker(schema.database(), pool).register::<Queued<Export>>();
+    let worker = wiki::worker(schema.database(), pool).register_fn(run::<Export>);
     worker.backoff(Backoff::delays([HOUR])).build()?.drain().await?;
 
     let groups = Queue::lazy(&schema.database()).failures().await?.groups;
