@@ -96,25 +96,33 @@ $venturi_first_keys$;
 
 -- Joins the ranges between which few entries can lie, because each range costs a scan of its own.
 -- If more than `most` gaps are left, it keeps the widest.
+--
+-- A backlog that grows by 20 jobs a second has a short gap after every few jobs, and no dead entry
+-- in any of them. All statements would read a mark of 150 kB. So a queue keeps few short gaps.
 CREATE OR REPLACE FUNCTION {schema}.close_small_gaps(keys nummultirange, index text, most int)
 RETURNS nummultirange
 LANGUAGE plpgsql IMMUTABLE
 AS $venturi_close_small_gaps$
 DECLARE
-  whole CONSTANT nummultirange := multirange(range_merge(keys));
+  whole      CONSTANT nummultirange := multirange(range_merge(keys));
+  has_xids   CONSTANT boolean := index IN ('change', 'wake');
+  -- 100 transactions, or a tenth of a second.
+  least_gap  CONSTANT numeric := CASE WHEN has_xids THEN 100 ELSE 100000 END;
+  long_gap   CONSTANT numeric := 100 * least_gap;
+  most_short CONSTANT int := CASE WHEN index = 'running' THEN most ELSE 8 END;
 BEGIN
   RETURN whole - (
     SELECT coalesce(range_agg(wide.gap), '{}')
     FROM (
-      SELECT gap
-      FROM unnest(whole - keys) gap, LATERAL (SELECT upper(gap) - lower(gap)) size (width)
-      WHERE CASE
-        -- 100 transactions
-        WHEN index IN ('change', 'wake') THEN size.width > 100
-        -- A tenth of a second, or 100 IDs of one import.
-        ELSE size.width > 100000 OR size.width > 100e-19 AND size.width < 0.5
-      END
-      ORDER BY size.width DESC
+      SELECT sized.gap
+      FROM (
+        SELECT gap, size.width, row_number() OVER (ORDER BY size.width DESC) AS nth
+        FROM unnest(whole - keys) gap, LATERAL (SELECT upper(gap) - lower(gap)) size (width)) sized
+      WHERE sized.width > long_gap
+        OR sized.width > least_gap AND sized.nth <= most_short
+        -- 100 IDs of one import.
+        OR NOT has_xids AND sized.width > 100e-19 AND sized.width < 0.5
+      ORDER BY sized.width DESC
       LIMIT most) wide);
 END
 $venturi_close_small_gaps$;

@@ -115,6 +115,21 @@ fn old_jobs_start_in_their_order_and_the_dead_entries_between_them_are_not_read(
 }
 
 #[test]
+fn a_backlog_that_has_grown_slowly_has_few_ranges() {
+    test_support::not_on_citus!("it replaces a function");
+    let mut night = Night::new();
+    let ranges = "SELECT count(*) FROM {schema}.time_ranges({schema}.current_mark(), 'ready', 'a', 1)";
+    for second in (1..=30).rev() {
+        for part in 0..4 {
+            night.insert(&format!("now() - interval '{} ms'", 20_000 + 1_000 * second - 250 * part));
+        }
+        night.mark(&["a", "b"]);
+    }
+    night.mark_all();
+    assert!(night.db.value::<i64>(ranges) < 12, "{} ranges", night.db.value::<i64>(ranges));
+}
+
+#[test]
 fn a_retry_in_an_import_is_found_without_the_rest_of_that_import() {
     test_support::not_on_citus!("it replaces a function, and counts buffers");
     let mut night = Night::new();
