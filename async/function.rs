@@ -39,7 +39,7 @@ where
     T: Task,
     S: 'static,
     F: for<'a> CallWith<'a, T, S, Arguments>,
-    <F as CallWith<'static, T, S, Arguments>>::Returned: ChoosesMode<Mode>,
+    <F as CallWith<'static, T, S, Arguments>>::Returned: ChoosesMode<T, Mode>,
     Mode: MakesRunner<F, T, S, Arguments, Output>,
 {
     fn into_runner(self) -> Sealed<S> {
@@ -56,18 +56,18 @@ pub struct AsFuture;
 pub struct OnThread<Output>(PhantomData<Output>);
 
 #[diagnostic::on_unimplemented(
-    message = "a handler can't return `{Self}`",
-    label = "expected `()` or an `Outcome`, alone or in a `Result`",
+    message = "a handler of `{T}` can't return `{Self}`",
+    label = "expected `()`, an `Outcome` or the task's result, alone or in a `Result`",
     note = "the error may be `TaskError`, `anyhow::Error`, `Box<dyn Error>`, a text, or any `Error + Send + Sync`",
-    note = "to give a value to the caller, call `context.set_result(&value)`"
+    note = "to return a value, name its type in `#[task(result = MyType)]`, and derive `Serialize` and `Deserialize` for it"
 )]
-pub trait ChoosesMode<Mode> {}
+pub trait ChoosesMode<T, Mode> {}
 
 #[diagnostic::do_not_recommend]
-impl<R: Future> ChoosesMode<AsFuture> for R {}
+impl<T, R: Future> ChoosesMode<T, AsFuture> for R {}
 
 #[diagnostic::do_not_recommend]
-impl<R: IntoOutcome<Output>, Output> ChoosesMode<OnThread<Output>> for R {}
+impl<T, R: IntoOutcome<T, Output>, Output> ChoosesMode<T, OnThread<Output>> for R {}
 
 pub trait MakesRunner<F, T, S, Arguments, Output> {
     fn runner(function: F) -> Sealed<S>;
@@ -79,7 +79,7 @@ where
     T: Task,
     S: Send + Sync + 'static,
     F: Clone + Send + Sync + 'static,
-    F: for<'a> CallWith<'a, T, S, Arguments, Returned: Future<Output: IntoOutcome<Output>> + Send>,
+    F: for<'a> CallWith<'a, T, S, Arguments, Returned: Future<Output: IntoOutcome<T, Output>> + Send>,
     Arguments: 'static,
     Output: 'static,
 {
@@ -93,7 +93,7 @@ impl<F, T, S, Arguments, Output> MakesRunner<F, T, S, Arguments, ()> for OnThrea
 where
     T: Task,
     F: Send + Sync + 'static,
-    for<'a> &'a F: CallWith<'a, T, S, Arguments, Returned: IntoOutcome<Output>>,
+    for<'a> &'a F: CallWith<'a, T, S, Arguments, Returned: IntoOutcome<T, Output>>,
 {
     fn runner(function: F) -> Sealed<S> {
         Sealed(AnyRunner::Thread(BlockingRunner::of_function::<T, F, Arguments, Output>(function)))
@@ -107,7 +107,7 @@ where
     T: Task,
     S: Sync,
     F: Clone + Send + Sync + 'static,
-    F: for<'a> CallWith<'a, T, S, Arguments, Returned: Future<Output: IntoOutcome<Output>> + Send>,
+    F: for<'a> CallWith<'a, T, S, Arguments, Returned: Future<Output: IntoOutcome<T, Output>> + Send>,
     Arguments: 'static,
     Output: 'static,
 {
@@ -117,7 +117,11 @@ where
         context: &'a mut Context<T::Carry>,
         state: &'a S,
     ) -> impl Future<Output = Result<Outcome, TaskError>> + Send {
-        let future = lent(task.take()).map(|task| self.0.clone().call(task, context, state));
-        async move { future?.await.into_outcome() }
+        context.returns_result =
+            <<<F as CallWith<'a, T, S, Arguments>>::Returned as Future>::Output as IntoOutcome<T, Output>>::HAS_RESULT;
+        async move {
+            let succeeded = self.0.clone().call(lent(task.take())?, &mut *context, state).await.into_outcome()?;
+            succeeded.store_in(context)
+        }
     }
 }

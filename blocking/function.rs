@@ -29,7 +29,7 @@ impl<F, T, S, Arguments, Output> HandlerFn<T, S, (Arguments, Output)> for F
 where
     T: Task,
     F: Send + Sync + 'static,
-    for<'a> &'a F: CallWith<'a, T, S, Arguments, Returned: IntoOutcome<Output>>,
+    for<'a> &'a F: CallWith<'a, T, S, Arguments, Returned: IntoOutcome<T, Output>>,
 {
     fn into_runner(self) -> Sealed<S> {
         Sealed(BlockingRunner::of_function::<T, F, Arguments, Output>(self))

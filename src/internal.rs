@@ -27,6 +27,10 @@ pub use crate::features::form_change::{api::FormChange, queries::StoredChange};
 pub use crate::features::inspection::child::ChildSpan;
 pub use crate::features::retry::calls::reach::{BulkChange, BulkReach, Reached};
 #[cfg(feature = "derive")]
+pub use crate::handler::function::returned::ReturnsResult;
+#[cfg(feature = "derive")]
+pub use crate::handler::outcome::marked::{AsDelay, debug_marked};
+#[cfg(feature = "derive")]
 pub use crate::job::any_name::{AnyName, Converted, Printed};
 pub use crate::text::{quoted, rearranges};
 

@@ -335,9 +335,10 @@ pub mod fuzzing;
 /// |---|---|---|
 /// | `kind` | [`KIND`](Task::KIND): a literal or a constant | none: you must choose a name |
 /// | `carry` | the type [`Carry`](Task::Carry) | `()` |
-/// | `result` | the type of the result, by implementing [`Attaches`] | none |
+/// | `result` | the type that the handler returns, by implementing [`Attaches`] | none |
 /// | `lease` | [`lease`](Task::lease), such as `"30s"` or `"1h30m"` | the worker's lease |
 /// | `timeout` | [`timeout`](Task::timeout), in the same way | the worker's timeout |
+/// | `expires` | [`EXPIRES`](Task::EXPIRES), in the same way: no run begins later than this after the job was due | never |
 /// | `formerly` | [`FORMERLY`](Task::FORMERLY) | no former names |
 /// | `attempts` | [`attempts`](Task::attempts) | the worker's backstop |
 /// | `attempts_in_a_row` | [`attempts_in_a_row`](Task::attempts_in_a_row), for workflows and pollers | the worker's |
@@ -346,7 +347,9 @@ pub mod fuzzing;
 /// | `priority` | [`priority`](Task::priority), such as `Priority::High` or `self.priority` | normal |
 /// | `coalesce`, without a value | [`COALESCE`](Task::COALESCE): drop a task if an equal job is pending | each task is a job |
 /// | `lossy`, without a value | [`LOSSY`](Task::LOSSY) | values must be read back as they were |
-/// | `dedup_key` | [`dedup_key`](Task::dedup_key), such as `self.page` | none |
+/// | `unique` | [`unique_key`](Task::unique_key), such as `self.order`: drop a task until the job with its key has ended | none |
+/// | `dedup_key` | [`dedup_key`](Task::dedup_key), such as `self.page`: replace the pending job with this key | none |
+/// | `debounce` | [`DEBOUNCE`](Task::DEBOUNCE), with a `dedup_key`: `"5s".."1m"` waits for 5 s of quiet, but a minute at most; `"5s"` waits ten times as long at most | due at once |
 /// | `lane` | [`lane`](Task::lane), such as `format!("customer-{}", self.customer)` | none |
 /// | `per_lane`, `in_all` | how many jobs run at once, [in each lane](Limits::per_lane) or [in all](Limits::in_all) | no limit |
 /// | `rate_per_lane`, `rate_in_all` | how many [start in a period](Limits::rate_per_lane), such as `"10/s"` or `"100/1m burst 10"` | no limit |
@@ -388,6 +391,49 @@ pub mod fuzzing;
 #[cfg_attr(docsrs, doc(cfg(feature = "derive")))]
 #[doc(inline)]
 pub use venturi_queue_derive::Task;
+
+/// Says which variants of your error are permanent, or ask for a delay. It takes the place of
+/// `#[derive(Debug)]`.
+///
+/// ```
+/// use std::time::Duration;
+/// use venturi::TaskError;
+///
+/// #[derive(TaskError, thiserror::Error)]
+/// enum WebhookError {
+///     #[error("the endpoint is gone")]
+///     #[task(permanent)]
+///     Gone,
+///     #[error("the endpoint is busy")]
+///     #[task(retry_after = wait)]
+///     Busy { wait: Duration },
+///     #[error("status {0}")]
+///     #[task(permanent = *_0 < 500)]
+///     Status(u16),
+///     #[error(transparent)]
+///     Io(#[from] std::io::Error), // retried with the job's backoff
+///     #[error(transparent)]
+///     Job(#[from] TaskError), // lets `?` pass on the errors of steps and of `context.enqueue`
+/// }
+///
+/// assert!(TaskError::from(WebhookError::Gone).is_permanent());
+/// assert!(TaskError::from(anyhow::Error::from(WebhookError::Status(404)).context("posting")).is_permanent());
+/// ```
+///
+/// | option | as | value |
+/// |---|---|---|
+/// | `permanent` | [`TaskError::permanent`] | none, or a condition |
+/// | `retry_after` | [`TaskError::after`] | a text such as `"30s"`, a `Duration`, or an `Option` of one |
+///
+/// An expression has references to the variant's fields: by their names, or as `_0`, `_1` and so
+/// on. A struct takes the options itself.
+///
+/// They hold wherever the error ends up: in a handler's result or a step's, in an `anyhow::Error`,
+/// or in another error. venturi finds it there by printing that error, so the macro writes `Debug`.
+#[cfg(feature = "derive")]
+#[cfg_attr(docsrs, doc(cfg(feature = "derive")))]
+#[doc(inline)]
+pub use venturi_queue_derive::TaskError;
 
 #[cfg(shuttle)]
 #[path = "../tests/interleavings/mod.rs"]

@@ -102,7 +102,7 @@ pub(crate) fn signal_key(
     json: bool,
 ) -> Result<Report, Failure> {
     let whom = format!("the job of the kind {kind:?} with the once key {key:?}");
-    let find = || queue.job_by_raw_key(kind, key).ok().flatten();
+    let find = || queue.current_job(Recipient::raw_key(kind, key)).ok().flatten();
     signal.send(queue, Recipient::raw_key(kind, key), find, &whom, json!({ "kind": kind, "key": key }), json)
 }
 

@@ -5,10 +5,17 @@ mod parser;
 
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
+use syn::parse::ParseStream;
 use syn::{LitStr, Result};
 
 /// A worker cuts longer ones to this.
 const LONGEST: u64 = 365 * 86_400_000;
+
+pub(crate) fn text(value: ParseStream<'_>) -> Result<LitStr> {
+    value
+        .parse()
+        .map_err(|error| syn::Error::new(error.span(), "write a duration as a text, such as \"30s\" or \"1h30m\""))
+}
 
 /// A method of `Task` that returns this duration.
 pub(crate) fn method(name: &str, text: &LitStr) -> Result<TokenStream> {
@@ -19,7 +26,7 @@ pub(crate) fn method(name: &str, text: &LitStr) -> Result<TokenStream> {
 pub(crate) fn value(name: &str, text: &LitStr) -> Result<TokenStream> {
     let milliseconds = milliseconds(text)?;
     let least = match name {
-        "lease" => 1_000,
+        "lease" | "time to expire" => 1_000,
         "delay" => 0,
         _ => 1,
     };

@@ -1,16 +1,22 @@
-//! The macro `#[derive(Task)]` of the job queue venturi.
+//! The macros `#[derive(Task)]` and `#[derive(TaskError)]` of the job queue venturi.
 //!
-//! Use it as `venturi::Task`, with the feature `derive` of the package `venturi-queue`. Its documentation is there.
+//! Use them through the feature `derive` of the package `venturi-queue`, which documents them.
 
 use std::collections::BTreeSet;
+use std::mem;
 
-use proc_macro2::TokenStream;
+use proc_macro2::{TokenStream, TokenTree};
 use quote::quote;
-use syn::{DeriveInput, Expr, ExprLit, Generics, Ident, Lit, LitStr, Result, Token, Type, bracketed, parse_quote};
+use syn::{
+    DeriveInput, Expr, ExprLit, Generics, Ident, Lit, LitStr, Path, Result, Token, Type, bracketed, parse_quote,
+};
 
 mod duration;
+mod errors;
+mod keys;
 mod limits;
 mod retries;
+mod unknown;
 
 /// The limit of `Task::KIND`, in bytes.
 const MAX_KIND: usize = 100;
@@ -18,21 +24,60 @@ const MAX_KIND: usize = 100;
 /// Implements `venturi::Task`.
 #[proc_macro_derive(Task, attributes(task))]
 pub fn derive_task(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
-    implement(input.into()).unwrap_or_else(syn::Error::into_compile_error).into()
+    let input = TokenStream::from(input);
+    let implemented = implement(input.clone()).unwrap_or_else(|mistake| {
+        let (mistake, stand_in) = (mistake.into_compile_error(), stand_in(input).ok());
+        quote!(#mistake #stand_in)
+    });
+    implemented.into()
+}
+
+/// Implements `Debug` for an error, so that venturi knows which variants are permanent.
+#[proc_macro_derive(TaskError, attributes(task))]
+pub fn derive_task_error(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
+    errors::implement(input.into()).unwrap_or_else(syn::Error::into_compile_error).into()
+}
+
+/// The `impl` for a task with a mistake in its options. Without one, each use of the task would be
+/// another error. It has the types of the options, because handlers depend on those.
+fn stand_in(input: TokenStream) -> Result<TokenStream> {
+    let DeriveInput { ident, generics, attrs, .. } = syn::parse2(input)?;
+    let mut options = Options::default();
+    for attribute in attrs.iter().filter(|attribute| attribute.path().is_ident("task")) {
+        _ = attribute.parse_nested_meta(|option| {
+            if option.path.is_ident("carry") || option.path.is_ident("result") {
+                return options.read(&option);
+            }
+            while !option.input.is_empty() && !option.input.peek(Token![,]) {
+                option.input.parse::<TokenTree>()?;
+            }
+            Ok(())
+        });
+    }
+    Ok(write_impl(&ident, generics, &parse_quote!("mistaken"), options))
 }
 
 fn implement(input: TokenStream) -> Result<TokenStream> {
-    let DeriveInput { ident, mut generics, attrs, .. } = syn::parse2(input)?;
+    let DeriveInput { ident, generics, attrs, .. } = syn::parse2(input)?;
     let mut options = Options::default();
     for attribute in attrs.iter().filter(|attribute| attribute.path().is_ident("task")) {
         attribute.parse_nested_meta(|option| options.read(&option))?;
     }
-    let Options { kind: Some(kind), formerly, carry, result, limits, mut methods, given } = options else {
+    let Some(kind) = options.kind.take() else {
         let advice = format!("name the kind of this task: #[task(kind = \"{}\")]", snake_case(&ident));
         return Err(syn::Error::new_spanned(ident, advice));
     };
     check_own_kind(&kind, &generics)?;
-    methods.extend(limits.method(given.contains("lane"))?);
+    options.methods.extend(mem::take(&mut options.limits).method(options.given.contains("lane"))?);
+    if let Some(debounce) = options.debounce.take().filter(|_| !options.given.contains("dedup_key")) {
+        let advice = "name what belongs together, as in dedup_key = self.page, or dedup_key = \"all\"";
+        return Err(syn::Error::new_spanned(debounce, advice));
+    }
+    Ok(write_impl(&ident, generics, &kind, options))
+}
+
+fn write_impl(ident: &Ident, mut generics: Generics, kind: &Expr, options: Options) -> TokenStream {
+    let Options { formerly, carry, result, methods, .. } = options;
     let carry = carry.unwrap_or_else(|| parse_quote!(()));
     if !generics.params.is_empty() {
         // What the trait requires depends on the parameters. `derive(Serialize)` needs the crate `serde`, too.
@@ -43,14 +88,21 @@ fn implement(input: TokenStream) -> Result<TokenStream> {
     }
     let (parameters, arguments, conditions) = generics.split_for_impl();
     let attaches = result.map(|result| {
+        let returns = (!is_unit(&result)).then(|| {
+            quote! {
+                #[automatically_derived]
+                impl #parameters ::venturi::internal::ReturnsResult for #ident #arguments #conditions {}
+            }
+        });
         quote! {
+            #returns
             #[automatically_derived]
             impl #parameters ::venturi::Attaches for #ident #arguments #conditions {
                 type Attachment = #result;
             }
         }
     });
-    Ok(quote! {
+    quote! {
         #[automatically_derived]
         impl #parameters ::venturi::Task for #ident #arguments #conditions {
             const KIND: &'static str = #kind;
@@ -61,7 +113,16 @@ fn implement(input: TokenStream) -> Result<TokenStream> {
             #(#methods)*
         }
         #attaches
-    })
+    }
+}
+
+fn is_unit(result: &Type) -> bool {
+    match result {
+        Type::Tuple(tuple) => tuple.elems.is_empty(),
+        // A `macro_rules!` passes its arguments in invisible brackets.
+        Type::Group(group) => is_unit(&group.elem),
+        _ => false,
+    }
 }
 
 /// The options in `#[task(…)]`.
@@ -73,6 +134,8 @@ struct Options {
     carry: Option<Type>,
     result: Option<Type>,
     limits: limits::Limits,
+    /// The option `debounce`, which needs a dedup key.
+    debounce: Option<Path>,
     /// The methods and constants that the other options make.
     methods: Vec<TokenStream>,
 }
@@ -93,7 +156,13 @@ impl Options {
             }
             "carry" => self.carry = Some(option.value()?.parse()?),
             "result" => self.result = Some(option.value()?.parse()?),
-            "lease" | "timeout" => self.methods.push(duration::method(&name, &option.value()?.parse()?)?),
+            "lease" | "timeout" => self.methods.push(duration::method(&name, &duration::text(option.value()?)?)?),
+            "expires" => {
+                let time = duration::value("time to expire", &duration::text(option.value()?)?)?;
+                self.methods.push(quote! {
+                    const EXPIRES: ::core::option::Option<::core::time::Duration> = ::core::option::Option::Some(#time);
+                });
+            }
             "lane" => {
                 let lane = named(&option.value()?.parse()?, &quote!(::venturi::Lane));
                 self.methods.push(quote! {
@@ -127,24 +196,18 @@ impl Options {
             }
             "coalesce" if option.input.peek(Token![=]) => return Err(option.error("write coalesce without a value")),
             "coalesce" => self.methods.push(quote! { const COALESCE: bool = true; }),
-            "dedup_key" => {
-                let key = match option.value()?.parse()? {
-                    // The tuple must not move its fields out of the task.
-                    Expr::Tuple(tuple) => {
-                        let parts = tuple.elems.iter();
-                        quote!(::venturi::DedupKey::from((#(&(#parts),)*)))
-                    }
-                    key => named(&key, &quote!(::venturi::DedupKey)),
-                };
-                self.methods.push(quote! {
-                    const HAS_DEDUP_KEY: bool = true;
-
-                    fn dedup_key(&self) -> ::core::option::Option<::venturi::DedupKey> {
-                        ::core::option::Option::Some(#key)
-                    }
-                });
+            "dedup_key" => self.methods.push(keys::dedup_key(option)?),
+            "unique" | "debounce" if self.given.contains(if name == "unique" { "debounce" } else { "unique" }) => {
+                return Err(
+                    option.error("unique drops a second task, so it would postpone nothing; write dedup_key instead")
+                );
             }
-            _ => return Err(option.error(unknown(&name))),
+            "unique" => self.methods.push(keys::unique(option)?),
+            "debounce" => {
+                self.debounce = Some(option.path.clone());
+                self.methods.push(keys::debounce(option.value()?)?);
+            }
+            _ => return Err(option.error(unknown::advice(&name))),
         }
         if self.given.insert(name) { Ok(()) } else { Err(option.error("this option is given twice; remove one")) }
     }
@@ -157,20 +220,6 @@ fn named(value: &Expr, target: &TokenStream) -> TokenStream {
         let name = (&&::venturi::internal::AnyName::<_, #target>::new(&(#value))).venturi_name();
         name
     })
-}
-
-/// Other queues have some of our options under other names.
-fn unknown(name: &str) -> String {
-    let advice = match name {
-        "rate" | "rate_limit" => "write rate_in_all = \"10/s\" for the whole kind, or rate_per_lane for each lane",
-        "concurrency" => "write in_all = 3 for the whole kind, or per_lane = 3 for each lane",
-        _ => {
-            "there are kind, attempts, attempts_in_a_row, backoff, carry, coalesce, dedup_key, formerly, in_all, lane, \
-             lease, limits, lossy, on_dead, on_dead_or_cancelled, ordered, per_lane, priority, rate_in_all, \
-             rate_per_lane, result and timeout"
-        }
-    };
-    format!("unknown option; {advice}")
 }
 
 /// A literal is checked now. The value of a constant is checked when the program runs.

@@ -4,10 +4,11 @@
 -- The answer is about the first run that no longer has its job, as src/handler/queries/complete.sql says.
 --   slot_wait   the seconds from the claim to the start, if the job was fetched ahead
 --   lease       the seconds for which the transaction may be silent from now on (silence.sql)
+--   next_jobs   what each job enqueues (enqueue/next_jobs.sql), or NULL
 -- Trap: under SERIALIZABLE, a scan of all of live would conflict with each other completion.
 CREATE OR REPLACE FUNCTION {schema}.complete_jobs(
   worker text, ids bigint[], runs int[], last_note text, attachments json[],
-  slot_wait double precision, lease double precision, OUT answer smallint)
+  slot_wait double precision, lease double precision, next_jobs json[], OUT answer smallint)
 LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 SET plan_cache_mode = force_generic_plan
@@ -70,6 +71,12 @@ BEGIN
     VALUES (twin.id, greatest(twin.run_count, 0), {event.completed}, worker, twin.claimed_at,
             last_note, twin.attachment)
     ON CONFLICT DO NOTHING;
+  END LOOP;
+
+  FOR nth IN 1 .. cardinality(ids) LOOP
+    CONTINUE WHEN next_jobs[nth] IS NULL;
+    PERFORM lock_next_jobs(ids[nth], next_jobs[nth], wait => true);
+    PERFORM store_next_jobs(ids[nth], next_jobs[nth], wait => true);
   END LOOP;
   answer := {settle.accepted};
 END

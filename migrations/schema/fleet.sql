@@ -58,6 +58,7 @@ CREATE TABLE {schema}.declaration (
   needs_key   boolean,
   -- The worker deletes old jobs of this kind. Only the doctor reads it.
   retains     boolean,
+  expires     double precision,
   CONSTRAINT declaration_pkey PRIMARY KEY (kind, worker)
 );
 
@@ -88,6 +89,8 @@ CREATE TABLE {schema}.policy (
   replaces    boolean,
   -- It replaces, and its code gives each task a dedup key.
   needs_key   boolean,
+  -- No run begins so many seconds after a job was due. See functions/enqueue/expiry.sql.
+  expires     double precision,
   CONSTRAINT policy_pkey PRIMARY KEY (kind)
 );
 

@@ -55,7 +55,7 @@ CREATE TABLE {schema}.live (
   trace               text        COLLATE "C" DEFAULT {schema}.current_trace(),
   -- When the latest run was claimed.
   claimed_at          timestamptz,
-  -- If it has not started by then, it ends as cancelled.
+  -- If its next run has not begun by then, it ends as cancelled. See functions/enqueue/expiry.sql.
   start_by            timestamptz,
   -- The customer or account that it belongs to: see lanes.sql. NULL or empty: none.
   lane                text        COLLATE "C",

@@ -105,7 +105,8 @@ CREATE VIEW {schema}.jobs AS
        FROM {schema}.output own, generate_series(1, (SELECT 1)) in_order
        WHERE own.job_id = job.id AND own.run_no = 0
        ORDER BY own.last_no
-       LIMIT 1) head ON true) AS progress_total
+       LIMIT 1) head ON true) AS progress_total,
+    job.visible_at AS due_at
   FROM {schema}.live job
   UNION ALL
   SELECT
@@ -179,7 +180,8 @@ CREATE VIEW {schema}.jobs AS
        FROM {schema}.output own, generate_series(1, (SELECT 1)) in_order
        WHERE own.job_id = job.id AND own.run_no = 0
        ORDER BY own.last_no
-       LIMIT 1) head ON true) AS progress_total
+       LIMIT 1) head ON true) AS progress_total,
+    job.visible_at AS due_at
   FROM {schema}.finished job;
 
 COMMENT ON VIEW {schema}.jobs IS

@@ -118,7 +118,8 @@ ALTER TABLE {schema}.form_token
 -- Retention
 
 ALTER TABLE {schema}.kind_state ADD swept_until timestamptz[];
-ALTER TABLE {schema}.declaration ADD retains boolean;
+ALTER TABLE {schema}.declaration ADD retains boolean, ADD expires double precision;
+ALTER TABLE {schema}.policy ADD expires double precision;
 
 -- Names of fields and parameters. No statement of schema 50 has them.
 
@@ -242,7 +243,7 @@ BEGIN
 END
 $venturi_markers$;
 
--- So each row of `once` is a once key now.
+-- So each row of `once` is a once key now. The view also gets `due_at`.
 CREATE OR REPLACE VIEW {schema}.jobs AS
   SELECT
     job.id,
@@ -342,7 +343,8 @@ CREATE OR REPLACE VIEW {schema}.jobs AS
        FROM {schema}.output own, generate_series(1, (SELECT 1)) in_order
        WHERE own.job_id = job.id AND own.run_no = 0
        ORDER BY own.last_no
-       LIMIT 1) head ON true) AS progress_total
+       LIMIT 1) head ON true) AS progress_total,
+    job.visible_at AS due_at
   FROM {schema}.live job
   UNION ALL
   SELECT
@@ -416,7 +418,8 @@ CREATE OR REPLACE VIEW {schema}.jobs AS
        FROM {schema}.output own, generate_series(1, (SELECT 1)) in_order
        WHERE own.job_id = job.id AND own.run_no = 0
        ORDER BY own.last_no
-       LIMIT 1) head ON true) AS progress_total
+       LIMIT 1) head ON true) AS progress_total,
+    job.visible_at AS due_at
   FROM {schema}.finished job;
 
 -- The starts that schema 31 and older have stored in `lane`

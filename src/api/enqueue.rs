@@ -5,7 +5,6 @@ use std::time::Duration;
 use crate::error::Error;
 use crate::job::ended::{Attaches, Ended};
 use crate::job::enqueued::Enqueued;
-use crate::job::id::JobId;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
 use crate::queue::raw_job::RawJob;
@@ -121,18 +120,6 @@ impl crate::r#async::Queue {
         timeout: Duration,
     ) -> Result<Ended<T::Attachment>, Error> {
         self.handle.store_and_wait(task, timeout).await
-    }
-
-    /// Waits until a job of this task has ended, as [`call`](Self::call) does. Any process can wait.
-    ///
-    /// With a `timeout` of zero it checks once, which takes a second at most. Wait for a job only after the transaction
-    /// that stores it is committed. Until then it is [`Ended::Gone`](crate::Ended::Gone).
-    ///
-    /// # Errors
-    /// As [`call`](Self::call) after the job is stored. [`ErrorKind::Config`](crate::ErrorKind::Config) when the job has another
-    /// kind than `T`. A former name of the kind is fine.
-    pub async fn wait<T: Attaches>(&self, job: JobId, timeout: Duration) -> Result<Ended<T::Attachment>, Error> {
-        self.handle.wait_for::<T>(job, timeout).await
     }
 
     /// Stores a job for each task. The results are in the order of the tasks.
@@ -400,18 +387,6 @@ impl crate::blocking::Queue {
         timeout: Duration,
     ) -> Result<Ended<T::Attachment>, Error> {
         block_on(self.handle.store_and_wait(task, timeout))
-    }
-
-    /// Waits until a job of this task has ended, as [`call`](Self::call) does. Any process can wait.
-    ///
-    /// With a `timeout` of zero it checks once, which takes a second at most. Wait for a job only after the transaction
-    /// that stores it is committed. Until then it is [`Ended::Gone`](crate::Ended::Gone).
-    ///
-    /// # Errors
-    /// As [`call`](Self::call) after the job is stored. [`ErrorKind::Config`](crate::ErrorKind::Config) when the job has another
-    /// kind than `T`. A former name of the kind is fine.
-    pub fn wait<T: Attaches>(&self, job: JobId, timeout: Duration) -> Result<Ended<T::Attachment>, Error> {
-        block_on(self.handle.wait_for::<T>(job, timeout))
     }
 
     /// Stores a job for each task. The results are in the order of the tasks.

@@ -11,7 +11,7 @@ use crate::connection::database::Database;
 use crate::error::Error;
 use crate::features::registry;
 use crate::handler::cancellation::{CancelHook, CancellationToken};
-use crate::handler::context::{Policies, WorkerInfo};
+use crate::handler::context::{Policies, RunTimes, WorkerInfo};
 use crate::panic_boundary::{Contained, log_safely, note_locations};
 use crate::queue::hooks::Hooks;
 use crate::queue::trace_hook::TraceHook;
@@ -104,7 +104,7 @@ pub(crate) fn start<S: Send + Sync + 'static>(
 ) -> Result<Channels, Error> {
     let policies = rules.policies();
     warn_of_immediate_retries(&policies);
-    let leases = rules.kinds.iter().map(|rule| (rule.kind, rule.lease)).collect();
+    let times = rules.kinds.iter().map(|rule| (rule.kind, RunTimes { lease: rule.lease, timeout: rule.timeout }));
     // Not bounded, because each run sends at most one message and two inputs.
     let (inputs, receiver) = async_channel::unbounded();
     let (outbox, messages) = async_channel::unbounded();
@@ -116,7 +116,7 @@ pub(crate) fn start<S: Send + Sync + 'static>(
             Arc::clone(&rules.worker),
             rules.config.layers.clone(),
             policies,
-            leases,
+            times.collect(),
             rules.ordered_kinds(),
             &database,
             Arc::clone(&rules.installed_at),

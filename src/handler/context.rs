@@ -2,6 +2,7 @@
 
 mod cooldown;
 mod idempotency_key;
+mod next_jobs;
 mod output;
 mod successor;
 
@@ -29,11 +30,12 @@ use crate::job::claimed::JobFacts;
 use crate::job::crash::Crashes;
 use crate::job::id::JobId;
 use crate::job::journal::JournalEntry;
+use crate::job::next_jobs::NextJobs;
 use crate::job::policy::Policy;
 use crate::job::stored;
 use crate::job::successor::Successor;
 use crate::job::task::Priority;
-use crate::limits::{MAX_ATTACHMENT, MAX_HISTORY};
+use crate::limits::{MAX_ATTACHMENT, MAX_DELAY, MAX_HISTORY};
 use crate::sql::text::Texts;
 use crate::sync::Mutex;
 use crate::text::{self, Json};
@@ -42,6 +44,8 @@ use crate::worker::queries::settle::Settled;
 
 #[cfg(any(test, feature = "testing"))]
 use crate::connection::database::SchemaName;
+
+pub(crate) use output::encode_result;
 
 pub(crate) const COMPLETING: &str = "completing a job in its handler's transaction";
 
@@ -73,7 +77,14 @@ pub(crate) struct WorkerInfo(Arc<WorkerParts>);
 pub(crate) type Policies = BTreeMap<&'static str, Policy>;
 
 /// By kind.
-pub(crate) type Leases = BTreeMap<&'static str, Duration>;
+pub(crate) type KindTimes = BTreeMap<&'static str, RunTimes>;
+
+/// The times of a kind's runs.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct RunTimes {
+    pub(crate) lease: Duration,
+    pub(crate) timeout: Option<Duration>,
+}
 
 #[derive(Debug)]
 struct WorkerParts {
@@ -81,7 +92,7 @@ struct WorkerParts {
     texts: Texts,
     layers: Layers,
     policies: Policies,
-    leases: Leases,
+    times: KindTimes,
     /// The kinds whose code has an order.
     ordered: Vec<&'static str>,
     crashes: Option<Arc<Crashes>>,
@@ -96,13 +107,13 @@ impl WorkerInfo {
         name: Arc<str>,
         layers: Layers,
         policies: Policies,
-        leases: Leases,
+        times: KindTimes,
         ordered: Vec<&'static str>,
         database: &Database,
         installed_at: InstalledAt,
     ) -> Self {
         let (texts, crashes) = (Texts::new(database.schema_name()), database.crashes.clone());
-        Self(Arc::new(WorkerParts { name, texts, layers, policies, leases, ordered, crashes, installed_at }))
+        Self(Arc::new(WorkerParts { name, texts, layers, policies, times, ordered, crashes, installed_at }))
     }
 
     /// A context without a worker has no schema.
@@ -127,7 +138,7 @@ impl WorkerInfo {
             texts: Texts::new(schema),
             layers: Layers::default(),
             policies: Policies::new(),
-            leases: Leases::new(),
+            times: KindTimes::new(),
             ordered: Vec::new(),
             crashes: None,
             installed_at: InstalledAt::default(),
@@ -161,6 +172,12 @@ pub struct Context<C = ()> {
     pub(crate) must_not_retry: bool,
     /// The handler has called `continue_as`.
     pub(super) successor: Option<Box<Successor>>,
+    /// The handler has called `enqueue`.
+    pub(super) next_jobs: Option<Box<NextJobs>>,
+    /// The run has its report, so nothing more is stored.
+    pub(super) has_ended: bool,
+    /// The handler is a function that returns the job's result.
+    pub(crate) returns_result: bool,
     /// Only a handler that has steps needs this.
     steps: Arc<OnceLock<RunSteps>>,
     /// Only a handler that writes progress or output needs this.
@@ -183,6 +200,9 @@ impl<C> Context<C> {
             has_sent_attachment: false,
             must_not_retry: false,
             successor: None,
+            next_jobs: None,
+            has_ended: false,
+            returns_result: false,
             steps: Arc::default(),
             output: OnceLock::new(),
             steps_of_batch: None,
@@ -337,6 +357,29 @@ impl<C> Context<C> {
         self.worker.token.is_cancelled()
     }
 
+    /// The time until this run reaches its [timeout](crate::Task::timeout). Without one, it is 100
+    /// years. It is zero once the run [should stop](Self::is_cancelled), as at a shutdown.
+    ///
+    /// With it, long work can stop by itself and complete, instead of failing at its timeout:
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # fn delete_some_old_rows() -> anyhow::Result<u64> { Ok(0) }
+    /// fn clean_up(context: &venturi::Context) -> anyhow::Result<()> {
+    ///     while context.time_left() > Duration::from_secs(10) && delete_some_old_rows()? > 0 {}
+    ///     Ok(()) // the next job of its schedule does the rest
+    /// }
+    /// ```
+    #[must_use]
+    #[doc(alias = "deadline", alias = "remaining", alias = "budget")]
+    pub fn time_left(&self) -> Duration {
+        match self.times().and_then(|times| times.timeout) {
+            _ if self.is_cancelled() => Duration::ZERO,
+            Some(timeout) => timeout.min(MAX_DELAY).saturating_sub(self.worker.stopwatch.elapsed()),
+            None => MAX_DELAY,
+        }
+    }
+
     /// Returns a future that completes when this run should stop.
     ///
     /// The future borrows nothing. So you can await it beside work that uses the context.
@@ -387,7 +430,11 @@ impl<C> Context<C> {
     }
 
     fn lease(&self) -> Option<f64> {
-        self.worker.info.0.leases.get(self.facts.kind).map(Duration::as_secs_f64)
+        self.times().map(|times| times.lease.as_secs_f64())
+    }
+
+    fn times(&self) -> Option<&RunTimes> {
+        self.worker.info.0.times.get(self.facts.kind)
     }
 
     fn policy(&self) -> Policy {
@@ -415,6 +462,15 @@ impl<C> Context<C> {
                 format!("{COMPLETING}: continue_as completes it already; write with step_in or step_via instead");
             return Err(Error::new(ErrorKind::Config, what));
         }
+        if self.returns_result && self.attachment.is_none() {
+            // A retry would come here again.
+            self.must_not_retry = true;
+            let what = format!(
+                "{COMPLETING}: {method} stores the result, so the handler would return it too late; \
+                 call context.set_result(&task, &value) before {method}"
+            );
+            return Err(Error::new(ErrorKind::Config, what));
+        }
         self.completed_by = Some(method);
         self.has_sent_attachment = false;
         if let Some(steps) = self.steps() {
@@ -422,7 +478,8 @@ impl<C> Context<C> {
         }
         let (note, attachment) = (note.map(|note| text::note(&note)), self.attachment.clone());
         let (worker, slot_wait) = (Arc::clone(&self.worker.info.0.name), self.facts.slot_wait.as_secs_f64());
-        Ok(Complete { worker, id: self.facts.id, note, attachment, slot_wait, lease: self.lease() })
+        let (lease, next_jobs) = (self.lease(), self.next_jobs.clone());
+        Ok(Complete { worker, id: self.facts.id, note, attachment, slot_wait, lease, next_jobs })
     }
 
     /// `true` when the handler has asked to complete the job in its own transaction.
@@ -533,7 +590,7 @@ impl<C: Serialize + DeserializeOwned> Context<C> {
     /// The result is [`ErrorKind::Payload`] when the carry has over 16 MB or can't be read back,
     /// [`ErrorKind::ClaimLost`] when this run no longer has the job, and [`ErrorKind::Unavailable`]
     /// when the worker stops first. After `complete_in` it is [`ErrorKind::Conflict`], because that
-    /// transaction holds the lock of the job's row.
+    /// transaction holds the lock of the job's row. So it is after [`enqueue`](Self::enqueue).
     pub fn checkpoint(&self) -> Answer<()> {
         if let Some(method) = self.completed_by {
             // Refuse it, because the two would wait for each other: the worker for the transaction, and the handler for
@@ -542,6 +599,11 @@ impl<C: Serialize + DeserializeOwned> Context<C> {
                 "storing a checkpoint: the transaction of {method} holds the lock of the job; \
                  call checkpoint before {method}"
             );
+            return Answer::known(Err(Error::new(ErrorKind::Conflict, what)));
+        }
+        if self.next_jobs.is_some() {
+            let what = "storing a checkpoint: the tasks of context.enqueue are stored only when the job completes, so \
+                        the next run would skip them; enqueue them after the last checkpoint, or with a Queue";
             return Answer::known(Err(Error::new(ErrorKind::Conflict, what)));
         }
         let carry = match self.encoded_carry() {

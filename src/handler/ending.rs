@@ -20,10 +20,10 @@ pub(crate) fn outcome<C>(
 ) -> impl Future<Output = Result<Outcome, TaskError>> + use<C> {
     let (steps, crasher, completes_itself) = (context.steps().cloned(), context.crasher(), context.completes_itself());
     let (may_reset_failures, continues) = (context.may_reset_failures(), context.successor.is_some());
-    let has_changed_carry = context.has_changed_carry.load(Ordering::Relaxed);
+    let stores_carry = context.has_changed_carry.load(Ordering::Relaxed) && context.next_jobs.is_none();
     async move {
         if let Some(steps) = steps {
-            if has_changed_carry && !completes_itself {
+            if stores_carry && !completes_itself {
                 store_carried(&steps, &result);
             }
             result = steps.outcome(result);

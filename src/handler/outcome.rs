@@ -14,9 +14,11 @@
 //!
 //! * `TaskError` is no standard error itself, but only contains one (`RunError`). `?` needs a
 //!   conversion from each standard error, and that would overlap with `From<T> for T`.
-//! * `Display` also hands the meaning to a conversion that asks for it, as in step 3. `meaning.rs`
-//!   says how, and why a downcast can't do that.
+//! * `Display` and `Debug` also hand the meaning to a conversion that asks for it, as in step 3.
+//!   `meaning.rs` says how, and why a downcast can't do that.
 
+#[cfg(feature = "derive")]
+pub(crate) mod marked;
 pub(crate) mod meaning;
 
 use std::error::Error as StdError;
@@ -76,9 +78,11 @@ impl Outcome {
 /// the message of the error and of all its sources. A [`StepFailed`](crate::workflow::StepFailed) becomes permanent.
 ///
 /// `?` also turns it into an `anyhow::Error` or a `Box<dyn Error>`, and it can be a field of your own error, also with
-/// `#[from]` of thiserror. It keeps its meaning in any error that prints it or has it as a source. So a handler with such
-/// an error can run steps and waits, and fail with `bail!(TaskError::permanent("…"))`. Only a copy of its text, as in
-/// `anyhow!("{error}")`, is an ordinary error.
+/// `#[from]` of thiserror. It keeps its meaning in any error that contains it. So a handler with
+/// such an error can run steps and waits, and fail with `bail!(TaskError::permanent("…"))`. Only a
+/// copy of its text, as in `anyhow!("{error}")`, is an ordinary error.
+///
+/// An error type of your own marks its permanent variants with `#[derive(TaskError)]`.
 ///
 /// Because of the first conversion, this type can't be a [`std::error::Error`] itself, and can't become a
 /// `Box<dyn Error + Send + Sync>`. Call [`source`](Self::source) to get or downcast the error inside.
@@ -94,7 +98,6 @@ impl Outcome {
 pub struct TaskError(RunError);
 
 /// A [`TaskError`] as a standard error.
-#[derive(Debug)]
 struct RunError {
     source: Box<dyn StdError + Send + Sync>,
     meaning: Meaning,
@@ -143,7 +146,8 @@ impl TaskError {
 
     /// The time that was given to [`after`](Self::after), or the cooldown of [`too_many_requests`](crate::Context::too_many_requests).
     #[must_use]
-    pub fn retry_after(&self) -> Option<Duration> {
+    #[rustfmt::skip] // The compiler quotes the next line, with its comment, if the call has an argument.
+    pub fn retry_after(&self) -> Option<Duration> { // To set the time, call `after(time)`.
         self.delay().map(|after| after.time)
     }
 
@@ -241,7 +245,14 @@ impl TaskError {
     }
 }
 
-impl<E: Into<Box<dyn StdError + Send + Sync>>> From<E> for TaskError {
+/// Each type has it. Who writes `impl From<MyError> for TaskError` gets an error about the next
+/// `impl`, and only the names of its bounds can tell them what to do.
+#[expect(unnameable_types, reason = "it is only a hint")]
+pub trait ForPermanentVariantsDeriveTaskError {}
+
+impl<E> ForPermanentVariantsDeriveTaskError for E {}
+
+impl<E: Into<Box<dyn StdError + Send + Sync>> + ForPermanentVariantsDeriveTaskError> From<E> for TaskError {
     fn from(source: E) -> Self {
         let source: Box<dyn StdError + Send + Sync> = source.into();
         Self(RunError { meaning: Meaning::of(&*source), source })
@@ -273,10 +284,16 @@ impl Deref for TaskError {
 
 impl fmt::Debug for TaskError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("TaskError")
-            .field("source", &self.0.source)
-            .field("permanent", &self.0.meaning.permanent)
-            .finish()
+        fmt::Debug::fmt(&self.0, f)
+    }
+}
+
+impl fmt::Debug for RunError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { source, meaning } = self;
+        let print =
+            || f.debug_struct("TaskError").field("source", source).field("permanent", &meaning.permanent).finish();
+        Meaning::report_or_print(|| meaning.clone(), print)
     }
 }
 

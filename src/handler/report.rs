@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::sync::Weak;
 use std::time::Duration;
 
+use crate::job::next_jobs::NextJobs;
 use crate::job::retry_after::RetryAfter;
 use crate::job::successor::Successor;
 use crate::job::wait::Wait;
@@ -30,8 +31,9 @@ pub(crate) struct RunReport {
     pub(crate) failed_step: Option<Arc<str>>,
     /// Its error is that of a whole batch, so another job may be the cause.
     pub(crate) has_shared_error: bool,
-    /// It counts only if the run has completed.
+    /// These two count only if the run has completed.
     pub(crate) successor: Option<Box<Successor>>,
+    pub(crate) next_jobs: Option<Box<NextJobs>>,
     /// What the run has failed or paused for, because this code could not decode it.
     pub(crate) unreadable: Option<Unreadable>,
 }
@@ -109,6 +111,7 @@ impl RunReport {
             failed_step: None,
             has_shared_error: false,
             successor: None,
+            next_jobs: None,
             unreadable: None,
         }
     }

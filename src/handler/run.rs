@@ -20,6 +20,11 @@ use crate::job::task::Task;
 use crate::panic_boundary::{Contained, guarded};
 use crate::text::encode;
 
+/// The next run need not come to the same calls, and a job that always pauses would never store
+/// its tasks.
+const PAUSE_AFTER_ENQUEUE: &str = "the handler has paused after context.enqueue, whose tasks are stored only when the \
+    job completes; call continue_as instead of the pause, or enqueue them with a Queue";
+
 /// A decoded job.
 pub(crate) struct DecodedJob<T: Task> {
     pub(crate) task: T,
@@ -76,7 +81,9 @@ pub(crate) fn conclude<C: Serialize + DeserializeOwned + Default>(
     context: &mut Context<C>,
     result: Result<Outcome, TaskError>,
 ) -> RunReport {
+    context.has_ended = true;
     let attachment = context.take_attachment();
+    let waits = context.steps().is_some_and(RunSteps::pauses);
     let failed_step = result.as_ref().err().and_then(TaskError::step);
     let mut report = RunReport::new(match result {
         Ok(Outcome::Completed { note }) => match context.completed_by {
@@ -84,6 +91,9 @@ pub(crate) fn conclude<C: Serialize + DeserializeOwned + Default>(
             Some(method) if context.successor.is_none() => RunEnd::CompletedItself(method),
             _ => RunEnd::Completed { note },
         },
+        Ok(Outcome::Pause { .. }) if context.next_jobs.is_some() && !waits => {
+            RunEnd::Failed { message: PAUSE_AFTER_ENQUEUE.to_owned(), permanent: true }
+        }
         Ok(Outcome::Pause { resume_in, note }) => RunEnd::Paused { resume_in, note },
         Err(error) => match failed(with_verdict(error, context)) {
             Ok(failed) => failed,
@@ -93,13 +103,15 @@ pub(crate) fn conclude<C: Serialize + DeserializeOwned + Default>(
     report.attachment = attachment;
     report.failed_step = failed_step;
     report.successor = context.successor.take();
+    report.next_jobs = context.next_jobs.take();
     if let Some(steps) = context.steps() {
         report.has_children = steps.has_children();
         (report.waits, report.degraded) = steps.take_waits();
         report.unreadable = steps.unreadable(&report);
     }
-    // A run that waits is repeated from its beginning, so it must find the carry as it was.
-    if stores_carry(&report.end) && !context.steps().is_some_and(RunSteps::pauses) {
+    // A run that waits is repeated from its beginning, so it must find the carry as it was. And
+    // with a new carry, the next run might skip the tasks that this one has not stored.
+    if stores_carry(&report.end) && !waits && report.next_jobs.is_none() {
         let omits_default = *context.omits_default_carry.get_mut() && !matches!(report.end, RunEnd::Paused { .. });
         match context.encoded_carry() {
             Ok(json) if omits_default && encode(&C::default()).is_ok_and(|default| default.get() == json.get()) => {}

@@ -12,27 +12,28 @@ use crate::text::Json;
 
 /// A task with a result. `#[task(result = …)]` implements it.
 ///
-/// The handler gives the result to [`Context::set_result`](crate::Context::set_result), which stores it as the attachment of the run.
-/// Callers get it from `call`, `wait` and `follow` of a queue, and a parent from `child_results`.
+/// A handler function returns the result, which is stored as the attachment of the run. Callers get
+/// it from `call`, `wait` and `follow` of a queue, and a parent from `child_results`.
 ///
 /// ```
 /// use serde::{Deserialize, Serialize};
-/// use venturi::blocking::Handler;
-/// use venturi::{Context, Outcome, Task, TaskError};
+/// use venturi::blocking::prelude::*;
 ///
 /// #[derive(Serialize, Deserialize, Task)]
 /// #[task(kind = "count_words", result = usize)]
 /// struct CountWords {
-///     text: String,
+///     path: String,
 /// }
 ///
-/// impl Handler<()> for CountWords {
-///     fn handle(&self, context: &mut Context<()>, _state: &()) -> Result<Outcome, TaskError> {
-///         context.set_result(self, &self.text.split_whitespace().count())?;
-///         Ok(Outcome::completed())
-///     }
+/// fn count_words(task: CountWords) -> anyhow::Result<usize> {
+///     Ok(std::fs::read_to_string(task.path)?.split_whitespace().count())
 /// }
+///
+/// let worker = Worker::recommended(()).register_fn(count_words);
 /// ```
+///
+/// Other handlers call [`Context::set_result`](crate::Context::set_result). So do those of a task
+/// that implements this trait by hand.
 #[doc(alias = "output", alias = "result")]
 #[diagnostic::on_unimplemented(
     message = "the task `{Self}` does not name the type of its result",
@@ -79,7 +80,7 @@ impl Ended<Option<Json>> {
         Ok(match self {
             Self::Completed(Some(attachment)) => Ended::Completed(decode_value("attachment", &attachment)?),
             Self::Completed(None) => {
-                let what = "attachment, because the handler has completed the job without calling set_result";
+                let what = "attachment, because the handler has completed the job without a result";
                 Ended::Completed(decode_value(what, &RawValue::NULL.to_owned())?)
             }
             Self::Dead(note) => Ended::Dead(note),

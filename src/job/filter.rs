@@ -332,6 +332,12 @@ pub struct JournalPage {
     pub next: Option<Cursor>,
 }
 
+impl JournalPage {
+    pub(crate) fn empty() -> Self {
+        Self { entries: Vec::new(), next: None }
+    }
+}
+
 /// The position where a page of a listing ended. The next page begins there.
 ///
 /// You may store the text of a cursor, or send it to a browser and back. [`Display`](fmt::Display), [`FromStr`] and

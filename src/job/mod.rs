@@ -23,6 +23,7 @@ pub(crate) mod journal;
 pub(crate) mod lane;
 pub(crate) mod limits;
 pub(crate) mod lost_claim;
+pub(crate) mod next_jobs;
 pub(crate) mod output;
 pub(crate) mod pending_state;
 pub(crate) mod policy;

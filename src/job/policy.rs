@@ -21,6 +21,8 @@ pub(crate) struct Policy {
     pub(crate) replaces: bool,
     /// It replaces, and each of its tasks has a dedup key.
     pub(crate) needs_key: bool,
+    /// No run begins so long after a job was due.
+    pub(crate) expires: Option<Duration>,
 }
 
 impl Default for Policy {
@@ -33,6 +35,7 @@ impl Default for Policy {
             follow_up: None,
             replaces: false,
             needs_key: false,
+            expires: None,
         }
     }
 }

@@ -10,7 +10,7 @@ use crate::job::dedup_key::DedupKey;
 use crate::job::fingerprint::{Fingerprint, LANE};
 use crate::job::lane::Lane;
 use crate::job::stored;
-use crate::job::task::{Priority, Task, check_kind};
+use crate::job::task::{Priority, Task, check_kind, expiry};
 use crate::limits::{MAX_DELAY, MAX_DUE, MAX_TRACE};
 use crate::panic_boundary::{Contained, guarded};
 use crate::text::Json;
@@ -332,7 +332,8 @@ impl<'a, T: Task> Submit<'a, T> {
     ///
     /// If the job's own handler enqueues a task with the key, that task is stored, and takes it.
     ///
-    /// The key is a [once key](Self::once), and replaces one that was set before.
+    /// The key is a [once key](Self::once), and replaces one that was set before. For all tasks of
+    /// a kind, write [`#[task(unique = …)]`](Task::unique_key).
     ///
     /// ```
     /// # fn example(export: impl venturi::Task, customer: u64) {
@@ -348,9 +349,11 @@ impl<'a, T: Task> Submit<'a, T> {
 
     /// Cancels the job if it has not started this long after it is due. Default: it waits as long as it has to.
     ///
-    /// Use it for work that is useless when it comes late, such as a login code after an outage. The job then ends as
-    /// cancelled, with the note `expired`. The database's clock decides. Retries of a job that has started in time are
-    /// not cancelled. Durations over 100 years are cut to 100 years.
+    /// The job then ends as cancelled, with the note `expired`. The database's clock decides.
+    /// Durations over 100 years are cut to 100 years.
+    ///
+    /// It bounds only the first run. For work that is useless when it comes late, such as a login
+    /// code, give the kind [`expires`](Task::EXPIRES). The shorter time then bounds all runs.
     ///
     /// When a task is merged into a pending job, [`Merge::Replace`](crate::Merge::Replace) gives the job the deadline of
     /// the new task. Otherwise the later deadline of both counts.
@@ -395,7 +398,25 @@ impl<'a, T: Task> Submit<'a, T> {
     }
 
     /// Turns the task into a row to insert, and checks it. The payload may have at most `max_payload` bytes.
-    pub(crate) fn into_job(self, max_payload: usize) -> Result<EncodedTask<'a, T>, Error> {
+    pub(crate) fn into_job(mut self, max_payload: usize) -> Result<EncodedTask<'a, T>, Error> {
+        if self.once.is_none() {
+            let key = guarded(|| self.task.borrow().and_then(T::unique_key));
+            self.once = key.map_err(|panic| not_read(T::KIND, &panic))?.map(|key| (key, None));
+        }
+        let has_time = !self.delay.is_zero() || self.due_at.is_some() || self.debounce_at_most.is_some();
+        if let Some((quiet, at_most)) = T::DEBOUNCE.filter(|_| !has_time) {
+            self = self.debounce(quiet, at_most);
+        }
+        self.encode(max_payload)
+    }
+
+    /// The row of a child or of a schedule's job. Their owners say when they are due, and need a
+    /// job of their own. So the unique key and the debounce of the kind don't apply.
+    pub(crate) fn into_owned_job(self, max_payload: usize) -> Result<NewJob, Error> {
+        self.encode(max_payload).map(|(job, _)| job)
+    }
+
+    fn encode(self, max_payload: usize) -> Result<EncodedTask<'a, T>, Error> {
         check_kind(T::KIND)?;
         let Self { task: held, delay, due_at, priority, dedup_key, trace, start_within, once, debounce_at_most, lane } =
             self;
@@ -425,7 +446,7 @@ impl<'a, T: Task> Submit<'a, T> {
             delay,
             due_at,
             trace,
-            start_within,
+            start_within: start_within.into_iter().chain(expiry::<T>()).min(),
             once,
             debounce_at_most,
         };

@@ -13,7 +13,7 @@ use crate::job::follow_up::FollowUp;
 use crate::job::id::JobId;
 use crate::job::lane::Lane;
 use crate::job::limits::Limits;
-use crate::limits::MAX_NAME;
+use crate::limits::{MAX_DELAY, MAX_NAME};
 use crate::text::quoted;
 
 /// The data of a job, and the policies of its kind.
@@ -105,6 +105,25 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
     /// meant, for example because your `Deserialize` trims a text. Each value still has to decode.
     const LOSSY: bool = false;
 
+    /// No run of a job begins later than this after the job was due, not even a retry. Default:
+    /// none.
+    ///
+    /// Use it for work that is useless when it comes late, such as a login code. The job then ends
+    /// as cancelled, with the note `expired`. A run that has begun goes on. The time also ends a
+    /// workflow, and a job that an operator has retried. A later task with the job's dedup key
+    /// renews it.
+    ///
+    /// Range: 1 second to 100 years. Values outside are clamped.
+    #[doc(alias = "ttl", alias = "deadline")]
+    const EXPIRES: Option<Duration> = None;
+
+    /// The two times of [`Submit::debounce`](crate::Submit::debounce), for each task of this kind
+    /// that has no delay or due time of its own. It needs a [dedup key](Self::dedup_key). Default:
+    /// none.
+    ///
+    /// Children and the jobs of schedules are not debounced.
+    const DEBOUNCE: Option<(Duration, Duration)> = None;
+
     /// Data that a run hands to the next run of the same job, such as progress, a cursor or a count. `()` means none.
     type Carry: Serialize + DeserializeOwned + Default + Send + 'static;
 
@@ -116,6 +135,16 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
     /// The key of this job. If a job of this kind with the same key is pending, the task is merged into it. Default: no
     /// key, so every task becomes a job of its own. The guide to unique jobs has an example.
     fn dedup_key(&self) -> Option<DedupKey> {
+        None
+    }
+
+    /// Makes the job unique, as [`Submit::once_until_ended`](crate::Submit::once_until_ended) does:
+    /// until it has ended, each further task with this key returns that job. Default: none.
+    ///
+    /// [`Recipient::key`](crate::workflow::Recipient::key) finds the job by this key. A once key of
+    /// a `Submit` takes precedence. Children and the jobs of schedules don't get the key.
+    #[doc(alias = "unique")]
+    fn unique_key(&self) -> Option<DedupKey> {
         None
     }
 
@@ -239,6 +268,12 @@ impl Priority {
             _ => None,
         }
     }
+}
+
+/// [`Task::EXPIRES`] within its range. With a shorter time, each job could expire on its way to a
+/// worker.
+pub(crate) fn expiry<T: Task>() -> Option<Duration> {
+    T::EXPIRES.map(|time| time.clamp(Duration::from_secs(1), MAX_DELAY))
 }
 
 /// Checks the name of a kind. The table checks it again.

@@ -1,7 +1,13 @@
 //! The result of `drain`, `run_next` and `run_one`.
 
+use super::statements;
+use crate::connection::database::Database;
+use crate::error::{Error, ErrorKind};
 use crate::job::id::JobId;
 use crate::job::journal::JournalEvent;
+use crate::job::stats::KindStats;
+use crate::queue::queries::stats::CountJobs;
+use crate::queue::runner::Runner;
 use crate::worker::drain::Ran;
 use crate::worker::shutdown_report::ShutdownReport;
 
@@ -43,6 +49,23 @@ impl Drained {
     }
 }
 
+/// Fails if a job of another kind is due. With many kinds, a forgotten handler is what a test has
+/// to find.
+pub(crate) async fn refuse_other_kinds(database: &Database, known: &[&str]) -> Result<(), Error> {
+    let stats = statements::connect(database).await?.run(CountJobs).await?;
+    let is_left =
+        |(kind, jobs): &(String, KindStats)| jobs.ready > 0 && !jobs.paused && !known.contains(&kind.as_str());
+    let left: Vec<String> = stats.kinds.into_iter().filter(is_left).map(|(kind, _)| kind).collect();
+    if left.is_empty() {
+        return Ok(());
+    }
+    let what = format!(
+        "drain: jobs of the kinds {left:?} are due, but the worker has no handler for them; register one, or call \
+         drain_leaving(&{left:?}) if the test expects that"
+    );
+    Err(Error::new(ErrorKind::Config, what))
+}
+
 /// The methods of a `Worker` that has the fields `rules` and `database` and a method `run`.
 macro_rules! drain_methods {
     (threads) => {
@@ -64,10 +87,29 @@ macro_rules! drain_methods {
         /// call never returns.
         ///
         /// # Errors
-        /// As [`run`](Self::run).
+        /// As [`run`](Self::run). [`ErrorKind::Config`](crate::ErrorKind::Config) when a due job is
+        /// left that this worker has no handler for. If the test expects that, call
+        /// [`drain_leaving`](Self::drain_leaving).
         #[cfg_attr(docsrs, doc(cfg(feature = "testing")))]
         pub $($async)? fn drain(self) -> Result<$crate::testing::drained::Drained, $crate::error::Error> {
-            self.run_until_drained($crate::worker::drain::Drain::default()) $($await)*
+            self.drain_leaving(&[]) $($await)*
+        }
+
+        /// As [`drain`](Self::drain), for a test that expects due jobs of these kinds to have no
+        /// handler.
+        ///
+        /// # Errors
+        /// As [`drain`](Self::drain), for the jobs of other kinds.
+        #[cfg_attr(docsrs, doc(cfg(feature = "testing")))]
+        pub $($async)? fn drain_leaving(self, kinds: &[&str]) -> Result<$crate::testing::drained::Drained, $crate::error::Error> {
+            let database = self.database.clone();
+            let mut known: Vec<&str> = kinds.to_vec();
+            for name in self.rules.kinds.iter().flat_map(|rule| rule.names()) {
+                known.push(name);
+            }
+            let drained = self.run_until_drained($crate::worker::drain::Drain::default()) $($await)* ?;
+            $($block_on)* ($crate::testing::drained::refuse_other_kinds(&database, &known)) $($await)* ?;
+            Ok(drained)
         }
 
         /// Runs the job that a worker would claim next. It runs once, and no other job runs. For tests.

@@ -42,7 +42,7 @@ pub(super) fn check_schema(database: &Database) -> Result<(), Error> {
     block_on(connect(database)).map(drop)
 }
 
-async fn connect(database: &Database) -> Result<QueueHandle, Error> {
+pub(super) async fn connect(database: &Database) -> Result<QueueHandle, Error> {
     QueueHandle::connect(database.clone(), Default::default(), Default::default(), Default::default()).await
 }
 

@@ -42,14 +42,17 @@ impl<S> BlockingRunner<S> {
     pub(crate) fn of_function<T: Task, F, Arguments, Output>(function: F) -> Self
     where
         F: Send + Sync + 'static,
-        for<'a> &'a F: CallWith<'a, T, S, Arguments, Returned: IntoOutcome<Output>>,
+        for<'a> &'a F: CallWith<'a, T, S, Arguments, Returned: IntoOutcome<T, Output>>,
     {
         // What a closure has captured may panic when it is dropped.
         let function = Contained::new(function);
         Self::Job(Box::new(move |job, worker, state| {
             let Some(function) = function.get() else { return RunReport::new(RunEnd::NotStarted) };
             run::<S, T>(job, worker, state, &|task, context, state| {
-                CallWith::call(function, lent(task.take())?, context, state).into_outcome()
+                context.returns_result =
+                    <<&F as CallWith<'_, T, S, Arguments>>::Returned as IntoOutcome<T, Output>>::HAS_RESULT;
+                let succeeded = CallWith::call(function, lent(task.take())?, context, state).into_outcome()?;
+                succeeded.store_in(context)
             })
         }))
     }

@@ -273,7 +273,7 @@ macro_rules! builder_setters {
         #[cfg(feature = "schedules")]
         #[cfg_attr(docsrs, doc(cfg(feature = "schedules")))]
         #[must_use]
-        pub fn cron<'a, T: $crate::job::task::Task>(
+        pub fn cron<'a, T: $crate::job::task::Task>( // With a zone, call `cron_in(name, expression, zone, task)`.
             self,
             name: &str,
             expression: &str,

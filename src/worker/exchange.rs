@@ -246,7 +246,7 @@ impl Exchanger {
         if let Some(settle) = &sent.settle {
             self.settler.failed(cx, &settle.rows, (is_rejected && sent.claim.is_none()).then_some(fault));
             if let ([only], None, true) = (&*settle.rows, &sent.claim, fault.code == Some(SqlState::QUERY_CANCELED)) {
-                self.settler.give_up_handover(cx, only.id, fault);
+                self.settler.give_up_jobs(cx, only.id, fault);
             }
         }
         let can_shrink = sent.claim.as_ref().is_none_or(|claim| claim.want > 1 || claim.by_id.is_some());

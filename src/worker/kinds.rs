@@ -11,7 +11,7 @@ use crate::job::backoff::Backoff;
 use crate::job::batch::Batch;
 use crate::job::follow_up::FollowUp;
 use crate::job::limits::Limits;
-use crate::job::task::{Task, check_kind};
+use crate::job::task::{Task, check_kind, expiry};
 use crate::panic_boundary::guarded;
 use crate::worker::settings::Config;
 
@@ -34,6 +34,8 @@ pub(crate) struct KindRule {
     pub(crate) replaces: bool,
     /// As `Policy::needs_key`.
     pub(crate) needs_key: bool,
+    /// As `Task::EXPIRES`.
+    pub(crate) expires: Option<Duration>,
     /// How many jobs of this kind may run at the same time. `None` means no limit besides the worker's slots.
     pub(crate) cap: Option<usize>,
     /// How many slots of the worker other kinds don't use.
@@ -54,7 +56,11 @@ impl KindRule {
 
     /// No job may start before the server knows these rules.
     pub(crate) fn needs_declaration(&self) -> bool {
-        !self.limits.is_none() || self.attempts.is_some() || self.follow_up.is_some() || !self.formerly.is_empty()
+        !self.limits.is_none()
+            || self.attempts.is_some()
+            || self.follow_up.is_some()
+            || self.expires.is_some()
+            || !self.formerly.is_empty()
     }
 
     /// The limits of its batches, if they linger.
@@ -158,6 +164,7 @@ struct Policies {
     follow_up: Option<FollowUp>,
     replaces: bool,
     has_dedup_key: bool,
+    expires: Option<Duration>,
     limits: Limits,
 }
 
@@ -183,6 +190,7 @@ impl<R> Registry<R> {
                 follow_up: T::follow_up(),
                 replaces: T::REPLACES,
                 has_dedup_key: T::HAS_DEDUP_KEY,
+                expires: expiry::<T>(),
                 limits: T::limits(),
             },
         });
@@ -298,6 +306,7 @@ impl Entry {
             follow_up: policies.follow_up,
             replaces: policies.replaces,
             needs_key: policies.replaces && policies.has_dedup_key,
+            expires: policies.expires,
             cap: if let Share::AtMost(most) = share { Some(most.max(1)) } else { None },
             reserved: if let Share::AtLeast(slots) = share { slots } else { 0 },
             batch: if let Share::Batches(batch) = share { Some(batch) } else { None },

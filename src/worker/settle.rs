@@ -22,6 +22,7 @@ use crate::connection::fault::Fault;
 use crate::job::backoff::Retry;
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
+use crate::job::next_jobs::Weight;
 use crate::sql::notification::Claimant;
 use crate::text;
 use crate::worker::prelude::*;
@@ -88,14 +89,16 @@ enum Attempt {
 impl Unsettled {
     /// For such results a brief reply is enough, which lists only the accepted ones.
     fn is_simple(&self) -> bool {
-        let Settlement { outcome, successor, .. } = &self.result.settlement;
-        self.attempt == Attempt::First && *outcome == JournalEvent::Completed && successor.is_none()
+        let settlement = &self.result.settlement;
+        self.attempt == Attempt::First && settlement.outcome == JournalEvent::Completed && !settlement.stores_jobs()
     }
 
-    /// Whether the job is kept, and whether it hands over. Only results that agree in both share a statement: a statement keeps
-    /// all its jobs or none, and a handover changes the rows of children that another result may settle.
-    fn group(&self) -> (bool, bool) {
-        (self.result.kept, self.result.settlement.successor.is_some())
+    /// Whether the job is kept, hands over, and enqueues. Only results that agree in all three
+    /// share a statement. It keeps all its jobs or none. A handover changes the rows of children
+    /// that another result may settle, and a task may be merged into a job that one makes pending.
+    fn group(&self) -> (bool, bool, bool) {
+        let Settlement { successor, next_jobs, .. } = &self.result.settlement;
+        (self.result.kept, successor.is_some(), next_jobs.is_some())
     }
 
     fn can_go(&self, now: Instant, connection: ConnectionId) -> bool {
@@ -222,7 +225,14 @@ impl Settler {
         let ready = self.pending.values_mut().filter(|it| it.can_go(cx.now, connection));
         let ready = ready.filter(|it| !self.with_output.contains(&it.result.settlement.id));
         let alike = ready.filter(|it| *group.get_or_insert(it.group()) == it.group());
+        let mut enqueued = Weight::default();
         for it in alike.take(self.size.get().min(most)) {
+            if let Some(next_jobs) = &it.result.settlement.next_jobs {
+                enqueued = enqueued + next_jobs.weight();
+                if !rows.is_empty() && !enqueued.fits_statement() {
+                    break;
+                }
+            }
             brief &= it.is_simple();
             self.unsent -= usize::from(it.attempt == Attempt::First);
             it.attempt = Attempt::InFlight;
@@ -231,7 +241,7 @@ impl Settler {
         if self.unsent == 0 {
             self.window_delay.stop();
         }
-        let (kept, _) = group?;
+        let (kept, ..) = group?;
         let discard = !kept && cx.rules.config.discard_completed;
         Some(Settle { worker: cx.rules.worker.clone(), rows, brief, discard })
     }
@@ -310,11 +320,12 @@ impl Settler {
         }
     }
 
-    /// Turns a handover into a failed run, after the server has rejected it or it has timed out. Other results stay as they are.
-    pub(super) fn give_up_handover(&mut self, cx: &WorkerContext, id: RunId, fault: &Fault) {
-        let handover = self.pending.get_mut(&id).filter(|it| it.result.settlement.successor.is_some());
-        if let Some((it, run)) = handover.zip(cx.runs.get(id)) {
-            it.result = RunResult::failed_handover(&cx.rules, id, run, &fault.message);
+    /// Turns a result that stores other jobs into a failed run, after the server has rejected it or
+    /// it has timed out. Other results stay as they are.
+    pub(super) fn give_up_jobs(&mut self, cx: &WorkerContext, id: RunId, fault: &Fault) {
+        let refused = self.pending.get_mut(&id).filter(|it| it.result.settlement.stores_jobs());
+        if let Some((it, run)) = refused.zip(cx.runs.get(id)) {
+            it.result = RunResult::refused_jobs(&cx.rules, &it.result.settlement, run, &fault.message);
         }
     }
 
@@ -325,8 +336,8 @@ impl Settler {
         // The database has another encoding than UTF-8.
         if fault.code == Some(SqlState::UNTRANSLATABLE_CHARACTER) && settlement.escape() {
             return;
-        } else if settlement.successor.is_some() {
-            return self.give_up_handover(cx, id, fault);
+        } else if settlement.stores_jobs() {
+            return self.give_up_jobs(cx, id, fault);
         } else if let Some(run) = cx.runs.get(id).filter(|_| settlement.lane.is_some()) {
             it.result = RunResult::refused_lane(&cx.rules, id, run, &fault.message);
             return;

@@ -10,7 +10,7 @@ use super::generate::generate;
 use super::play::play;
 use super::reduce::reduce;
 use super::server::Server;
-use super::{Outcomes, backlogs, last_task, lock, shared_keys};
+use super::{Outcomes, backlogs, last_task, lock, next_jobs, shared_keys};
 
 /// A play mostly waits, so this many keep about one core busy.
 pub(super) const SIDE_BY_SIDE: usize = 10;
@@ -22,9 +22,10 @@ pub(super) fn check(server: &Server, seeds: impl Iterator<Item = u64> + Send, re
     let played = side_by_side(seeds.take_while(|_| !has_failed.load(Relaxed)), |seed| {
         let play_began = Instant::now();
         // These are short and have no workload to reduce, so their breach tells the whole story.
-        let (scene, breaches) = match seed % 3 {
+        let (scene, breaches) = match seed % 4 {
             0 => ("the shared keys", shared_keys::play(server, seed)),
             1 => ("the last task", last_task::play(server, seed)),
+            2 => ("the next jobs", next_jobs::play(server, seed)),
             _ => ("the backlogs", backlogs::play(server, seed)),
         };
         let breach = breaches.map(|found| found.first().map(ToString::to_string));

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use venturi::workflow::Recipient;
 use venturi::{JobInfo, SignalOutcome, SpanKind};
 
 use super::fronts::{Queue, ask};
@@ -83,7 +84,7 @@ pub(super) fn call(stage: &Stage<'_>, verb: Verb, way: Way, nth: usize) -> Outco
     }
     let Key { kind, name, text } = key;
     if verb != Verb::Cancel {
-        let job = ask!(stage.queue, job_by_raw_key(name, text))?;
+        let job = ask!(stage.queue, current_job(Recipient::raw_key(name, text)))?;
         return operator::call_one(stage, verb, kind, job.map_or(first, |it| it.id.get()));
     }
     operator::cancel(stage, kind, [first; 2], || match Names::of_job(name) {
@@ -119,7 +120,7 @@ fn holder(stage: &Stage<'_>, key: &Key) -> Outcomes<Option<i64>> {
     if !has_requeues(&stage.history()) {
         return Ok(all.last().copied());
     }
-    let Some(holder) = ask!(stage.queue, job_by_raw_key(key.name, key.text.clone()))? else {
+    let Some(holder) = ask!(stage.queue, current_job(Recipient::raw_key(key.name, key.text.clone())))? else {
         return Ok(all.last().copied().filter(|_| all.len() == 1));
     };
     for conversation in all.into_iter().rev() {
@@ -145,7 +146,7 @@ pub(super) fn check(stage: &Stage<'_>, last: &Snapshot) -> Outcomes {
         let is_newest = with_key(&stage.history(), &key).last() == Some(&conversation);
         for (job, _) in jobs {
             let Some(row) = last.job(job) else { continue };
-            let unread = ask!(stage.queue, unread_signals(job.into()))?;
+            let unread = ask!(stage.queue, unread_signals(venturi::JobId::from(job)))?;
             let values = unread.iter().map(|it| it.value::<Sent>().map(signal_text)).collect::<Result<Vec<_>, _>>()?;
             let breach = oracle::judge_unread(&stage.history(), conversation, row, &values);
             stage.history().breaches.extend(breach);
@@ -163,7 +164,7 @@ fn handover_is_shown(stage: &Stage<'_>, job: &JobRow, last: &Snapshot) -> Outcom
         if last.job(own).is_none() || stage.history().was_called(Verb::Requeue, job.kind, own) {
             continue;
         }
-        let timeline = ask!(stage.queue, timeline(own.into(), None))?;
+        let timeline = ask!(stage.queue, timeline(venturi::JobId::from(own), None))?;
         let mut handovers = timeline.spans.iter().filter(|span| span.kind == SpanKind::Handover);
         if timeline.next.is_none() && !handovers.any(|span| span.other_job == Some(other.into())) {
             return Ok(Some(format!("the timeline of job {own} does not name job {other}: {:?}", timeline.spans)));
@@ -183,7 +184,8 @@ fn key_is_passed_on(stage: &Stage<'_>, job: &JobRow, key: &Key, may_be_gone: boo
         return Ok(None);
     }
     for name in job.name.texts(job.kind).into_iter().chain([key.name]) {
-        let holder = ask!(stage.queue, job_by_raw_key(name, key.text.clone()))?.map(|it: JobInfo| it.id.get());
+        let holder =
+            ask!(stage.queue, current_job(Recipient::raw_key(name, key.text.clone())))?.map(|it: JobInfo| it.id.get());
         if holder.map_or(!may_be_gone, |holder| holder < job.id) {
             return Ok(Some(format!("under the name {name:?}, its key leads to {holder:?}")));
         }

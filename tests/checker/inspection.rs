@@ -84,7 +84,7 @@ fn ask_all(stage: &Stage<'_>, jobs: &[JobRow]) -> Outcomes<Answers> {
     let mut busiest = Vec::from_iter(jobs);
     busiest.sort_by_key(|job| job.runs);
     for job in busiest.into_iter().rev().take(SAMPLES) {
-        answers.timelines.insert(job.id, ask!(stage.queue, timeline(job.id.into(), None))?);
+        answers.timelines.insert(job.id, ask!(stage.queue, timeline(venturi::JobId::from(job.id), None))?);
     }
     ask!(stage.queue, unserved_kinds())?;
     ask!(stage.queue, daily_throughput())?;

@@ -33,6 +33,7 @@ mod last_task;
 mod late_commits;
 mod leases;
 mod marks;
+mod next_jobs;
 mod operator;
 mod play;
 mod producer;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use futures_lite::future::block_on;
+use venturi::JobId;
 use venturi::{
     CancelOutcome, ChangeOutcome, Cleanup, ErrorKind, JobFilter, Overlap, Priority, RequeueOptions, RequeueOutcome,
     RetryOutcome, RunNowOutcome, ScheduleChange,
@@ -47,33 +48,36 @@ pub(super) fn call_one(stage: &Stage<'_>, verb: Verb, kind: Kind, job: i64) -> O
     let latest = stage.history().runs_of_chain(first).last().map_or(job, |run| run.job.max(job));
     let (began, mut retried, mut is_over) = (now(), None, false);
     match verb {
-        Verb::Cancel => return cancel(stage, kind, [first, job], || ask!(stage.queue, cancel(job.into()))),
+        Verb::Cancel => {
+            return cancel(stage, kind, [first, job], || ask!(stage.queue, cancel(JobId::from(job))));
+        }
         Verb::Requeue => {
-            if ask!(stage.queue, requeue(job.into()))? == RequeueOutcome::Requeued {
+            if ask!(stage.queue, requeue(JobId::from(job)))? == RequeueOutcome::Requeued {
                 oracle::lift_ban(&mut stage.history(), verb, first, began);
             }
         }
-        Verb::Retry => match ask!(stage.queue, retry(job.into()))? {
+        Verb::Retry => match ask!(stage.queue, retry(JobId::from(job)))? {
             RetryOutcome::Requeued { children, .. } => retried = Some((true, children)),
             RetryOutcome::ChildrenRequeued(children) => retried = Some((false, children)),
             answer => is_over = matches!(answer, RetryOutcome::AlreadyCompleted | RetryOutcome::NotFound),
         },
         Verb::RunNow => {
-            let answer = ask!(stage.queue, run_now(job.into()))?;
+            let answer = ask!(stage.queue, run_now(JobId::from(job)))?;
             is_over = matches!(answer, RunNowOutcome::AlreadyFinished | RunNowOutcome::NotFound);
         }
-        Verb::Delete => _ = ask!(stage.queue, delete(job.into()))?,
+        Verb::Delete => _ = ask!(stage.queue, delete(JobId::from(job)))?,
         Verb::SetPriority(nth) => {
-            let answer = ask!(stage.queue, set_priority(job.into(), PRIORITIES[nth]))?;
+            let answer = ask!(stage.queue, set_priority(JobId::from(job), PRIORITIES[nth]))?;
             is_over = matches!(answer, ChangeOutcome::AlreadyFinished | ChangeOutcome::NotFound);
             // A successor inherits it.
-            let lacks_it = ask!(stage.queue, current_job(job.into()))?.is_some_and(|it| it.priority != PRIORITIES[nth]);
+            let lacks_it =
+                ask!(stage.queue, current_job(JobId::from(job)))?.is_some_and(|it| it.priority != PRIORITIES[nth]);
             if lacks_it && matches!(answer, ChangeOutcome::Changed | ChangeOutcome::Unchanged) {
                 stage.history().breaches.push(Check::Answers.of(job, format!("{verb:?} has not changed it")));
             }
         }
         Verb::Postpone(time) => {
-            let answer = ask!(stage.queue, postpone(job.into(), ms(time)))?;
+            let answer = ask!(stage.queue, postpone(JobId::from(job), ms(time)))?;
             is_over = matches!(answer, ChangeOutcome::AlreadyFinished | ChangeOutcome::NotFound);
             if answer == ChangeOutcome::Changed {
                 stage.history().postponed.push((job, began..began + ms(time)));
@@ -205,7 +209,7 @@ fn note_requeues(
 /// Requeues a job with its dead children. The answer doesn't say which kind each of them has.
 pub(super) fn repair(stage: &Stage<'_>, kind: Kind, job: i64) -> Outcomes {
     let (first, began) = (first_job(stage, job)?, now());
-    let done = ask!(stage.queue, requeue_workflow(job.into(), RequeueOptions::new().dead_children()))?;
+    let done = ask!(stage.queue, requeue_workflow(JobId::from(job), RequeueOptions::new().dead_children()))?;
     oracle::lift_ban(&mut stage.history(), Verb::Retry, first, began);
     let children = done.children.iter().flat_map(|child| (0..KINDS.len()).map(|kind| (kind, child.get())));
     for (kind, job) in children.chain([(kind, job)]) {
@@ -344,8 +348,8 @@ pub(super) fn inspect(stage: &Stage<'_>) -> Outcomes {
         }
     }
     if let Some(&job) = listed.last() {
-        ask!(stage.queue, job(job.into()))?;
-        ask!(stage.queue, journal(job.into(), None))?;
+        ask!(stage.queue, job(JobId::from(job)))?;
+        ask!(stage.queue, journal(JobId::from(job), None))?;
     }
     ask!(stage.queue, limits())?;
     ask!(stage.queue, throughput())?;

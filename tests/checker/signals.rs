@@ -91,7 +91,7 @@ pub(super) fn deliver(
     let Content { name, value, pushed_as } = content;
     Ok(match (via, pushed_as) {
         (None | Some(Via::Bulk), Some(_)) => ask!(stage.queue, push_signal(recipient(to), name, &value, pushed_as))?,
-        (None | Some(Via::Bulk), None) if to.1.is_none() => ask!(stage.queue, signal(to.0.into(), name, &value))?,
+        (None | Some(Via::Bulk), None) if to.1.is_none() => ask!(stage.queue, signal(JobId::from(to.0), name, &value))?,
         (None | Some(Via::Bulk), None) => ask!(stage.queue, signal_to(recipient(to), name, &value))?,
         (Some(Via::Sql), _) => by_sql(stage, to, content)?,
         (Some(end), _) => in_transaction(&mut stage.queue, to, content, end == Via::Commit)?,

@@ -33,7 +33,7 @@ impl Summaries {
     pub(super) fn ask(stage: &Stage<'_>, jobs: &[JobRow]) -> Outcomes<Self> {
         let mut progress = BTreeMap::new();
         for job in jobs.iter().rev().filter(|job| job.children > Some(0)).take(SAMPLES) {
-            progress.extend(ask!(stage.queue, job(job.id.into()))?.map(|info| (job.id, info.progress)));
+            progress.extend(ask!(stage.queue, job(venturi::JobId::from(job.id)))?.map(|info| (job.id, info.progress)));
         }
         ask!(stage.queue, timings())?;
         ask!(stage.queue, daily_timings())?;

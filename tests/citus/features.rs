@@ -8,7 +8,7 @@ use venturi::{
     SignalOutcome, Submit, Update,
 };
 
-use crate::shop::{Chat, HOUR, Lookup, Mail, Order, Posting, Search, Visit, Webhook};
+use crate::shop::{Chat, HOUR, Invoice, Lookup, Mail, Order, Posting, Search, Visit, Webhook};
 use crate::site::{both, call};
 
 const TIMEOUT: Duration = test_support::wait::TIMEOUT;
@@ -59,6 +59,17 @@ fn keys_merge_and_repeat_jobs_and_a_deadline_cancels_one() {
         assert_eq!(call!(queue.wait::<Mail>(merged[0].id, TIMEOUT)).unwrap(), Ended::Completed(2));
         assert_eq!(call!(queue.wait_by_key::<Mail>("b", TIMEOUT)).unwrap(), Ended::Completed(3));
         site.await_status(late, JobStatus::Cancelled);
+    });
+}
+
+#[test]
+fn a_job_that_expires_is_retried_in_time_and_enqueues_its_next_jobs_once() {
+    both(|site| {
+        let (queue, _worker) = (site.queue("producer"), site.work());
+        assert_eq!(call!(queue.call(Invoice, TIMEOUT)).unwrap(), Ended::Completed(()));
+        let keyed = call!(queue.wait::<Mail>(Recipient::key::<Mail>("mail"), TIMEOUT));
+        assert_eq!(keyed.unwrap(), Ended::Completed(2));
+        assert_eq!(call!(queue.jobs(JobFilter::new().kind("mail"))).unwrap().jobs.len(), 2);
     });
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use postgres::NoTls;
 use serde::{Deserialize, Serialize};
 use test_support::wait::until;
-use venturi::{BatchJob, Context, DeadJob, Limits, OnDead, Outcome, Task, TaskError, r#async, blocking};
+use venturi::{BatchJob, Context, DeadJob, Limits, OnDead, Outcome, Submit, Task, TaskError, r#async, blocking};
 
 pub(crate) const HOUR: Duration = Duration::from_secs(3_600);
 
@@ -62,6 +62,17 @@ handler!(Mail, |self, context, shop| {
     context.progress(1, 1);
     context.set_result(self, &self.0)?;
     Ok(Outcome::completed())
+});
+
+/// Enqueues a mail without a key, and one with both keys. Its first run fails.
+#[derive(Serialize, Deserialize, Task)]
+#[task(kind = "invoice", expires = "1h", backoff = "0s", result = ())]
+pub(crate) struct Invoice;
+
+handler!(Invoice, |self, context, _shop| {
+    context.enqueue(Mail(1))?;
+    context.enqueue(Submit::new(Mail(2)).dedup_key("mail").once("mail", HOUR))?;
+    if context.run_count() == 1 { Err("the printer is off".into()) } else { Ok(Outcome::completed()) }
 });
 
 /// Fails until it is dead.

@@ -252,6 +252,7 @@ impl Site {
                     .fetch_ahead(100)
                     .poll_max(poll_max)
                     .register::<Mail>()
+                    .register::<crate::shop::Invoice>()
                     .register::<Webhook>()
                     .register::<Alarm>()
                     .register::<Posting>()

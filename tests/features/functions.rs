@@ -17,7 +17,7 @@ use venturi::work::{Batch, BatchJob};
 use venturi::workflow::Attempts;
 use venturi::{ErrorKind, JobStatus, JournalEvent, blocking};
 
-use super::site::{Site, drain, sites};
+use super::site::{Site, drain, drain_with, sites};
 
 const HOUR: Duration = Duration::from_secs(3_600);
 
@@ -81,21 +81,6 @@ fn a_handler_takes_its_task_and_any_of_context_and_state() {
         assert_eq!(drained.unwrap().count(JournalEvent::Completed), 9, "{front}");
         assert_eq!(log.sorted().concat(), "012345678", "{front}");
     }
-}
-
-/// Drains with these closures, which are async for that front-end.
-macro_rules! drain_with {
-    ($site:expr, $(|$($argument:tt: $type:ty),*| -> $returned:ty $body:block),* $(,)?) => {{
-        let database = $site.schema.database();
-        if $site.is_async() {
-            let builder = Worker::recommended(()).database(database);
-            let builder = builder$(.register_fn(async |$($argument: $type),*| -> $returned { $body }))*;
-            block_on(builder.build().unwrap().drain()).unwrap()
-        } else {
-            let builder = blocking::Worker::recommended(()).database(database);
-            builder$(.register_fn(|$($argument: $type),*| -> $returned { $body }))*.build().unwrap().drain().unwrap()
-        }
-    }};
 }
 
 #[test]

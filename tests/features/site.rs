@@ -47,6 +47,24 @@ macro_rules! drain {
 }
 pub(super) use drain;
 
+/// Drains with these closures, which are async for that front-end. The jobs of the tasks behind
+/// `leaving` may stay.
+macro_rules! drain_with {
+    ($site:expr, $(|$($argument:tt: $type:ty),*| -> $returned:ty $body:block),* $(,)? $(; leaving $($left:ty),+)?) => {{
+        let (database, left) = ($site.schema.database(), &[$($(<$left as venturi::Task>::KIND),+)?]);
+        if $site.is_async() {
+            let builder = venturi::r#async::Worker::recommended(()).database(database);
+            let builder = builder$(.register_fn(async |$($argument: $type),*| -> $returned { $body }))*;
+            futures_lite::future::block_on(builder.build().unwrap().drain_leaving(left)).unwrap()
+        } else {
+            let builder = venturi::blocking::Worker::recommended(()).database(database);
+            let builder = builder$(.register_fn(|$($argument: $type),*| -> $returned { $body }))*;
+            builder.build().unwrap().drain_leaving(left).unwrap()
+        }
+    }};
+}
+pub(super) use drain_with;
+
 /// Builds the worker of one front-end, and runs it until the token is cancelled. Without a token, it drains the queue.
 macro_rules! work {
     ($is_async:expr, $stop:expr, threads: $threads:expr, futures: $futures:expr $(,)?) => {

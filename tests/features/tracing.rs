@@ -50,6 +50,8 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for Watch {
     fn on_new_span(&self, attributes: &span::Attributes<'_>, id: &span::Id, context: Context<'_, S>) {
         let mut fields = Fields::new();
         attributes.record(&mut Into(&mut fields));
+        // A formatter prints these in front of each line that the handler logs.
+        assert!(!fields.keys().any(|name| name.starts_with("messaging.")), "{fields:?}");
         let parent = context.span(id).and_then(|span| span.parent()).map(|span| span.name().to_owned());
         fields.extend(parent.map(|name| ("parent".to_owned(), name)));
         context.span(id).expect("it is new").extensions_mut().insert(fields);

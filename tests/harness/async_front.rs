@@ -217,7 +217,7 @@ impl Producer for Handle {
     }
 
     fn wait(&self, id: i64, timeout: Duration) -> Result<Ended<Option<String>>, Error> {
-        self.executor.complete(self.queue.wait::<Probe<Plain>>(id.into(), timeout))
+        self.executor.complete(self.queue.wait::<Probe<Plain>>(venturi::JobId::from(id), timeout))
     }
 
     fn recover_stale(&self) -> Result<RecoveredStale, Error> {

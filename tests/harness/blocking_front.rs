@@ -127,7 +127,7 @@ impl Producer for Handle {
     }
 
     fn wait(&self, id: i64, timeout: Duration) -> Result<Ended<Option<String>>, Error> {
-        self.front.call(|| self.queue.wait::<Probe<Plain>>(id.into(), timeout))
+        self.front.call(|| self.queue.wait::<Probe<Plain>>(venturi::JobId::from(id), timeout))
     }
 
     fn recover_stale(&self) -> Result<RecoveredStale, Error> {

@@ -28,7 +28,7 @@ pub(crate) fn example(name: &str) -> &'static Path {
 pub(crate) fn library_arguments() -> Vec<String> {
     let folders = BTreeSet::from_iter(ARTIFACTS.iter().flat_map(files).filter_map(Path::parent));
     let library = |name| files(artifact("lib", name)).map(move |file| format!("--extern={name}={}", file.display()));
-    let libraries = ["venturi", "anyhow"].into_iter().flat_map(library);
+    let libraries = ["venturi", "anyhow", "serde", "thiserror"].into_iter().flat_map(library);
     libraries.chain(folders.iter().map(|folder| format!("-Ldependency={}", folder.display()))).collect()
 }
 

@@ -160,7 +160,7 @@ impl Inside {
 macro_rules! controlled {
     ($call:ident) => {
         fn job(&self, id: i64) -> Result<Option<venturi::JobInfo>, Error> {
-            $call!(self, job(id.into()))
+            $call!(self, job(venturi::JobId::from(id)))
         }
 
         fn jobs(&self, filter: venturi::JobFilter) -> Result<venturi::JobPage, Error> {
@@ -168,7 +168,7 @@ macro_rules! controlled {
         }
 
         fn journal(&self, id: i64, after: Option<venturi::Cursor>) -> Result<venturi::JournalPage, Error> {
-            $call!(self, journal(id.into(), after))
+            $call!(self, journal(venturi::JobId::from(id), after))
         }
 
         fn stats(&self) -> Result<venturi::Stats, Error> {
@@ -180,7 +180,7 @@ macro_rules! controlled {
         }
 
         fn cancel(&self, id: i64) -> Result<venturi::CancelOutcome, Error> {
-            $call!(self, cancel(id.into()))
+            $call!(self, cancel(venturi::JobId::from(id)))
         }
 
         fn cancel_all(&self, filter: venturi::JobFilter) -> Result<venturi::CancelledAll, Error> {
@@ -188,7 +188,7 @@ macro_rules! controlled {
         }
 
         fn requeue(&self, id: i64) -> Result<venturi::RequeueOutcome, Error> {
-            $call!(self, requeue(id.into()))
+            $call!(self, requeue(venturi::JobId::from(id)))
         }
 
         fn requeue_all(&self, filter: venturi::JobFilter) -> Result<venturi::RequeuedAll, Error> {
@@ -196,7 +196,7 @@ macro_rules! controlled {
         }
 
         fn run_now(&self, id: i64) -> Result<venturi::RunNowOutcome, Error> {
-            $call!(self, run_now(id.into()))
+            $call!(self, run_now(venturi::JobId::from(id)))
         }
 
         fn run_now_all(&self, filter: venturi::JobFilter) -> Result<venturi::RunNowAll, Error> {
@@ -204,7 +204,7 @@ macro_rules! controlled {
         }
 
         fn delete(&self, id: i64) -> Result<venturi::DeleteOutcome, Error> {
-            $call!(self, delete(id.into()))
+            $call!(self, delete(venturi::JobId::from(id)))
         }
 
         fn delete_all(&self, filter: venturi::JobFilter) -> Result<venturi::DeletedAll, Error> {

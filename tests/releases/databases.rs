@@ -339,7 +339,7 @@ fn the_first_id_of_a_chain_leads_to_its_current_job_although_that_first_job_is_d
     let frozen = Frozen::of(46);
     frozen.migrate();
     let producer = Queue::lazy(&frozen.database("producer"));
-    let (first, current) = (24.into(), 27.into());
+    let (first, current) = (venturi::JobId::from(24), venturi::JobId::from(27));
     assert!(producer.job(first).expect("an answer").is_none());
     assert_eq!(producer.current_job(first).expect("an answer").map(|job| job.id), Some(current));
     assert_eq!(producer.cancel(first).expect("an answer"), venturi::CancelOutcome::Cancelled);

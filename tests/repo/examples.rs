@@ -88,7 +88,7 @@ fn an_order_that_is_killed_at_any_moment_repeats_only_the_step_that_ran() -> Out
     })
 }
 
-/// With the 20th loss, the order would be dead.
+/// Far fewer than the losses after which the order would be dead.
 const KILLS: usize = 12;
 
 fn kill_and_check(database: &str) -> Outcome {

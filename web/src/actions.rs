@@ -161,7 +161,8 @@ pub(crate) async fn signal_by_key(visit: Visit, Form(form): Form<signal_key::Fie
     let signal_key::Fields { kind, key, name, value, push } = &form;
     let json = value_of(value).map_err(again)?;
     let job = format!("job of the kind {kind:?} with the once key {key:?}");
-    let found = visit.queue().job_by_raw_key(kind, key.as_str()).await.map_err(|error| again(error.into()))?;
+    let found =
+        visit.queue().current_job(Recipient::raw_key(kind, key.as_str())).await.map_err(|error| again(error.into()))?;
     let id = found.as_ref().map(|job| job.id);
     let had_unread = signal_key::has_unread(&visit, id, name).await;
     let is_pushed = push.is_some() || found.is_some_and(|job| awaits_series(&job, name));

@@ -13,7 +13,12 @@ BEGIN
     WHERE holder.id = job
       AND (until_ended OR holder.unique_key = once_key COLLATE "C")
       -- A job that is asked to end would not do the work of a new call.
-      AND holder.cancel_requested_at IS NULL);
+      AND holder.cancel_requested_at IS NULL
+      -- Nor would one whose next run comes after its deadline.
+      AND (holder.start_by < CASE holder.state
+        WHEN {state.claimed} THEN holder.claimed_at
+        ELSE greatest(holder.visible_at, clock_timestamp())
+      END) IS NOT TRUE);
 END
 $venturi_holds_key$;
 

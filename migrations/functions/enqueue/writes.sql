@@ -73,7 +73,10 @@ LANGUAGE plpgsql VOLATILE
 AS $venturi_keep_job$
 DECLARE
   due      CONSTANT timestamptz := due_time(task, at, pending.id, keeps => true);
-  deadline CONSTANT timestamptz := seconds_after(greatest(due, at), task.start_within);
+  -- The job may wait for a retry that comes after its deadline, and the task would expire with it.
+  deadline CONSTANT timestamptz := deadline_of_task(
+    task,
+    greatest(due, at, CASE WHEN pending.visible_at > pending.start_by THEN pending.visible_at END));
 BEGIN
   IF pending.start_by < coalesce(deadline, 'infinity') THEN
     UPDATE live job
@@ -131,7 +134,7 @@ BEGIN
   IF pending.is_deferred OR failures > 0 AND last_run_has_failed(pending.id) THEN
     due := greatest(due, pending.visible_at);
   END IF;
-  deadline := seconds_after(greatest(due, at), task.start_within);
+  deadline := deadline_of_task(task, greatest(due, at));
   IF is_of_both AND deadline < coalesce(pending.start_by, 'infinity') THEN
     deadline := pending.start_by;
   END IF;

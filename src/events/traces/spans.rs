@@ -1,7 +1,7 @@
 //! The spans of runs, batches and steps, and how they end.
 
 use tracing::Span;
-use tracing::field::Empty;
+use tracing::field::{Empty, display};
 
 use crate::handler::cancellation::{CancelReason, CancellationToken};
 use crate::handler::middleware::RunInfo;
@@ -27,7 +27,9 @@ macro_rules! work_span {
     };
 }
 
-/// Creates the span of a handler, by OpenTelemetry's conventions for messaging.
+/// Creates the span of a handler, by OpenTelemetry's conventions for messaging. Its attributes get
+/// their values at the end, or each log line of the handler would begin with them. Only the name
+/// and the kind of a span have to be known when it starts.
 macro_rules! consumer_span {
     ($name:literal, $kind:expr, $($fields:tt)*) => {
         work_span!(
@@ -35,10 +37,10 @@ macro_rules! consumer_span {
             $name,
             otel.name = format!("process {}", $kind).as_str(),
             otel.kind = "consumer",
-            messaging.system = "venturi",
-            messaging.operation.name = "process",
-            "messaging.operation.type" = "process",
-            messaging.destination.name = $kind,
+            messaging.system = Empty,
+            messaging.operation.name = Empty,
+            "messaging.operation.type" = Empty,
+            messaging.destination.name = Empty,
             kind = $kind,
             $($fields)*
         )
@@ -62,8 +64,9 @@ enum WorkPhase {
 
 /// The runs that the work belongs to.
 enum Scope<'a> {
-    Run(&'a CancellationToken),
-    Batch(&'a [RunInfo<'a>]),
+    Step(&'a CancellationToken),
+    Run(&'a RunInfo<'a>),
+    Batch(&'a BatchInfo<'a>),
 }
 
 /// OpenTelemetry would export an unsigned field as a string.
@@ -76,25 +79,25 @@ impl<'a> WorkSpan<'a> {
         let span = consumer_span!(
             "run",
             run.kind(),
-            messaging.message.id = %run.job_id(),
+            messaging.message.id = Empty,
             job = run.job_id().get(),
             run = i64::from(run.run_count()),
             priority = run.priority().as_str(),
             worker = run.worker(),
         );
-        Self { span, scope: Scope::Run(&run.token), phase: WorkPhase::Waiting }
+        Self { span, scope: Scope::Run(run), phase: WorkPhase::Waiting }
     }
 
     pub(super) fn of_batch(batch: &'a BatchInfo<'_>) -> Self {
         let span = consumer_span!(
             "batch",
             batch.kind(),
-            messaging.batch.message_count = i64::try_from(batch.runs().len()).ok(),
+            messaging.batch.message_count = Empty,
             jobs = signed(batch.runs().len()),
             worker = batch.runs().first().map(RunInfo::worker),
             failed_jobs = Empty,
         );
-        Self { span, scope: Scope::Batch(batch.runs()), phase: WorkPhase::Waiting }
+        Self { span, scope: Scope::Batch(batch), phase: WorkPhase::Waiting }
     }
 
     /// Outside of any span a step gets none, because each step would begin a trace of its own.
@@ -112,7 +115,7 @@ impl<'a> WorkSpan<'a> {
                 attempt = attempt.map(i64::from),
             )
         };
-        Self { span, scope: Scope::Run(step.token()), phase: WorkPhase::Waiting }
+        Self { span, scope: Scope::Step(step.token()), phase: WorkPhase::Waiting }
     }
 
     pub(crate) fn in_scope<T>(&mut self, work: impl FnOnce() -> T) -> T {
@@ -181,6 +184,25 @@ impl<'a> WorkSpan<'a> {
 
     fn record_outcome(&self, outcome: &str) {
         self.span.record("outcome", outcome);
+        self.record_attributes();
+    }
+
+    fn record_attributes(&self) {
+        let kind = match self.scope {
+            Scope::Step(_) => return,
+            Scope::Run(run) => {
+                self.span.record("messaging.message.id", display(run.job_id()));
+                run.kind()
+            }
+            Scope::Batch(batch) => {
+                self.span.record("messaging.batch.message_count", signed(batch.runs().len()));
+                batch.kind()
+            }
+        };
+        self.span.record("messaging.system", "venturi");
+        self.span.record("messaging.operation.name", "process");
+        self.span.record("messaging.operation.type", "process");
+        self.span.record("messaging.destination.name", kind);
     }
 }
 
@@ -197,10 +219,13 @@ impl Scope<'_> {
     /// In a batch a timeout takes precedence, because it concerns the whole call.
     fn cancel_reason(&self) -> Option<CancelReason> {
         match self {
-            Self::Run(token) => token.reason(),
-            Self::Batch(runs) => {
-                runs.iter().filter_map(|run| run.token.reason()).max_by_key(|reason| *reason == CancelReason::TimedOut)
-            }
+            Self::Step(token) => token.reason(),
+            Self::Run(run) => run.token.reason(),
+            Self::Batch(batch) => batch
+                .runs()
+                .iter()
+                .filter_map(|run| run.token.reason())
+                .max_by_key(|reason| *reason == CancelReason::TimedOut),
         }
     }
 }

@@ -9,8 +9,9 @@ use crate::features::admin::outcomes::{
 use crate::features::admin::queries::change_pending::PendingChange;
 use crate::features::admin::queries::find::ReadJob;
 use crate::features::admin::queries::kinds::ListPausedKinds;
+use crate::features::keys::{self, calls::with_job};
+use crate::features::workflow::recipient::Recipient;
 use crate::job::filter::{Cursor, JobFilter, JobPage, JournalPage};
-use crate::job::id::JobId;
 use crate::job::info::JobInfo;
 use crate::job::stats::{PausedKind, Stats, WorkerClaims};
 use crate::job::task::Priority;
@@ -35,6 +36,10 @@ impl crate::r#async::Queue {
     /// An async handler that has not ended after its worker's `shutdown_timeout` is dropped. For a
     /// batch, that happens only when all its jobs are cancelled. A blocking handler keeps its job
     /// until it returns.
+    ///
+    /// Name the job by its ID, or by its key: `Recipient::key::<Checkout>(order)`. A key also
+    /// cancels the jobs that had it before, if they are unfinished or dead. It stays taken for the
+    /// rest of its period.
     ///
     /// All descendants of the job are cancelled, too. If one is locked, that is stored, and a worker cancels it as soon as it can.
     /// If the job has [continued as a new one](crate::Context::continue_as), the call cancels the current job of its chain.
@@ -65,8 +70,8 @@ impl crate::r#async::Queue {
     /// # Ok(())
     /// # }
     /// ```
-    pub async fn cancel(&self, id: JobId) -> Result<CancelOutcome, Error> {
-        calls::cancel(&self.handle, id).await
+    pub async fn cancel(&self, job: impl Into<Recipient>) -> Result<CancelOutcome, Error> {
+        keys::calls::cancel(&self.handle, job.into()).await
     }
 
     /// Cancels all jobs that match, pending, running or dead, as [`cancel`](Self::cancel) does. An empty filter matches
@@ -97,8 +102,11 @@ impl crate::r#async::Queue {
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel).
-    pub async fn set_priority(&self, id: JobId, priority: Priority) -> Result<ChangeOutcome, Error> {
-        calls::change_pending(&self.handle, id, PendingChange::Priority(priority)).await
+    pub async fn set_priority(&self, job: impl Into<Recipient>, priority: Priority) -> Result<ChangeOutcome, Error> {
+        with_job(&self.handle, job.into(), ChangeOutcome::NotFound, |id| {
+            calls::change_pending(&self.handle, id, PendingChange::Priority(priority))
+        })
+        .await
     }
 
     /// Gives all pending jobs that match this priority, as [`set_priority`](Self::set_priority) does. Jobs that are enqueued later
@@ -133,8 +141,11 @@ impl crate::r#async::Queue {
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel).
-    pub async fn postpone(&self, id: JobId, delay: Duration) -> Result<ChangeOutcome, Error> {
-        calls::change_pending(&self.handle, id, PendingChange::Postpone(delay)).await
+    pub async fn postpone(&self, job: impl Into<Recipient>, delay: Duration) -> Result<ChangeOutcome, Error> {
+        with_job(&self.handle, job.into(), ChangeOutcome::NotFound, |id| {
+            calls::change_pending(&self.handle, id, PendingChange::Postpone(delay))
+        })
+        .await
     }
 
     /// Deletes a job that has ended, with its payload and its journal. This can't be undone.
@@ -144,8 +155,8 @@ impl crate::r#async::Queue {
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel).
-    pub async fn delete(&self, id: JobId) -> Result<DeleteOutcome, Error> {
-        calls::delete(&self.handle, id).await
+    pub async fn delete(&self, job: impl Into<Recipient>) -> Result<DeleteOutcome, Error> {
+        with_job(&self.handle, job.into(), DeleteOutcome::NotFound, |id| calls::delete(&self.handle, id)).await
     }
 
     /// Deletes all jobs that match, as [`delete`](Self::delete) does. The filter must name their statuses, so that a
@@ -202,7 +213,8 @@ impl crate::r#async::Queue {
         self.handle.run(ListPausedKinds).await
     }
 
-    /// One job, whatever its status. `None` means that there is no job with this ID.
+    /// One job, whatever its status. `None` means that there is no job with this ID or
+    /// [key](Recipient).
     ///
     /// # Errors
     /// [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) when the server could not be reached in time,
@@ -219,8 +231,8 @@ impl crate::r#async::Queue {
     /// # Ok(())
     /// # }
     /// ```
-    pub async fn job(&self, id: JobId) -> Result<Option<JobInfo>, Error> {
-        self.handle.run(ReadJob(id.get())).await
+    pub async fn job(&self, job: impl Into<Recipient>) -> Result<Option<JobInfo>, Error> {
+        with_job(&self.handle, job.into(), None, |id| self.handle.run(ReadJob(id.get()))).await
     }
 
     /// As [`job`](Self::job), for the last job of the chain if this one has [continued as a new one](crate::Context::continue_as).
@@ -229,8 +241,8 @@ impl crate::r#async::Queue {
     ///
     /// # Errors
     /// As [`job`](Self::job).
-    pub async fn current_job(&self, id: JobId) -> Result<Option<JobInfo>, Error> {
-        calls::current_job(&self.handle, id).await
+    pub async fn current_job(&self, job: impl Into<Recipient>) -> Result<Option<JobInfo>, Error> {
+        with_job(&self.handle, job.into(), None, |id| calls::current_job(&self.handle, id)).await
     }
 
     /// The jobs that match, newest first.
@@ -275,8 +287,8 @@ impl crate::r#async::Queue {
     /// # Errors
     /// As [`job`](Self::job). [`ErrorKind::Config`](crate::ErrorKind::Config) when the cursor is not of this job's
     /// journal.
-    pub async fn journal(&self, id: JobId, after: Option<Cursor>) -> Result<JournalPage, Error> {
-        calls::journal(&self.handle, id, after).await
+    pub async fn journal(&self, job: impl Into<Recipient>, after: Option<Cursor>) -> Result<JournalPage, Error> {
+        with_job(&self.handle, job.into(), JournalPage::empty(), |id| calls::journal(&self.handle, id, after)).await
     }
 
     /// How many jobs of each kind there are, all as of one instant.
@@ -324,6 +336,10 @@ impl crate::blocking::Queue {
     /// batch, that happens only when all its jobs are cancelled. A blocking handler keeps its job
     /// until it returns.
     ///
+    /// Name the job by its ID, or by its key: `Recipient::key::<Checkout>(order)`. A key also
+    /// cancels the jobs that had it before, if they are unfinished or dead. It stays taken for the
+    /// rest of its period.
+    ///
     /// All descendants of the job are cancelled, too. If one is locked, that is stored, and a worker cancels it as soon as it can.
     /// If the job has [continued as a new one](crate::Context::continue_as), the call cancels the current job of its chain.
     ///
@@ -353,8 +369,8 @@ impl crate::blocking::Queue {
     /// # Ok(())
     /// # }
     /// ```
-    pub fn cancel(&self, id: JobId) -> Result<CancelOutcome, Error> {
-        block_on(calls::cancel(&self.handle, id))
+    pub fn cancel(&self, job: impl Into<Recipient>) -> Result<CancelOutcome, Error> {
+        block_on(keys::calls::cancel(&self.handle, job.into()))
     }
 
     /// Cancels all jobs that match, pending, running or dead, as [`cancel`](Self::cancel) does. An empty filter matches
@@ -385,8 +401,10 @@ impl crate::blocking::Queue {
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel).
-    pub fn set_priority(&self, id: JobId, priority: Priority) -> Result<ChangeOutcome, Error> {
-        block_on(calls::change_pending(&self.handle, id, PendingChange::Priority(priority)))
+    pub fn set_priority(&self, job: impl Into<Recipient>, priority: Priority) -> Result<ChangeOutcome, Error> {
+        block_on(with_job(&self.handle, job.into(), ChangeOutcome::NotFound, |id| {
+            calls::change_pending(&self.handle, id, PendingChange::Priority(priority))
+        }))
     }
 
     /// Gives all pending jobs that match this priority, as [`set_priority`](Self::set_priority) does. Jobs that are enqueued later
@@ -421,8 +439,10 @@ impl crate::blocking::Queue {
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel).
-    pub fn postpone(&self, id: JobId, delay: Duration) -> Result<ChangeOutcome, Error> {
-        block_on(calls::change_pending(&self.handle, id, PendingChange::Postpone(delay)))
+    pub fn postpone(&self, job: impl Into<Recipient>, delay: Duration) -> Result<ChangeOutcome, Error> {
+        block_on(with_job(&self.handle, job.into(), ChangeOutcome::NotFound, |id| {
+            calls::change_pending(&self.handle, id, PendingChange::Postpone(delay))
+        }))
     }
 
     /// Deletes a job that has ended, with its payload and its journal. This can't be undone.
@@ -432,8 +452,8 @@ impl crate::blocking::Queue {
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel).
-    pub fn delete(&self, id: JobId) -> Result<DeleteOutcome, Error> {
-        block_on(calls::delete(&self.handle, id))
+    pub fn delete(&self, job: impl Into<Recipient>) -> Result<DeleteOutcome, Error> {
+        block_on(with_job(&self.handle, job.into(), DeleteOutcome::NotFound, |id| calls::delete(&self.handle, id)))
     }
 
     /// Deletes all jobs that match, as [`delete`](Self::delete) does. The filter must name their statuses, so that a
@@ -490,7 +510,8 @@ impl crate::blocking::Queue {
         block_on(self.handle.run(ListPausedKinds))
     }
 
-    /// One job, whatever its status. `None` means that there is no job with this ID.
+    /// One job, whatever its status. `None` means that there is no job with this ID or
+    /// [key](Recipient).
     ///
     /// # Errors
     /// [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) when the server could not be reached in time,
@@ -507,8 +528,8 @@ impl crate::blocking::Queue {
     /// # Ok(())
     /// # }
     /// ```
-    pub fn job(&self, id: JobId) -> Result<Option<JobInfo>, Error> {
-        block_on(self.handle.run(ReadJob(id.get())))
+    pub fn job(&self, job: impl Into<Recipient>) -> Result<Option<JobInfo>, Error> {
+        block_on(with_job(&self.handle, job.into(), None, |id| self.handle.run(ReadJob(id.get()))))
     }
 
     /// As [`job`](Self::job), for the last job of the chain if this one has [continued as a new one](crate::Context::continue_as).
@@ -517,8 +538,8 @@ impl crate::blocking::Queue {
     ///
     /// # Errors
     /// As [`job`](Self::job).
-    pub fn current_job(&self, id: JobId) -> Result<Option<JobInfo>, Error> {
-        block_on(calls::current_job(&self.handle, id))
+    pub fn current_job(&self, job: impl Into<Recipient>) -> Result<Option<JobInfo>, Error> {
+        block_on(with_job(&self.handle, job.into(), None, |id| calls::current_job(&self.handle, id)))
     }
 
     /// The jobs that match, newest first.
@@ -563,8 +584,8 @@ impl crate::blocking::Queue {
     /// # Errors
     /// As [`job`](Self::job). [`ErrorKind::Config`](crate::ErrorKind::Config) when the cursor is not of this job's
     /// journal.
-    pub fn journal(&self, id: JobId, after: Option<Cursor>) -> Result<JournalPage, Error> {
-        block_on(calls::journal(&self.handle, id, after))
+    pub fn journal(&self, job: impl Into<Recipient>, after: Option<Cursor>) -> Result<JournalPage, Error> {
+        block_on(with_job(&self.handle, job.into(), JournalPage::empty(), |id| calls::journal(&self.handle, id, after)))
     }
 
     /// How many jobs of each kind there are, all as of one instant.

@@ -8,8 +8,9 @@ use super::scheduled::ScheduledCounts;
 use super::search::{Search, SearchPage};
 use super::timeline::Timeline;
 use crate::error::Error;
+use crate::features::keys::calls::with_job;
+use crate::features::workflow::recipient::Recipient;
 use crate::job::filter::{Cursor, JobPage};
-use crate::job::id::JobId;
 
 #[cfg(feature = "blocking")]
 use crate::driver::block_on;
@@ -75,8 +76,8 @@ impl crate::r#async::Queue {
     ///
     /// # Errors
     /// As [`journal`](Self::journal).
-    pub async fn timeline(&self, id: JobId, after: Option<Cursor>) -> Result<Timeline, Error> {
-        calls::timeline(&self.handle, id, after).await
+    pub async fn timeline(&self, job: impl Into<Recipient>, after: Option<Cursor>) -> Result<Timeline, Error> {
+        with_job(&self.handle, job.into(), Timeline::empty(), |id| calls::timeline(&self.handle, id, after)).await
     }
 }
 
@@ -141,7 +142,7 @@ impl crate::blocking::Queue {
     ///
     /// # Errors
     /// As [`journal`](Self::journal).
-    pub fn timeline(&self, id: JobId, after: Option<Cursor>) -> Result<Timeline, Error> {
-        block_on(calls::timeline(&self.handle, id, after))
+    pub fn timeline(&self, job: impl Into<Recipient>, after: Option<Cursor>) -> Result<Timeline, Error> {
+        block_on(with_job(&self.handle, job.into(), Timeline::empty(), |id| calls::timeline(&self.handle, id, after)))
     }
 }

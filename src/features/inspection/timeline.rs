@@ -37,6 +37,12 @@ pub struct Timeline {
     pub most_attempts: Option<u32>,
 }
 
+impl Timeline {
+    pub(crate) fn empty() -> Self {
+        Self { spans: Vec::new(), children: ChildCounts::default(), next: None, most_attempts: None }
+    }
+}
+
 /// How far the children of a job are. It is displayed as `3 of 6 done, 1 dead, 2 retrying`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]

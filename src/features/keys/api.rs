@@ -1,4 +1,4 @@
-//! Jobs by their once keys: the methods of both `Queue`s.
+//! Waiting for a job, and short forms for keys: the methods of both `Queue`s.
 
 use std::time::Duration;
 
@@ -14,9 +14,25 @@ use crate::job::task::Task;
 #[cfg(feature = "blocking")]
 use crate::driver::block_on;
 
-/// # Jobs by their once keys
+/// # Waiting for a job, and short forms for keys
 #[cfg(feature = "async")]
 impl crate::r#async::Queue {
+    /// Waits until a job of this task has ended, as [`call`](Self::call) does. Any process can wait.
+    ///
+    /// With a `timeout` of zero it checks once, which takes a second at most. Wait for a job only after the transaction
+    /// that stores it is committed. Until then it is [`Ended::Gone`](crate::Ended::Gone).
+    ///
+    /// # Errors
+    /// As [`call`](Self::call) after the job is stored. [`ErrorKind::Config`](crate::ErrorKind::Config) when the job has another
+    /// kind than `T`. A former name of the kind is fine.
+    pub async fn wait<T: Attaches>(
+        &self,
+        job: impl Into<Recipient>,
+        timeout: Duration,
+    ) -> Result<Ended<T::Attachment>, Error> {
+        calls::wait::<T>(&self.handle, job.into(), timeout).await
+    }
+
     /// The job of this task, also under a former name, that was enqueued with this [once key](crate::Submit::once).
     ///
     /// A key finds its job during the key's period, or until the job completes if that is later. If
@@ -25,15 +41,7 @@ impl crate::r#async::Queue {
     /// # Errors
     /// As [`job`](Self::job). [`ErrorKind::DedupKey`](crate::ErrorKind::DedupKey) when no job could have such a key.
     pub async fn job_by_key<T: Task>(&self, key: impl Into<DedupKey>) -> Result<Option<JobInfo>, Error> {
-        calls::job(&self.handle, Recipient::key::<T>(key)).await
-    }
-
-    /// As [`job_by_key`](Self::job_by_key), for a program that doesn't have the task type.
-    ///
-    /// # Errors
-    /// As [`job_by_key`](Self::job_by_key).
-    pub async fn job_by_raw_key(&self, kind: &str, key: impl Into<DedupKey>) -> Result<Option<JobInfo>, Error> {
-        calls::job(&self.handle, Recipient::raw_key(kind, key)).await
+        self.current_job(Recipient::key::<T>(key)).await
     }
 
     /// As [`wait`](Self::wait), for the job with this once key. Without such a job, it returns [`Ended::Gone`] at once.
@@ -45,23 +53,37 @@ impl crate::r#async::Queue {
         key: impl Into<DedupKey>,
         timeout: Duration,
     ) -> Result<Ended<T::Attachment>, Error> {
-        calls::wait::<T>(&self.handle, Recipient::key::<T>(key), timeout).await
+        self.wait::<T>(Recipient::key::<T>(key), timeout).await
     }
 
-    /// As [`cancel`](Self::cancel), for the job with this once key. The key stays taken for the rest of its period.
-    ///
-    /// It also cancels the jobs that had the key before, if they are unfinished or dead.
+    /// As [`cancel`](Self::cancel), for the job with this once key.
     ///
     /// # Errors
     /// As [`job_by_key`](Self::job_by_key) and [`cancel`](Self::cancel).
     pub async fn cancel_by_key<T: Task>(&self, key: impl Into<DedupKey>) -> Result<CancelOutcome, Error> {
-        calls::cancel(&self.handle, Recipient::key::<T>(key)).await
+        self.cancel(Recipient::key::<T>(key)).await
     }
 }
 
-/// # Jobs by their once keys
+/// # Waiting for a job, and short forms for keys
 #[cfg(feature = "blocking")]
 impl crate::blocking::Queue {
+    /// Waits until a job of this task has ended, as [`call`](Self::call) does. Any process can wait.
+    ///
+    /// With a `timeout` of zero it checks once, which takes a second at most. Wait for a job only after the transaction
+    /// that stores it is committed. Until then it is [`Ended::Gone`](crate::Ended::Gone).
+    ///
+    /// # Errors
+    /// As [`call`](Self::call) after the job is stored. [`ErrorKind::Config`](crate::ErrorKind::Config) when the job has another
+    /// kind than `T`. A former name of the kind is fine.
+    pub fn wait<T: Attaches>(
+        &self,
+        job: impl Into<Recipient>,
+        timeout: Duration,
+    ) -> Result<Ended<T::Attachment>, Error> {
+        block_on(calls::wait::<T>(&self.handle, job.into(), timeout))
+    }
+
     /// The job of this task, also under a former name, that was enqueued with this [once key](crate::Submit::once).
     ///
     /// A key finds its job during the key's period, or until the job completes if that is later. If
@@ -70,15 +92,7 @@ impl crate::blocking::Queue {
     /// # Errors
     /// As [`job`](Self::job). [`ErrorKind::DedupKey`](crate::ErrorKind::DedupKey) when no job could have such a key.
     pub fn job_by_key<T: Task>(&self, key: impl Into<DedupKey>) -> Result<Option<JobInfo>, Error> {
-        block_on(calls::job(&self.handle, Recipient::key::<T>(key)))
-    }
-
-    /// As [`job_by_key`](Self::job_by_key), for a program that doesn't have the task type.
-    ///
-    /// # Errors
-    /// As [`job_by_key`](Self::job_by_key).
-    pub fn job_by_raw_key(&self, kind: &str, key: impl Into<DedupKey>) -> Result<Option<JobInfo>, Error> {
-        block_on(calls::job(&self.handle, Recipient::raw_key(kind, key)))
+        self.current_job(Recipient::key::<T>(key))
     }
 
     /// As [`wait`](Self::wait), for the job with this once key. Without such a job, it returns [`Ended::Gone`] at once.
@@ -90,16 +104,14 @@ impl crate::blocking::Queue {
         key: impl Into<DedupKey>,
         timeout: Duration,
     ) -> Result<Ended<T::Attachment>, Error> {
-        block_on(calls::wait::<T>(&self.handle, Recipient::key::<T>(key), timeout))
+        self.wait::<T>(Recipient::key::<T>(key), timeout)
     }
 
-    /// As [`cancel`](Self::cancel), for the job with this once key. The key stays taken for the rest of its period.
-    ///
-    /// It also cancels the jobs that had the key before, if they are unfinished or dead.
+    /// As [`cancel`](Self::cancel), for the job with this once key.
     ///
     /// # Errors
     /// As [`job_by_key`](Self::job_by_key) and [`cancel`](Self::cancel).
     pub fn cancel_by_key<T: Task>(&self, key: impl Into<DedupKey>) -> Result<CancelOutcome, Error> {
-        block_on(calls::cancel(&self.handle, Recipient::key::<T>(key)))
+        self.cancel(Recipient::key::<T>(key))
     }
 }

@@ -10,7 +10,6 @@ use crate::features::admin::outcomes::CancelOutcome;
 use crate::features::workflow::recipient::{Address, Recipient, checked_key};
 use crate::job::ended::{Attaches, Ended};
 use crate::job::id::JobId;
-use crate::job::info::JobInfo;
 use crate::queue::runner::Runner;
 
 async fn job_ids(queue: &QueueHandle, Recipient(address): Recipient, with_former: bool) -> Result<Vec<JobId>, Error> {
@@ -24,9 +23,15 @@ pub(crate) async fn job_id(queue: &QueueHandle, job: Recipient) -> Result<Option
     Ok(job_ids(queue, job, false).await?.first().copied())
 }
 
-pub(super) async fn job(queue: &QueueHandle, job: Recipient) -> Result<Option<JobInfo>, Error> {
-    let Some(id) = job_id(queue, job).await? else { return Ok(None) };
-    admin::calls::current_job(queue, id).await
+/// Makes the call for the job. `missing` is its result if no job has the key.
+pub(crate) async fn with_job<T, F: Future<Output = Result<T, Error>>>(
+    queue: &QueueHandle,
+    job: Recipient,
+    missing: T,
+    call: impl FnOnce(JobId) -> F,
+) -> Result<T, Error> {
+    let Some(id) = job_id(queue, job).await? else { return Ok(missing) };
+    call(id).await
 }
 
 pub(super) async fn wait<T: Attaches>(
@@ -41,7 +46,7 @@ pub(super) async fn wait<T: Attaches>(
 /// A key may have a job under each name of its kind, and earlier ones that have lost it. None of them must go on.
 ///
 /// The outcome is that of the first job that was unfinished, if any was.
-pub(super) async fn cancel(queue: &QueueHandle, job: Recipient) -> Result<CancelOutcome, Error> {
+pub(crate) async fn cancel(queue: &QueueHandle, job: Recipient) -> Result<CancelOutcome, Error> {
     let mut outcomes = Vec::new();
     for id in job_ids(queue, job, true).await? {
         outcomes.push(admin::calls::cancel(queue, id).await?);

@@ -5,10 +5,10 @@ use serde_json::Value;
 use super::calls::Follower;
 use super::queries::RecentOutput;
 use crate::error::Error;
+use crate::features::keys::calls::with_job;
 use crate::features::workflow::recipient::Recipient;
 use crate::job::dedup_key::DedupKey;
 use crate::job::ended::{Attaches, check_is_of};
-use crate::job::id::JobId;
 use crate::job::output::Update;
 use crate::queue::runner::Runner;
 
@@ -24,14 +24,14 @@ impl crate::r#async::Queue {
     /// queue share its connection and its statements. `docs/guides/progress.md` has an example.
     ///
     /// An update is an error in the cases in which [`wait`](Self::wait) fails.
-    pub fn follow<T: Attaches>(&self, job: JobId) -> crate::r#async::Follow<T::Attachment> {
+    pub fn follow<T: Attaches>(&self, job: impl Into<Recipient>) -> crate::r#async::Follow<T::Attachment> {
         crate::r#async::Follow(Follower::new(&self.handle, job.into(), Some(check_is_of::<T>)))
     }
 
     /// As [`follow`](Self::follow), for the job with this [once key](crate::Submit::once). Without such a job, the only update is
     /// [`Ended::Gone`](crate::Ended::Gone).
     pub fn follow_by_key<T: Attaches>(&self, key: impl Into<DedupKey>) -> crate::r#async::Follow<T::Attachment> {
-        crate::r#async::Follow(Follower::new(&self.handle, Recipient::key::<T>(key), Some(check_is_of::<T>)))
+        self.follow::<T>(Recipient::key::<T>(key))
     }
 
     /// As [`follow`](Self::follow), by an ID or a key, for a job of any kind. The result is its JSON.
@@ -44,8 +44,8 @@ impl crate::r#async::Queue {
     ///
     /// # Errors
     /// As [`job`](Self::job).
-    pub async fn recent_output(&self, job: JobId, most: u32) -> Result<Vec<Update<()>>, Error> {
-        self.handle.run(RecentOutput { job: job.get(), most }).await
+    pub async fn recent_output(&self, job: impl Into<Recipient>, most: u32) -> Result<Vec<Update<()>>, Error> {
+        with_job(&self.handle, job.into(), Vec::new(), |id| self.handle.run(RecentOutput { job: id.get(), most })).await
     }
 }
 
@@ -58,14 +58,14 @@ impl crate::blocking::Queue {
     /// queue share its connection and its statements. `docs/guides/progress.md` has an example.
     ///
     /// An update is an error in the cases in which [`wait`](Self::wait) fails.
-    pub fn follow<T: Attaches>(&self, job: JobId) -> crate::blocking::Follow<T::Attachment> {
+    pub fn follow<T: Attaches>(&self, job: impl Into<Recipient>) -> crate::blocking::Follow<T::Attachment> {
         crate::blocking::Follow(Follower::new(&self.handle, job.into(), Some(check_is_of::<T>)))
     }
 
     /// As [`follow`](Self::follow), for the job with this [once key](crate::Submit::once). Without such a job, the only update is
     /// [`Ended::Gone`](crate::Ended::Gone).
     pub fn follow_by_key<T: Attaches>(&self, key: impl Into<DedupKey>) -> crate::blocking::Follow<T::Attachment> {
-        crate::blocking::Follow(Follower::new(&self.handle, Recipient::key::<T>(key), Some(check_is_of::<T>)))
+        self.follow::<T>(Recipient::key::<T>(key))
     }
 
     /// As [`follow`](Self::follow), by an ID or a key, for a job of any kind. The result is its JSON.
@@ -78,7 +78,9 @@ impl crate::blocking::Queue {
     ///
     /// # Errors
     /// As [`job`](Self::job).
-    pub fn recent_output(&self, job: JobId, most: u32) -> Result<Vec<Update<()>>, Error> {
-        block_on(self.handle.run(RecentOutput { job: job.get(), most }))
+    pub fn recent_output(&self, job: impl Into<Recipient>, most: u32) -> Result<Vec<Update<()>>, Error> {
+        block_on(with_job(&self.handle, job.into(), Vec::new(), |id| {
+            self.handle.run(RecentOutput { job: id.get(), most })
+        }))
     }
 }

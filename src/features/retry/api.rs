@@ -7,8 +7,9 @@ use super::calls::workflow::requeue_workflow;
 use super::outcomes::{RequeueOutcome, RequeuedAll, RetriedAll, RetryOutcome, RunNowAll, RunNowOutcome};
 use super::workflow::{RequeueOptions, RequeuedWorkflow};
 use crate::error::Error;
+use crate::features::keys::calls::with_job;
+use crate::features::workflow::recipient::Recipient;
 use crate::job::filter::JobFilter;
-use crate::job::id::JobId;
 use crate::job::info::JobStatus;
 
 #[cfg(feature = "blocking")]
@@ -40,8 +41,8 @@ impl crate::r#async::Queue {
     /// # Ok(())
     /// # }
     /// ```
-    pub async fn retry(&self, id: JobId) -> Result<RetryOutcome, Error> {
-        retry(&self.handle, id).await
+    pub async fn retry(&self, job: impl Into<Recipient>) -> Result<RetryOutcome, Error> {
+        with_job(&self.handle, job.into(), RetryOutcome::NotFound, |id| retry(&self.handle, id)).await
     }
 
     /// Retries all failed jobs that match, as [`retry`](Self::retry) does. Without a status in the filter, these are the retrying and
@@ -92,8 +93,8 @@ impl crate::r#async::Queue {
     /// # Errors
     /// As [`cancel`](Self::cancel). [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) also when another
     /// session held the dedup key all the time.
-    pub async fn requeue(&self, id: JobId) -> Result<RequeueOutcome, Error> {
-        requeue(&self.handle, id).await
+    pub async fn requeue(&self, job: impl Into<Recipient>) -> Result<RequeueOutcome, Error> {
+        with_job(&self.handle, job.into(), RequeueOutcome::NotFound, |id| requeue(&self.handle, id)).await
     }
 
     /// Makes all jobs that match pending again, as [`requeue`](Self::requeue) does. Without a status in the filter,
@@ -124,8 +125,8 @@ impl crate::r#async::Queue {
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel).
-    pub async fn run_now(&self, id: JobId) -> Result<RunNowOutcome, Error> {
-        run_now(&self.handle, id).await
+    pub async fn run_now(&self, job: impl Into<Recipient>) -> Result<RunNowOutcome, Error> {
+        with_job(&self.handle, job.into(), RunNowOutcome::NotFound, |id| run_now(&self.handle, id)).await
     }
 
     /// Makes all jobs that match and wait ready, as [`run_now`](Self::run_now) does. After an outage, prefer
@@ -148,8 +149,15 @@ impl crate::r#async::Queue {
     /// # Errors
     /// As [`requeue`](Self::requeue). [`ErrorKind::Config`](crate::ErrorKind::Config) when the job has completed, or has not stored the step.
     /// [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) when a step to forget has children that have not ended.
-    pub async fn requeue_workflow(&self, id: JobId, options: RequeueOptions) -> Result<RequeuedWorkflow, Error> {
-        requeue_workflow(&self.handle, id, options).await
+    pub async fn requeue_workflow(
+        &self,
+        job: impl Into<Recipient>,
+        options: RequeueOptions,
+    ) -> Result<RequeuedWorkflow, Error> {
+        with_job(&self.handle, job.into(), RequeuedWorkflow::new(RequeueOutcome::NotFound), |id| {
+            requeue_workflow(&self.handle, id, options)
+        })
+        .await
     }
 
     /// Runs the handler of a waiting workflow again, with the code that is deployed now. Its sleeps, timeouts and backoffs keep their ends.
@@ -158,8 +166,8 @@ impl crate::r#async::Queue {
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel).
-    pub async fn replay(&self, id: JobId) -> Result<bool, Error> {
-        replay(&self.handle, id).await
+    pub async fn replay(&self, job: impl Into<Recipient>) -> Result<bool, Error> {
+        with_job(&self.handle, job.into(), false, |id| replay(&self.handle, id)).await
     }
 
     /// As [`replay`](Self::replay), for all jobs that match. Call it after a deployment that removes a wait or renames a signal.
@@ -201,8 +209,8 @@ impl crate::blocking::Queue {
     /// # Ok(())
     /// # }
     /// ```
-    pub fn retry(&self, id: JobId) -> Result<RetryOutcome, Error> {
-        block_on(retry(&self.handle, id))
+    pub fn retry(&self, job: impl Into<Recipient>) -> Result<RetryOutcome, Error> {
+        block_on(with_job(&self.handle, job.into(), RetryOutcome::NotFound, |id| retry(&self.handle, id)))
     }
 
     /// Retries all failed jobs that match, as [`retry`](Self::retry) does. Without a status in the filter, these are the retrying and
@@ -253,8 +261,8 @@ impl crate::blocking::Queue {
     /// # Errors
     /// As [`cancel`](Self::cancel). [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) also when another
     /// session held the dedup key all the time.
-    pub fn requeue(&self, id: JobId) -> Result<RequeueOutcome, Error> {
-        block_on(requeue(&self.handle, id))
+    pub fn requeue(&self, job: impl Into<Recipient>) -> Result<RequeueOutcome, Error> {
+        block_on(with_job(&self.handle, job.into(), RequeueOutcome::NotFound, |id| requeue(&self.handle, id)))
     }
 
     /// Makes all jobs that match pending again, as [`requeue`](Self::requeue) does. Without a status in the filter,
@@ -285,8 +293,8 @@ impl crate::blocking::Queue {
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel).
-    pub fn run_now(&self, id: JobId) -> Result<RunNowOutcome, Error> {
-        block_on(run_now(&self.handle, id))
+    pub fn run_now(&self, job: impl Into<Recipient>) -> Result<RunNowOutcome, Error> {
+        block_on(with_job(&self.handle, job.into(), RunNowOutcome::NotFound, |id| run_now(&self.handle, id)))
     }
 
     /// Makes all jobs that match and wait ready, as [`run_now`](Self::run_now) does. After an outage, prefer
@@ -309,8 +317,14 @@ impl crate::blocking::Queue {
     /// # Errors
     /// As [`requeue`](Self::requeue). [`ErrorKind::Config`](crate::ErrorKind::Config) when the job has completed, or has not stored the step.
     /// [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) when a step to forget has children that have not ended.
-    pub fn requeue_workflow(&self, id: JobId, options: RequeueOptions) -> Result<RequeuedWorkflow, Error> {
-        block_on(requeue_workflow(&self.handle, id, options))
+    pub fn requeue_workflow(
+        &self,
+        job: impl Into<Recipient>,
+        options: RequeueOptions,
+    ) -> Result<RequeuedWorkflow, Error> {
+        block_on(with_job(&self.handle, job.into(), RequeuedWorkflow::new(RequeueOutcome::NotFound), |id| {
+            requeue_workflow(&self.handle, id, options)
+        }))
     }
 
     /// Runs the handler of a waiting workflow again, with the code that is deployed now. Its sleeps, timeouts and backoffs keep their ends.
@@ -319,8 +333,8 @@ impl crate::blocking::Queue {
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel).
-    pub fn replay(&self, id: JobId) -> Result<bool, Error> {
-        block_on(replay(&self.handle, id))
+    pub fn replay(&self, job: impl Into<Recipient>) -> Result<bool, Error> {
+        block_on(with_job(&self.handle, job.into(), false, |id| replay(&self.handle, id)))
     }
 
     /// As [`replay`](Self::replay), for all jobs that match. Call it after a deployment that removes a wait or renames a signal.

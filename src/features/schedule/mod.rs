@@ -288,8 +288,7 @@ impl ScheduleBuilder {
     ///
     /// A pending job with the same dedup key and payload stands for the new one.
     pub fn of<'a, T: Task>(self, task: impl Into<Submit<'a, T>>) -> Schedule {
-        let job = task.into().into_job(MAX_PAYLOAD).map(|(job, _)| job);
-        self.with(job)
+        self.with(task.into().into_owned_job(MAX_PAYLOAD))
     }
 
     pub(crate) fn with(self, job: Result<NewJob, Error>) -> Schedule {

@@ -3,10 +3,10 @@
 use serde::Serialize;
 
 use crate::error::Error;
+use crate::features::keys::calls::with_job;
 use crate::features::workflow::recipient::Recipient;
 use crate::handler::queries::signals::{SendSignalInside, SignalOutcome};
 use crate::handler::steps::unread::UnreadSignal;
-use crate::job::id::JobId;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
 use crate::queue::runner::Runner;
@@ -43,11 +43,16 @@ impl crate::r#async::Queue {
     /// # Ok(())
     /// # }
     /// ```
-    pub async fn signal(&self, id: JobId, name: &str, value: &(impl Serialize + Sync)) -> Result<SignalOutcome, Error> {
-        self.signal_to(id, name, value).await
+    pub async fn signal(
+        &self,
+        job: impl Into<Recipient>,
+        name: &str,
+        value: &(impl Serialize + Sync),
+    ) -> Result<SignalOutcome, Error> {
+        self.signal_to(job, name, value).await
     }
 
-    /// As [`signal`](Self::signal), for a job that may also be named by its once key: `Recipient::key::<Checkout>("order-7")`.
+    /// The same as [`signal`](Self::signal).
     ///
     /// The result is [`SignalOutcome::NotFound`] if no job has the key, and the signal is not stored then.
     ///
@@ -150,14 +155,14 @@ impl crate::r#async::Queue {
     /// # }
     /// ```
     #[doc(alias = "signal with start")]
-    pub async fn push_or_start<T: Task>(
+    pub async fn push_or_start<'a, T: Task>(
         &self,
-        task: Submit<'_, T>,
+        task: impl Into<Submit<'a, T>>,
         name: &str,
         value: &(impl Serialize + Sync),
         id: Option<&str>,
     ) -> Result<SignalOutcome, Error> {
-        let push = push_or_start::<T>(self.handle.new_job(task)?, name, value, id)?;
+        let push = push_or_start::<T>(self.handle.new_job(task.into())?, name, value, id)?;
         Ok(self.handle.run(push).await?.0)
     }
 
@@ -167,15 +172,15 @@ impl crate::r#async::Queue {
     ///
     /// # Errors
     /// As [`push_or_start`](Self::push_or_start). If the server rejects the call, your transaction has failed.
-    pub async fn push_or_start_with<T: Task>(
+    pub async fn push_or_start_with<'a, T: Task>(
         &self,
         client: &mut impl crate::r#async::Session,
-        task: Submit<'_, T>,
+        task: impl Into<Submit<'a, T>>,
         name: &str,
         value: &(impl Serialize + Sync),
         id: Option<&str>,
     ) -> Result<SignalOutcome, Error> {
-        let push = push_or_start::<T>(self.handle.new_job(task)?, name, value, id)?;
+        let push = push_or_start::<T>(self.handle.new_job(task.into())?, name, value, id)?;
         let push = PushOrStart { notifies: self.handle.notifies(), ..push };
         Ok(crate::r#async::session::borrow(client, &self.handle.texts).ask(&push, PushOrStart::DOING).await?.0)
     }
@@ -186,8 +191,8 @@ impl crate::r#async::Queue {
     ///
     /// # Errors
     /// As [`job`](Self::job).
-    pub async fn unread_signals(&self, id: JobId) -> Result<Vec<UnreadSignal>, Error> {
-        repairs::unread_signals(&self.handle, id).await
+    pub async fn unread_signals(&self, job: impl Into<Recipient>) -> Result<Vec<UnreadSignal>, Error> {
+        with_job(&self.handle, job.into(), Vec::new(), |id| repairs::unread_signals(&self.handle, id)).await
     }
 
     /// Takes one unread signal out of its series, for example a value that the job can't decode. It stays in the timeline.
@@ -197,8 +202,8 @@ impl crate::r#async::Queue {
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel). [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) while the job runs.
-    pub async fn set_signal_aside(&self, id: JobId, name: &str, number: u32) -> Result<bool, Error> {
-        repairs::set_signal_aside(&self.handle, id, name, number).await
+    pub async fn set_signal_aside(&self, job: impl Into<Recipient>, name: &str, number: u32) -> Result<bool, Error> {
+        with_job(&self.handle, job.into(), false, |id| repairs::set_signal_aside(&self.handle, id, name, number)).await
     }
 }
 
@@ -226,11 +231,16 @@ impl crate::blocking::Queue {
     /// # Ok(())
     /// # }
     /// ```
-    pub fn signal(&self, id: JobId, name: &str, value: &(impl Serialize + Sync)) -> Result<SignalOutcome, Error> {
-        self.signal_to(id, name, value)
+    pub fn signal(
+        &self,
+        job: impl Into<Recipient>,
+        name: &str,
+        value: &(impl Serialize + Sync),
+    ) -> Result<SignalOutcome, Error> {
+        self.signal_to(job, name, value)
     }
 
-    /// As [`signal`](Self::signal), for a job that may also be named by its once key: `Recipient::key::<Checkout>("order-7")`.
+    /// The same as [`signal`](Self::signal).
     ///
     /// The result is [`SignalOutcome::NotFound`] if no job has the key, and the signal is not stored then.
     ///
@@ -333,14 +343,14 @@ impl crate::blocking::Queue {
     /// # }
     /// ```
     #[doc(alias = "signal with start")]
-    pub fn push_or_start<T: Task>(
+    pub fn push_or_start<'a, T: Task>(
         &self,
-        task: Submit<'_, T>,
+        task: impl Into<Submit<'a, T>>,
         name: &str,
         value: &impl Serialize,
         id: Option<&str>,
     ) -> Result<SignalOutcome, Error> {
-        let push = push_or_start::<T>(self.handle.new_job(task)?, name, value, id)?;
+        let push = push_or_start::<T>(self.handle.new_job(task.into())?, name, value, id)?;
         Ok(block_on(self.handle.run(push))?.0)
     }
 
@@ -350,15 +360,15 @@ impl crate::blocking::Queue {
     ///
     /// # Errors
     /// As [`push_or_start`](Self::push_or_start). If the server rejects the call, your transaction has failed.
-    pub fn push_or_start_with<T: Task>(
+    pub fn push_or_start_with<'a, T: Task>(
         &self,
         client: &mut impl crate::blocking::Session,
-        task: Submit<'_, T>,
+        task: impl Into<Submit<'a, T>>,
         name: &str,
         value: &impl Serialize,
         id: Option<&str>,
     ) -> Result<SignalOutcome, Error> {
-        let push = push_or_start::<T>(self.handle.new_job(task)?, name, value, id)?;
+        let push = push_or_start::<T>(self.handle.new_job(task.into())?, name, value, id)?;
         let push = PushOrStart { notifies: self.handle.notifies(), ..push };
         Ok(block_on(crate::blocking::session::borrow(client, &self.handle.texts).ask(&push, PushOrStart::DOING))?.0)
     }
@@ -369,8 +379,8 @@ impl crate::blocking::Queue {
     ///
     /// # Errors
     /// As [`job`](Self::job).
-    pub fn unread_signals(&self, id: JobId) -> Result<Vec<UnreadSignal>, Error> {
-        block_on(repairs::unread_signals(&self.handle, id))
+    pub fn unread_signals(&self, job: impl Into<Recipient>) -> Result<Vec<UnreadSignal>, Error> {
+        block_on(with_job(&self.handle, job.into(), Vec::new(), |id| repairs::unread_signals(&self.handle, id)))
     }
 
     /// Takes one unread signal out of its series, for example a value that the job can't decode. It stays in the timeline.
@@ -380,7 +390,9 @@ impl crate::blocking::Queue {
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel). [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) while the job runs.
-    pub fn set_signal_aside(&self, id: JobId, name: &str, number: u32) -> Result<bool, Error> {
-        block_on(repairs::set_signal_aside(&self.handle, id, name, number))
+    pub fn set_signal_aside(&self, job: impl Into<Recipient>, name: &str, number: u32) -> Result<bool, Error> {
+        block_on(with_job(&self.handle, job.into(), false, |id| {
+            repairs::set_signal_aside(&self.handle, id, name, number)
+        }))
     }
 }

@@ -1,4 +1,4 @@
-//! The job that a signal is for.
+//! The job that a call is for.
 
 use std::iter::once;
 
@@ -7,7 +7,9 @@ use crate::job::dedup_key::DedupKey;
 use crate::job::id::JobId;
 use crate::job::task::{Task, check_kind};
 
-/// The job that a signal is for, or that you follow: a [`JobId`], or the job with a [once key](crate::Submit::once).
+/// Names a job: by its [`JobId`], or by its [unique key](Task::unique_key) or
+/// [once key](crate::Submit::once). Each method of a queue for one job takes either. A dedup key
+/// names no job.
 ///
 /// A key finds its job until that has completed or is deleted, even after the key's period. If a later job has taken the key, it finds that one.
 ///
@@ -16,7 +18,12 @@ use crate::job::task::{Task, check_kind};
 /// # #[derive(Serialize, Deserialize)]
 /// # struct Checkout { order: u64 }
 /// # impl venturi::Task for Checkout { const KIND: &'static str = "checkout"; type Carry = (); }
-/// let checkout = venturi::workflow::Recipient::key::<Checkout>("order-7");
+/// # fn example(queue: &venturi::blocking::Queue) -> Result<(), venturi::Error> {
+/// use venturi::blocking::prelude::*;
+///
+/// queue.cancel(Recipient::key::<Checkout>("order-7"))?;
+/// # Ok(())
+/// # }
 /// ```
 #[derive(Clone, Debug)]
 pub struct Recipient(pub(crate) Address);

@@ -14,6 +14,7 @@ use crate::job::ended::Attaches;
 use crate::job::output::Progress;
 use crate::job::stored;
 use crate::limits::MAX_ATTACHMENT;
+use crate::text::Json;
 
 impl<C> Context<C> {
     /// Reports that `done` of `total` units of work are done. Pass 0 as `total` if you don't know it.
@@ -68,9 +69,13 @@ impl<C> Context<C> {
         OutputWriter::new(self.facts.id, output, Arc::clone(&self.worker.send_request), &self.steps)
     }
 
-    /// Sets the result of the job, whose type the task names with `#[task(result = …)]`. Pass the handler's `self` as `task`.
+    /// Sets the result of the job, whose type the task names with `#[task(result = …)]`. Pass the
+    /// job's own task.
     ///
-    /// It is stored as the run's [attachment](Self::set_attachment). [`Attaches`] has an example. Another type does not compile:
+    /// A handler function can [return its result](Attaches) instead, unless it calls
+    /// `complete_via`.
+    ///
+    /// It is stored as the run's [attachment](Self::set_attachment). Another type does not compile:
     ///
     /// ```compile_fail,E0308
     /// #[derive(serde::Serialize, serde::Deserialize, venturi::Task)]
@@ -94,19 +99,26 @@ impl<C> Context<C> {
         _ = task;
         if T::KIND != self.kind() {
             let what = format!(
-                "set_result got a task of the kind {:?} in a job of the kind {:?}; pass `self`",
+                "set_result got a task of the kind {:?} in a job of the kind {:?}; pass the job's own task",
                 T::KIND,
                 self.kind()
             );
             return Err(TaskError::permanent(Error::new(ErrorKind::Payload, what)));
         }
-        let what = "the result";
-        let (json, _) = stored::value(what, result, MAX_ATTACHMENT, T::LOSSY).map_err(TaskError::permanent)?;
-        self.attach(what, "set_result", json).map_err(TaskError::permanent)
+        self.attach_result(encode_result::<T>(result)?)
+    }
+
+    pub(crate) fn attach_result(&mut self, result: Json) -> Result<(), TaskError> {
+        self.attach("the result", "set_result", result).map_err(TaskError::permanent)
     }
 
     /// Asks the worker to store the output now, if there is any. It answers when that is done, or has taken too long.
     pub(crate) fn flush_output(&self) -> Option<Answer<Vec<OutputWrite>>> {
         self.output.get().map(|_| ask(&self.worker.send_request, self.facts.id, HandlerRequest::FlushOutput))
     }
+}
+
+pub(crate) fn encode_result<T: Attaches<Attachment: Serialize>>(result: &T::Attachment) -> Result<Json, TaskError> {
+    let (json, _) = stored::value("the result", result, MAX_ATTACHMENT, T::LOSSY).map_err(TaskError::permanent)?;
+    Ok(json)
 }

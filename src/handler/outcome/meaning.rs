@@ -8,6 +8,10 @@
 //! But each such wrapper prints the error or has it as a source. So the conversion prints each cause
 //! into nothing, and a `TaskError` that is printed meanwhile reports its meaning.
 //!
+//! The conversion also prints the whole error with `Debug`, which shows each field. That finds an
+//! error which no message shows, as below a context in `#[error("{0}")] Other(anyhow::Error)`. And
+//! it is how the variants of `#[derive(TaskError)]` report, because their `Display` is thiserror's.
+//!
 //! The report goes through a thread-local, because `Display` returns no value, and its `Formatter`
 //! takes only text. A mark in that text could be forged by any message, and can't carry the token
 //! of a step. `Error::provide` is made for this, but is not stable.
@@ -33,6 +37,8 @@ pub(crate) struct Meaning {
     pub(super) token: Option<Arc<()>>,
     /// The step whose work has returned it. Of nested steps, it is the innermost one.
     pub(crate) step: Option<Arc<str>>,
+    /// It is that of a variant of `#[derive(TaskError)]`.
+    pub(super) is_marked: bool,
 }
 
 thread_local! {
@@ -44,24 +50,38 @@ impl Meaning {
     pub(crate) fn new(permanent: bool) -> Self {
         static MADE: AtomicU64 = AtomicU64::new(0);
         let serial = MADE.fetch_add(1, Ordering::Relaxed);
-        Self { permanent, panicked: false, retry_after: None, serial, token: None, step: None }
+        Self { permanent, panicked: false, retry_after: None, serial, token: None, step: None, is_marked: false }
     }
 
     /// The outermost cause that has a meaning decides. Without one, the error is retryable.
     pub(super) fn of(error: &(dyn StdError + 'static)) -> Self {
-        text::causes(error).find_map(Self::printed_by).unwrap_or_else(|| Self::new(false))
+        // Without `#`, anyhow would resolve the symbols of its backtrace.
+        let held = Self::reported_by(format_args!("{error:#?}"));
+        let shown = || text::causes(error).find_map(|cause| Self::mildest(Self::reported_by(format_args!("{cause}"))));
+        // `Debug` lists a context beside its cause, so the messages have to say which is the outer
+        // one. But they would pass over a marked variant, and find the error inside it.
+        let found = if held.iter().all(|meaning| meaning.is_marked) {
+            Self::mildest(held).or_else(shown)
+        } else {
+            shown().or_else(|| Self::mildest(held))
+        };
+        found.map_or_else(|| Self::new(false), |meaning| Self { is_marked: false, ..meaning })
     }
 
-    fn printed_by(cause: &(dyn StdError + 'static)) -> Option<Self> {
-        let _outer = Restore(REPORTED.try_with(|reported| reported.replace(Some(Vec::new()))).ok()?);
-        _ = write!(Nowhere, "{cause}");
-        let reported = REPORTED.take()?;
-        // An error may list several. A retry can help if it helps one of them.
+    fn reported_by(printed: fmt::Arguments<'_>) -> Vec<Self> {
+        let Ok(outer) = REPORTED.try_with(|reported| reported.replace(Some(Vec::new()))) else { return Vec::new() };
+        let _outer = Restore(outer);
+        _ = Nowhere.write_fmt(printed);
+        REPORTED.take().unwrap_or_default()
+    }
+
+    /// An error may list several. A retry can help if it helps one of them.
+    fn mildest(reported: Vec<Self>) -> Option<Self> {
         reported.into_iter().min_by_key(|meaning| meaning.permanent)
     }
 
-    /// The body of `Display` for an error with a meaning. While a conversion asks, it prints
-    /// nothing, because the errors inside would report their meanings, too.
+    /// The body of `Display` and `Debug` for an error with a meaning. While a conversion asks, it
+    /// prints nothing, because the errors inside would report their meanings, too.
     pub(crate) fn report_or_print(meaning: impl FnOnce() -> Self, print: impl FnOnce() -> fmt::Result) -> fmt::Result {
         let Some(mut reported) = REPORTED.try_with(Cell::take).ok().flatten() else { return print() };
         reported.push(meaning());
@@ -108,6 +128,8 @@ mod tests {
         Source(#[source] TaskError),
         #[error("{0}, and {1}")]
         Both(TaskError, TaskError),
+        #[error("{0}")]
+        Other(anyhow::Error),
     }
 
     fn ways(make: impl Fn() -> TaskError) -> [TaskError; 6] {
@@ -142,6 +164,8 @@ mod tests {
             (TaskError::from(Err::<(), _>(declined()).context("charging").unwrap_err()), "charging: declined"),
             (Err::<(), _>(declined()).with_context(|| 7).context("a").unwrap_err().into(), "a: 7: declined"),
             (Own::Source(declined()).into(), "calling: declined"),
+            (Own::Other(anyhow::Error::from(declined()).context("charging")).into(), "charging"),
+            (anyhow!(TaskError::retryable("busy")).context(declined()).into(), "declined: busy"),
             (None::<()>.context(declined()).unwrap_err().into(), "declined"),
             (anyhow!("status 402").context(declined()).into(), "declined: status 402"),
         ] {

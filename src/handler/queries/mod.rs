@@ -13,6 +13,7 @@ use tokio_postgres::types::Json as AsJson;
 use crate::connection::batch_size::PORTION;
 use crate::job::id::RunId;
 use crate::job::journal::JournalEntry;
+use crate::job::next_jobs::NextJobs;
 use crate::sql::job_rows::readable;
 use crate::sql::prelude::*;
 use crate::text::Json;
@@ -50,6 +51,7 @@ pub(crate) struct Complete {
     pub(crate) slot_wait: f64,
     /// Seconds for which the transaction may be silent from now on. `None` sets no limit.
     pub(crate) lease: Option<f64>,
+    pub(crate) next_jobs: Option<Box<NextJobs>>,
 }
 
 impl Operation for Complete {
@@ -95,6 +97,7 @@ fn completions<'a>(rows: &[&'a Complete]) -> Vec<Param<'a>> {
         column(rows, |row| row.attachment.as_deref().map(AsJson)),
         param(rows.first().map_or(0.0, |row| row.slot_wait)),
         param(rows.first().and_then(|row| row.lease)),
+        column(rows, |row| row.next_jobs.as_ref().map(|it| AsJson(it.tasks()))),
     ]
 }
 

@@ -7,7 +7,7 @@ use crate::sql::tests::*;
 
 fn completion(worker: &str, id: RunId) -> Complete {
     let (note, attachment) = (Some("paid".into()), Some(json("[7]")));
-    Complete { worker: worker.into(), id, note, attachment, slot_wait: 0.0, lease: None }
+    Complete { worker: worker.into(), id, note, attachment, slot_wait: 0.0, lease: None, next_jobs: None }
 }
 
 fn complete(client: &mut impl GenericClient, texts: &Texts, worker: &str, id: RunId) -> Settled {

@@ -60,7 +60,7 @@ fn new_jobs<'a, T: Task>(
 ) -> Result<Vec<NewJob>, TaskError> {
     let (mut jobs, mut bytes) = (Vec::new(), 0);
     for task in tasks {
-        let (job, _) = task.into().into_job(MAX_PAYLOAD).map_err(TaskError::permanent)?;
+        let job = task.into().into_owned_job(MAX_PAYLOAD).map_err(TaskError::permanent)?;
         bytes += job.size();
         // Each task is a child of its own.
         jobs.push(NewJob { dedup_key: None, coalesces: false, once: None, debounce_at_most: None, ..job });

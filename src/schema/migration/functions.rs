@@ -31,6 +31,8 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/retention.sql"),
     include_str!("../../../migrations/functions/erasure_steps.sql"),
     include_str!("../../../migrations/functions/silence.sql"),
+    include_str!("../../../migrations/functions/enqueue/expiry.sql"),
+    include_str!("../../../migrations/functions/enqueue/next_jobs.sql"),
     include_str!("../../../migrations/functions/completion.sql"),
     include_str!("../../../migrations/functions/schedules.sql"),
     include_str!("../../../migrations/functions/repair.sql"),

@@ -223,8 +223,15 @@ fn a_worker_needs_no_more_than_it_is_granted() {
     assert!(db.settle(ME, rows).iter().all(|(_, answer)| *answer == Settled::Accepted));
     db.ask(brief(vec![bare(runs[4], JournalEvent::Completed)], false));
     db.ask(brief(vec![bare(runs[5], JournalEvent::Completed)], true));
-    let complete =
-        Complete { worker: ME.into(), id: runs[6], note: None, attachment: None, slot_wait: 0.0, lease: Some(900.0) };
+    let complete = Complete {
+        worker: ME.into(),
+        id: runs[6],
+        note: None,
+        attachment: None,
+        slot_wait: 0.0,
+        lease: Some(900.0),
+        next_jobs: None,
+    };
     ask_inside(&mut db.client, &db.texts, &complete).unwrap();
     db.ask(Stale { worker: ME.into(), most: 10 });
     let row =

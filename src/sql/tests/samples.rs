@@ -177,7 +177,8 @@ pub(crate) fn step_result(id: RunId, name: &str) -> StepResult {
 pub(crate) fn samples_inside() -> Vec<AnyStatement> {
     let id = RunId { job: 1, run: 1 };
     let (note, attachment) = (Some("note".into()), Some(json("[1]")));
-    let complete = Complete { worker: ME.into(), id, note, attachment, slot_wait: 0.0, lease: Some(900.0) };
+    let complete =
+        Complete { worker: ME.into(), id, note, attachment, slot_wait: 0.0, lease: Some(900.0), next_jobs: None };
     vec![
         complete.clone().into(),
         CompleteAll(vec![complete]).into(),
@@ -560,6 +561,7 @@ pub(crate) fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
         suspect: false,
         waits: Vec::new(),
         successor: None,
+        next_jobs: None,
         lane: None,
         slot_wait: 0.0,
     }

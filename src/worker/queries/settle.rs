@@ -7,6 +7,7 @@ use tokio_postgres::types::Json as AsJson;
 
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
+use crate::job::next_jobs::NextJobs;
 use crate::job::successor::Successor;
 use crate::job::wait::{Cause, Wait};
 use crate::sql::prelude::*;
@@ -68,6 +69,8 @@ pub(crate) struct Settlement {
     pub(crate) retry: RetryTerms,
     /// The job as which a completed one continues.
     pub(crate) successor: Option<Box<Successor>>,
+    /// The jobs that a completed one enqueues.
+    pub(crate) next_jobs: Option<Box<NextJobs>>,
     /// The lane that a released job gets, because it was stored without the lane of its task.
     pub(crate) lane: Option<Box<str>>,
     /// Seconds from the claim to the start, if the job was fetched ahead. The stored run counts from there.
@@ -94,6 +97,11 @@ pub(crate) struct RetryTerms {
 impl Settlement {
     pub(crate) fn ends_job(&self) -> bool {
         matches!(self.outcome, JournalEvent::Completed | JournalEvent::Dead | JournalEvent::Cancelled)
+    }
+
+    /// True if it also stores other jobs: a successor, or next jobs.
+    pub(crate) fn stores_jobs(&self) -> bool {
+        self.successor.is_some() || self.next_jobs.is_some()
     }
 
     /// The lane of the job that goes on: the successor, or this one.
@@ -183,6 +191,7 @@ impl Settle {
         if !self.brief {
             params.push(column(&rows, |row| row.failed_step.as_deref()));
             params.push(column(&rows, |row| row.retry.reader_timeout));
+            params.push(column(&rows, |row| row.next_jobs.as_ref().map(|it| AsJson(it.tasks()))));
         }
         params
     }

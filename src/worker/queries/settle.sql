@@ -19,24 +19,27 @@
 --   $22 reader_timeouts float8[]  this worker can't read the job, so others may try it before its
 --     delay is over (6, 7). A retried job is dead once it has been unreadable for so many seconds.
 --     NULL: it was readable
+--   $23 next_jobs json[]    what a completed job enqueues (enqueue/next_jobs.sql). NULL: none
 -- A job that someone asked to cancel ends as cancelled, unless its run has completed without a successor.
 -- Rows: one per run of the input: job, run, successor (if this statement has stored one), unread (of all completed jobs, as parts/unread.sql),
 --   freed_kinds (the kinds whose jobs may wait in the lanes of any of these runs), answer
 --   0 accepted
 --   1 refused: the claim is not this worker's any more, and its result was never stored
---   2 busy: this worker still has the claim, but another transaction holds the row; try again later
+--   2 busy: this worker still has the claim, but another transaction holds the row
+--     or a key of its next jobs; try again later
 --   3 landed: an earlier attempt, whose reply was lost, has stored exactly this result
 --   4 completed: the run has completed its job itself, in a transaction of its handler. That stands.
 --   5 cancelled: instead of 0 or 3, when the job has ended as cancelled
 --   6 dead: instead of 0 or 3, when the job has been unreadable for too long
 -- Locks: FOR UPDATE SKIP LOCKED in the order of the input; never waits, so it forms no cycles with renew and recover.
 -- Index: live_pkey, then TIDs; finished_pkey and journal_run only for what was not accepted;
---   worker_pkey for unreadable jobs.
+--   worker_pkey for unreadable jobs; policy_pkey for jobs that become pending.
 -- Writes finished (the row is the last journal entry) or journal (earlier runs); wanted_lock for a
 --   busy row; rate_state and lane_change for an unreadable job that gives its start back.
 -- Trap: OFFSET 0 keeps the planner of PostgreSQL 18 from answering EXISTS by hashing all of a table.
 -- Trap: a renewal may change a row between snapshot and lock. The row then has a newer ctid, which this statement cannot see. It
---   stays locked, unchanged, and busy. hand_over would see it, and store a successor for each attempt.
+--   stays locked, unchanged, and busy. A function would see it, and store a successor
+--   or the next jobs for each attempt.
 -- Rows that were written by hand may have more failures than runs, an entry for the run already, or an id that is in finished as
 -- well. Such a job fails no other, because of least(), greatest() and ON CONFLICT. The older entry stays. If finished has the id
 -- already, the result goes to the journal.
@@ -44,9 +47,9 @@ WITH result AS MATERIALIZED (
   SELECT r.*, r.outcome > {event.completed} OR r.next_kind IS NOT NULL AS obeys_cancel
   FROM unnest($2::bigint[], $3::int[], $4::smallint[], $5::float8[], $6::text[], $7::json[], $8::json[], $10::bool[],
               $11::json[], $12::bool[], $13::bool[], $14::int[], $15::bool[], $16::bool[], $17::text[], $18::json[], $19::text[],
-              $20::float8[], $21::text[], $22::float8[])
+              $20::float8[], $21::text[], $22::float8[], $23::json[])
     r (id, run_count, outcome, delay, note, attachment, carry, unstarted, waits, suspect, deferred, batch_limit, spared, resets, next_kind,
-       next_payload, next_lane, slot_wait, failed_step, reader_timeout)),
+       next_payload, next_lane, slot_wait, failed_step, reader_timeout, next_jobs)),
 locked AS MATERIALIZED (
   SELECT l.ctid AS tid, r.*,
          CASE WHEN r.unstarted AND l.ahead_run = l.run_count THEN now()
@@ -68,13 +71,29 @@ locked AS MATERIALIZED (
     WHERE l.id = r.id AND l.run_count = r.run_count AND l.claimed_by = $1::text
       AND l.state {hint.no_index} = {state.claimed}
     FOR UPDATE SKIP LOCKED) l),
+unblocked AS MATERIALIZED (
+  SELECT l.*, l.next_kind IS NOT NULL AND l.event = {event.completed} AS continues
+  FROM locked l
+  WHERE CASE
+    WHEN l.event <> {event.completed} OR l.next_kind IS NULL AND l.next_jobs IS NULL THEN true
+    WHEN l.tid IS DISTINCT FROM (SELECT seen.ctid FROM {schema}.live seen WHERE seen.id = l.id)
+      THEN false
+    WHEN l.next_jobs IS NULL THEN true
+    ELSE {schema}.lock_next_jobs(l.id, l.next_jobs, wait => false)
+  END),
 handed AS MATERIALIZED (
-  SELECT l.*, l.next_kind IS NOT NULL AND l.event = {event.completed} AS continues,
-    CASE WHEN l.next_kind IS NOT NULL AND l.event = {event.completed}
-        AND l.tid = (SELECT seen.ctid FROM {schema}.live seen WHERE seen.id = l.id)
-      THEN {schema}.hand_over(l.id, l.next_kind, l.next_payload, $9::bool, l.next_lane) END AS successor
-  FROM locked l),
-held AS MATERIALIZED (SELECT h.* FROM handed h WHERE h.successor IS NOT NULL OR NOT h.continues),
+  SELECT u.*,
+    CASE WHEN u.continues
+      THEN {schema}.hand_over(u.id, u.next_kind, u.next_payload, $9::bool, u.next_lane)
+    END AS successor
+  FROM unblocked u),
+held AS MATERIALIZED (
+  SELECT h.*,
+    CASE WHEN h.event = {event.completed} AND h.next_jobs IS NOT NULL
+      THEN {schema}.store_next_jobs(h.id, h.next_jobs, wait => false)
+    END AS enqueued
+  FROM handed h
+  WHERE h.successor IS NOT NULL OR NOT h.continues),
 gone AS (
   DELETE FROM {schema}.live j USING held h WHERE h.event <= {event.cancelled} AND j.ctid = h.tid
   RETURNING j.id, j.created_at, j.visible_at, j.run_count, j.failure_count, j.priority,
@@ -104,7 +123,8 @@ back AS (
     losses           = CASE WHEN h.suspect THEN greatest(j.losses, 2) WHEN h.event < {event.released} THEN 0 ELSE j.losses END,
     deferred_run     = CASE WHEN h.deferred THEN j.run_count END,
     batch_limit      = CASE WHEN h.event < {event.released} THEN h.batch_limit ELSE j.batch_limit END,
-    start_by         = CASE WHEN h.unstarted THEN j.start_by END,
+    start_by         = {schema}.next_deadline(
+      j.kind, j.start_by, j.visible_at, has_begun => NOT h.unstarted),
     ahead_run        = CASE WHEN h.unstarted THEN j.ahead_run END,
     -- Workers that are gone leave the list, so it stays as short as the fleet.
     unreadable_by    = CASE WHEN h.reader_timeout IS NOT NULL THEN $1::text || ARRAY(

@@ -115,9 +115,15 @@ impl RunResult {
         Box::new(Self::of_run(rules, run, of_timeout(rules, id, run), CountsAs::TimedOut))
     }
 
-    /// The server has not taken the handover of this run. As a failure of its job, it holds up no other result.
-    pub(crate) fn failed_handover(rules: &Rules, id: RunId, run: &Run, why: &str) -> Box<Self> {
-        let note = text::note(&format!("continue_as: the server has not stored the successor: {why}"));
+    /// The server has not taken the jobs that this result stores. As a failure of its own job, it
+    /// holds up no other result.
+    pub(crate) fn refused_jobs(rules: &Rules, refused: &Settlement, run: &Run, why: &str) -> Box<Self> {
+        let what = match (&refused.successor, &refused.next_jobs) {
+            (_, None) => "continue_as: the server has not stored the successor",
+            (None, Some(_)) => "context.enqueue: the server has not stored the tasks",
+            (Some(_), Some(_)) => "the server has not stored the successor and the tasks of context.enqueue",
+        };
+        let (id, note) = (refused.id, text::note(&format!("{what}: {why}")));
         Box::new(Self::of_run(rules, run, of_failure(rules, id, run, None, Some(note)), CountsAs::Settled))
     }
 
@@ -138,7 +144,17 @@ impl RunResult {
 /// The result to store for a run that has ended like this.
 fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settlement {
     let RunReport {
-        end, carry, attachment, degraded, waits, successor, failed_step, has_shared_error, unreadable, ..
+        end,
+        carry,
+        attachment,
+        degraded,
+        waits,
+        successor,
+        next_jobs,
+        failed_step,
+        has_shared_error,
+        unreadable,
+        ..
     } = report;
     // The error of a whole batch may come from a step of another job.
     let failed_step = failed_step.filter(|_| !has_shared_error);
@@ -146,7 +162,7 @@ fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settleme
     let retried = |text: String| of_failure(rules, id, run, None, note(Some(text)));
     match end {
         RunEnd::Completed { note: text } => {
-            Settlement { attachment, successor, note: note(text), ..bare(id, JournalEvent::Completed) }
+            Settlement { attachment, successor, next_jobs, note: note(text), ..bare(id, JournalEvent::Completed) }
         }
         // This applies only if the handler's transaction was not committed.
         RunEnd::CompletedItself(method) => {
@@ -270,6 +286,7 @@ fn bare(id: RunId, outcome: JournalEvent) -> Settlement {
         waits: Vec::new(),
         retry: RetryTerms::default(),
         successor: None,
+        next_jobs: None,
         lane: None,
         slot_wait: 0.0,
     }

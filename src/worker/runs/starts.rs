@@ -66,6 +66,11 @@ impl Runs {
                 release("an earlier run has not stopped")
             }
             Some(kind) if job.expired => RunResult::expired(id, kind, job.parent),
+            // Only the server knows whether a later task has renewed its deadline, or whether it
+            // still needs one (enqueue/expiry.sql). The next claim tells.
+            Some(kind) if self.rules.policy_of(Some(kind)).expires.is_some_and(|most| job.waited() > most) => {
+                release("it may have expired")
+            }
             Some(_) if self.told != Told::Nothing => release("claimed while shutting down"),
             Some(_) if self.isolates() => release("a suspected poison job has the worker to itself"),
             Some(kind) => return Some(kind),

@@ -175,7 +175,10 @@ fn a_renamed_kind_continues_under_its_new_name_and_keeps_its_key_under_both() {
     let successor = fixture.value(&format!("SELECT hand_over({first}, 'flow', '[]', false, NULL)"));
     let next = fixture.holder();
     assert_eq!((next.id.to_string(), &*next.kind), (successor, "flow"));
-    assert_eq!(fixture.queue.job_by_raw_key("old", KEY).expect("an answer").map(|job| job.id), Some(next.id));
+    assert_eq!(
+        fixture.queue.current_job(Recipient::raw_key("old", KEY)).expect("an answer").map(|job| job.id),
+        Some(next.id)
+    );
 }
 
 /// Each item as text, with its cursor, and then the end.

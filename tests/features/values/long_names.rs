@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 
 use venturi::workflow::FirstOf;
+use venturi::workflow::Recipient;
 use venturi::{Erasure, Limits, RawJob, RequeueOptions, Schedule, ScheduleChange};
 
 use super::*;
@@ -36,8 +37,8 @@ fn no_call_prints_a_long_name_whole() {
             error(raw().once(long, DAY)),
             error(raw().trace(long)),
             error(ask!(site, pause_kind(long))),
-            error(ask!(site, job_by_raw_key(long, "key"))),
-            error(ask!(site, job_by_raw_key("mail", long))),
+            error(ask!(site, current_job(Recipient::raw_key(long, "key")))),
+            error(ask!(site, current_job(Recipient::raw_key("mail", long)))),
             error(ask!(site, set_limits(long, Some(long), Limits::none()))),
             error(ask!(site, resume_lane("mail", long))),
             error(ask!(site, lift_cooldown(long, Some("")))),

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use test_support::cluster::{Cluster, DATABASE, PASSWORD, USER};
 use test_support::pooler::PgBouncer;
+use venturi::workflow::Recipient;
 use venturi::{CancelOutcome, Ended, ErrorKind, JobFilter, JobId, Progress, RawJob, Submit, Update};
 
 use super::site::ask;
@@ -58,7 +59,7 @@ fn a_key_finds_a_job_under_a_former_name_and_an_unknown_key_none() {
             .unwrap()
             .id;
         assert_eq!(ask!(site, wait_by_key::<Report>("old", TIMEOUT)).unwrap(), Ended::Completed("x".to_owned()));
-        assert_eq!(ask!(site, job_by_raw_key("summary", "old")).unwrap().unwrap().id, job);
+        assert_eq!(ask!(site, current_job(Recipient::raw_key("summary", "old"))).unwrap().unwrap().id, job);
 
         assert!(ask!(site, job_by_key::<Report>("other")).unwrap().is_none());
         assert_eq!(ask!(site, wait_by_key::<Report>("other", TIMEOUT)).unwrap(), Ended::Gone);

@@ -4,7 +4,7 @@ use super::*;
 
 #[test]
 fn the_first_id_of_an_old_chain_outlasts_retention() {
-    let (first, current) = (24.into(), 27.into());
+    let (first, current) = (venturi::JobId::from(24), venturi::JobId::from(27));
     for has_chain_rows in [true, false] {
         let mut frozen = Frozen::of(42);
         frozen.migrate();

@@ -49,7 +49,7 @@ pub(crate) fn run(command: &[&str], dsn: &str) -> Result<(), Box<dyn Error>> {
             let hand = Hand { client: Mutex::new(Client::connect(dsn, NoTls)?), name: name.to_owned() };
             Worker::builder(hand).database(database).register::<Subscription>().build()?.drain()?;
         }
-        ["cancel", id] => _ = queue.cancel(id.parse()?)?,
+        ["cancel", id] => _ = queue.cancel(id.parse::<venturi::JobId>()?)?,
         _ => return Err("enqueue, push NUMBER, drain NAME or cancel ID".into()),
     }
     Ok(())

@@ -6,6 +6,7 @@ use axum::http::StatusCode;
 use maud::{Markup, html};
 use serde::Deserialize;
 use venturi::JobId;
+use venturi::workflow::Recipient;
 
 use super::{After, button, notice};
 use crate::access::Access;
@@ -35,7 +36,9 @@ impl Fields {
         trim(&mut self.kind);
         trim(&mut self.name);
         let has_spaces = trimmed(&self.key) != self.key;
-        if has_spaces && !matches!(visit.queue().job_by_raw_key(&self.kind, &*self.key).await, Ok(Some(_))) {
+        if has_spaces
+            && !matches!(visit.queue().current_job(Recipient::raw_key(&self.kind, &*self.key)).await, Ok(Some(_)))
+        {
             trim(&mut self.key);
         }
         self

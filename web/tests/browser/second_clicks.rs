@@ -78,7 +78,7 @@ async fn a_form_leaves_a_job_alone_that_somebody_else_has_retried() {
         if page.starts_with("jobs") {
             tab.fill(&[("id", "yes")]);
         }
-        fixture.queue.requeue(12.into()).await.expect("an answer");
+        fixture.queue.requeue(venturi::JobId::from(12)).await.expect("an answer");
         fixture.end_all(end);
         let before = fixture.statuses().await;
         clicks.iter().for_each(|button| tab.click(button));
@@ -109,7 +109,7 @@ async fn a_form_that_is_sent_several_times_at_once_acts_once() {
         assert_eq!(tab.run(SEND_THRICE, json!([button])), json!([200, 409, 409]), "{page}");
     }
     assert_eq!(fixture.statuses().await, ["pending"; 7].join(" "));
-    assert_eq!(fixture.queue.unread_signals(1.into()).await.expect("a list").len(), 1);
+    assert_eq!(fixture.queue.unread_signals(venturi::JobId::from(1)).await.expect("a list").len(), 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -23,7 +23,7 @@ fn send(tab: &Tab, value: &str) {
 }
 
 async fn times_stored(fixture: &Fixture, value: u8) -> usize {
-    let unread = fixture.queue.unread_signals(1.into()).await.expect("a list");
+    let unread = fixture.queue.unread_signals(venturi::JobId::from(1)).await.expect("a list");
     unread.iter().filter(|signal| signal.value::<u8>().ok() == Some(value)).count()
 }
 

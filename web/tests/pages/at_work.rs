@@ -41,7 +41,7 @@ async fn output_is_text_with_its_runs_steps_and_gaps() {
 #[tokio::test(flavor = "multi_thread")]
 async fn output_and_results_are_hidden_with_the_payloads() {
     let fixture = at_work().await;
-    fixture.queue.cancel(5.into()).await.expect("it is pending");
+    fixture.queue.cancel(venturi::JobId::from(5)).await.expect("it is pending");
     fixture.execute(r#"UPDATE {schema}.finished SET attachment = '"secret"'"#);
     for page in ["job?id=1", "job?id=1&output=joined", "job?id=5"] {
         assert!(fixture.get("viewer", page).await.text.contains("secret"), "{page}");

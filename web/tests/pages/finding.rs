@@ -102,7 +102,7 @@ async fn abandoned_jobs_are_listed_at_once_behind_a_backlog_and_only_they_are_ca
     let fields = ["what", "status", "state", "kind", "newest"].map(|name| (name, hidden(&question, name)));
     result_of(&fixture, "change", &fields.each_ref().map(|(name, value)| (*name, value.as_str()))).await;
     for (id, is_asked) in [(801, true), (802, true), (803, false)] {
-        let job = fixture.queue.job(id.into()).await.expect("an answer").expect("the job");
+        let job = fixture.queue.job(venturi::JobId::from(id)).await.expect("an answer").expect("the job");
         assert_eq!(job.cancel_requested_at.is_some(), is_asked, "job {id}");
     }
 }

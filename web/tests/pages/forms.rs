@@ -29,7 +29,7 @@ async fn a_refusal_does_not_look_like_a_success() {
         ["notice", "failure"].map(|class| page.contains(&format!("<p class=\"{class}\" role=\"status\"")))
     };
     assert_eq!(send().await, [true, false]);
-    fixture.queue.cancel(1.into()).await.expect("it is cancelled");
+    fixture.queue.cancel(venturi::JobId::from(1)).await.expect("it is cancelled");
     assert_eq!(send().await, [false, true]);
 }
 
@@ -60,7 +60,8 @@ async fn a_change_that_meets_a_lock_names_it_and_can_be_sent_again() {
         assert!(page.contains("Another transaction holds a lock") && page.contains("Try again"), "{page}");
         let [token, id, what] = ["token", "id", "what"].map(|name| hidden(&page, name));
         fixture.post("ada", route, &[("token", &token), ("id", &id), ("what", &what)]).await;
-        let job = fixture.queue.job(id.parse().expect("an ID")).await.expect("an answer").expect("the job");
+        let job =
+            fixture.queue.job(id.parse::<venturi::JobId>().expect("an ID")).await.expect("an answer").expect("the job");
         assert_eq!(job.status.as_str(), "cancelled", "{route}");
     }
 }

@@ -370,7 +370,7 @@ async fn each_question_counts_only_the_jobs_that_its_change_reaches() {
         fixture.execute("SELECT {schema}.enqueue('mail', '1'), {schema}.enqueue('refund', '1')");
         fixture.execute("UPDATE {schema}.live SET follows = 6 WHERE id = 7");
         add_finished(&fixture, 1, COMPLETED);
-        fixture.queue.set_priority(5.into(), Priority::High).await.expect("it is set");
+        fixture.queue.set_priority(venturi::JobId::from(5), Priority::High).await.expect("it is set");
         let (question, result) = change(&fixture, &format!("change?what={what}"), button).await;
         says(&question, &[&format!("{jobs} job")]);
         says(&result, &[&format!("{jobs} {became}")]);

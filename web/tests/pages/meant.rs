@@ -141,7 +141,7 @@ async fn a_notice_stays_true_when_its_job_or_kind_changes_again() {
     says(&fixture.get("ada", &retried).await, "\"failure\" role=\"status\">The job was requeued, and has died again.<");
 
     let signalled = fixture.post("ada", "signal", &[("id", "1"), ("name", "paid"), ("value", "7")]).await.to;
-    fixture.queue.cancel(1.into()).await.expect("it is cancelled");
+    fixture.queue.cancel(venturi::JobId::from(1)).await.expect("it is cancelled");
     says(&fixture.get("ada", &signalled).await, ">The signal is sent.<");
 
     let paused = fixture.post("ada", "kind", &[("kind", "part"), ("to", "pause")]).await.to;

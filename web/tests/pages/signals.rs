@@ -20,7 +20,7 @@ async fn a_second_message_is_refused_and_its_form_offers_to_push_it() {
         let has = ["was not delivered", "name=\"push\"", "value=\"&quot;&lt;b&gt;&quot;\""];
         assert!(has.iter().all(|it| second.text.contains(it)), "{}", second.text);
         assert!(send(&[("value", "2"), ("push", "on")]).await.to.contains("done=signalled"));
-        let unread = fixture.queue.unread_signals(1.into()).await.expect("a list");
+        let unread = fixture.queue.unread_signals(venturi::JobId::from(1)).await.expect("a list");
         let last = unread.last().expect("a signal");
         assert_eq!((&*last.name, last.value::<u8>().ok()), ("message", Some(2)));
     }
@@ -33,5 +33,5 @@ async fn a_late_signal_is_kept_so_its_page_does_not_offer_to_push_it() {
     let late = fixture.post("ada", "signal", &[("id", "1"), ("name", "paid"), ("value", "7")]).await;
     assert_eq!(late.status, 409);
     assert!(late.text.contains("for a later wait") && !late.text.contains("name=\"push\""), "{}", late.text);
-    assert_eq!(fixture.queue.unread_signals(1.into()).await.expect("a list").len(), 1);
+    assert_eq!(fixture.queue.unread_signals(venturi::JobId::from(1)).await.expect("a list").len(), 1);
 }

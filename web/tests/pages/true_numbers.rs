@@ -96,7 +96,7 @@ async fn after_a_repair_the_timeline_shows_what_the_forgotten_entries_were() {
 async fn forgotten_children_and_the_entries_of_an_older_repair_keep_their_names() {
     let fixture = Fixture::new();
     fixture.execute(include_str!("../dead_import.sql"));
-    fixture.queue.requeue_workflow(11.into(), RequeueOptions::new().from_step("pages")).await.expect("a repair");
+    fixture.queue.requeue_workflow(JobId::from(11), RequeueOptions::new().from_step("pages")).await.expect("a repair");
     fixture.execute(
         r#"INSERT INTO {schema}.journal (job_id, run_no, event, note, part_of, attachment)
            SELECT 11, 2, 13, name || ' (forgotten, entry 1)', name,

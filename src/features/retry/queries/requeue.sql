@@ -93,9 +93,14 @@ delayed AS MATERIALIZED (
     SELECT e.event = {event.paused} AND coalesce(e.waits, '[]') = '[]' FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
     WHERE e.job_id = g.id AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT 1), true)),
 back AS (
-  INSERT INTO {schema}.live (id, created_at, visible_at, state, run_count, priority, carry, {kept_columns})
+  INSERT INTO {schema}.live (
+    id, created_at, visible_at, state, run_count, priority, carry, {kept_columns}, start_by)
   SELECT id, created_at, coalesce(due_at, clock_timestamp()), CASE WHEN due_at IS NULL THEN {ready} ELSE {state.scheduled} END,
-    run_count, priority, CASE WHEN status > {status.completed} THEN carry END, {kept_columns}
+    run_count, priority, CASE WHEN status > {status.completed} THEN carry END, {kept_columns},
+    -- An ended job has lost its deadline. After a second run it has also lost its first due time.
+    {schema}.next_deadline(
+      kind, deadline => NULL, due => CASE WHEN run_count > 1 THEN created_at ELSE visible_at END,
+      has_begun => true)
   FROM gone LEFT JOIN delayed USING (id)),
 keyed AS (
   INSERT INTO {schema}.once (kind, key, job_id, lane, expires_at)

@@ -8,7 +8,7 @@ use crate::features::workflow::recipient::{Address, Recipient, checked_key};
 use crate::handler::queries::signals::SendSignal;
 use crate::handler::steps::check_name;
 use crate::job::submit::NewJob;
-use crate::job::task::{Task, problem_of_name};
+use crate::job::task::{Task, expiry, problem_of_name};
 use crate::limits::{MAX_KEY, MAX_RESULT};
 use crate::text;
 
@@ -43,9 +43,11 @@ pub(crate) fn push_or_start<T: Task>(
 ) -> Result<PushOrStart, Error> {
     let refuse = |why: &str| Err(Error::new(ErrorKind::Config, format!("push_or_start: the task {} {why}", T::KIND)));
     let Some(once) = job.once.as_ref().filter(|once| once.until_ended) else {
-        return refuse("needs a key by which its job is found; give it one with once_until_ended");
+        return refuse("needs a key by which its job is found; give it one with unique or once_until_ended");
     };
-    if job.delay > 0.0 || job.due_at.is_some() || job.debounce_at_most.is_some() || job.start_within.is_some() {
+    // The workers apply the deadline of the kind.
+    let has_own_deadline = job.start_within != expiry::<T>().map(|time| time.as_secs_f64());
+    if job.delay > 0.0 || job.due_at.is_some() || job.debounce_at_most.is_some() || has_own_deadline {
         return refuse("starts at once, so leave out delay, due_at, debounce and start_within; its handler can sleep");
     }
     let signal = pushed(Recipient::key::<T>(once.key.as_str()), name, value, id)?;

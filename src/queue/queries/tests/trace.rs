@@ -24,7 +24,15 @@ impl Db {
     }
 
     fn complete_inside(&mut self, id: RunId) {
-        let complete = Complete { worker: ME.into(), id, note: None, attachment: None, slot_wait: 0.0, lease: None };
+        let complete = Complete {
+            worker: ME.into(),
+            id,
+            note: None,
+            attachment: None,
+            slot_wait: 0.0,
+            lease: None,
+            next_jobs: None,
+        };
         let reply = ask_inside(&mut self.client, &self.texts, &complete);
         assert!(matches!(reply, Ok(Settled::Accepted)));
     }

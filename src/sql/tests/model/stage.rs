@@ -351,7 +351,9 @@ impl Stage<'_> {
             false if self.model.completed(id, &name) => Settled::Completed,
             false => Settled::Refused,
         };
-        let complete = Complete { worker: name, id, note: None, attachment: None, slot_wait: 0.0, lease: None }.into();
+        let complete =
+            Complete { worker: name, id, note: None, attachment: None, slot_wait: 0.0, lease: None, next_jobs: None }
+                .into();
         let server = self.real.execute_inside(&complete).map_err(|error| format!("fails: {error}"))?;
         self.compare(&complete, &Reply::new::<Complete>(model), &server, false).map_err(|why| format!("{why}\n{id}"))
     }

@@ -10,7 +10,8 @@
 --   parent bigint   the job that may go on, because this one has ended. wake.sql has to follow when this is committed.
 --   status smallint  its status now:
 --   0 pending   4 dead   5 cancelled, because someone had asked for that, whatever the caller decided
--- Locks: FOR UPDATE SKIP LOCKED in the order of the input; never waits.  Index: live_pkey, kind_state_pkey.
+-- Locks: FOR UPDATE SKIP LOCKED in the order of the input; never waits.
+-- Index: live_pkey, kind_state_pkey, policy_pkey.
 -- Writes journal (event 9), or finished (outcome 9); wanted_lock for a locked row; output.
 -- A job that was claimed too late keeps its deadline, because no handler has begun.
 -- One that was fetched ahead may not have begun. Whatever the caller decided, it is ready at once,
@@ -48,7 +49,9 @@ back AS (
     failure_count    = CASE WHEN h.resets THEN 0 ELSE greatest(least(j.failure_count, greatest(j.run_count, 1) - 1), 0) END + h.failed,
     losses           = CASE WHEN h.is_ahead THEN greatest(j.losses, 1)
                             ELSE greatest(least(j.losses, 32766), h.suspect::int) + 1 END,
-    start_by         = CASE WHEN h.is_ahead OR j.start_by < j.claimed_at THEN j.start_by END,
+    start_by         = {schema}.next_deadline(
+      j.kind, j.start_by, j.visible_at,
+      has_begun => (h.is_ahead OR j.start_by < j.claimed_at) IS NOT TRUE),
     claimed_by       = NULL,
     claim_expires_at = NULL
   FROM held h
