@@ -80,7 +80,7 @@ impl Ended<Option<Json>> {
         Ok(match self {
             Self::Completed(Some(attachment)) => Ended::Completed(decode_value("attachment", &attachment)?),
             Self::Completed(None) => {
-                let what = "attachment, because the handler has completed the job without a result";
+                let what = "attachment, because the handler has returned none, and has completed the job without calling set_result";
                 Ended::Completed(decode_value(what, &RawValue::NULL.to_owned())?)
             }
             Self::Dead(note) => Ended::Dead(note),

@@ -56,7 +56,7 @@ pub(crate) async fn refuse_other_kinds(database: &Database, known: &[&str]) -> R
     let is_left =
         |(kind, jobs): &(String, KindStats)| jobs.ready > 0 && !jobs.paused && !known.contains(&kind.as_str());
     let left: Vec<String> = stats.kinds.into_iter().filter(is_left).map(|(kind, _)| kind).collect();
-    if left.is_empty() {
+    if left.is_empty() || known.contains(&"*") {
         return Ok(());
     }
     let what = format!(
@@ -96,7 +96,7 @@ macro_rules! drain_methods {
         }
 
         /// As [`drain`](Self::drain), for a test that expects due jobs of these kinds to have no
-        /// handler.
+        /// handler. `"*"` stands for all kinds.
         ///
         /// # Errors
         /// As [`drain`](Self::drain), for the jobs of other kinds.

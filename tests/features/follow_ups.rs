@@ -71,7 +71,7 @@ impl Site {
                 _ => worker.register_fn(|_: Transfer, shop: &Arc<Shop>| shop.call()),
             };
         }
-        worker.build().unwrap().drain().unwrap();
+        worker.build().unwrap().drain_leaving(&["*"]).unwrap();
     }
 
     /// Lets all jobs end, and returns the orders that were refunded.

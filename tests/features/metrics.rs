@@ -135,7 +135,7 @@ fn without_a_queue_a_worker_counts_the_jobs_in_transactions() -> Result<(), Task
     let schema = SpareSchema::fresh();
     blocking::Queue::lazy(&schema.database()).enqueue(Import("one page".into()))?;
     let worker = blocking::Worker::builder(schema.name().to_owned()).database(schema.database()).observer(observer());
-    worker.register_fn(enqueue_page).build()?.drain()?;
+    worker.register_fn(enqueue_page).build()?.drain_leaving(&["page"])?;
     await_value("venturi_jobs_enqueued_total page", &schema, 1);
     Ok(())
 }

@@ -122,4 +122,5 @@ fn a_drain_fails_for_a_due_job_without_a_handler_unless_the_test_expects_it() {
     }
     assert!(threads().drain_leaving(&["0"]).is_err());
     block_on(futures().drain_leaving(&["0", "1"])).unwrap();
+    threads().drain_leaving(&["*"]).unwrap();
 }

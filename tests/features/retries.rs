@@ -315,7 +315,7 @@ fn a_follow_up_holds_while_any_live_worker_has_it() {
             .register::<Older>()
             .build()
             .unwrap()
-            .drain()
+            .drain_leaving(&["disable"])
             .unwrap();
         drain!(site, Arc::clone(&site.log), .register::<Disable>());
         site.told().len()

@@ -33,15 +33,16 @@ macro_rules! ask {
 }
 pub(super) use ask;
 
-/// Drains with a worker of the site's front-end that has this state and these settings.
+/// Drains with a worker of the site's front-end that has this state and these settings. Many tests
+/// run only some of their kinds.
 macro_rules! drain {
     ($site:expr, $state:expr, $($setting:tt)*) => {{
         let database = $site.schema.database();
         if $site.is_async() {
             let worker = venturi::r#async::Worker::builder($state).database(database)$($setting)*;
-            futures_lite::future::block_on(worker.build().unwrap().drain()).unwrap()
+            futures_lite::future::block_on(worker.build().unwrap().drain_leaving(&["*"])).unwrap()
         } else {
-            venturi::blocking::Worker::builder($state).database(database)$($setting)*.build().unwrap().drain().unwrap()
+            venturi::blocking::Worker::builder($state).database(database)$($setting)*.build().unwrap().drain_leaving(&["*"]).unwrap()
         }
     }};
 }
@@ -69,9 +70,11 @@ pub(super) use drain_with;
 macro_rules! work {
     ($is_async:expr, $stop:expr, threads: $threads:expr, futures: $futures:expr $(,)?) => {
         match ($is_async, $stop) {
-            (false, None) => drop($threads.build().unwrap().drain().unwrap()),
+            (false, None) => drop($threads.build().unwrap().drain_leaving(&["*"]).unwrap()),
             (false, Some(stop)) => drop($threads.build().unwrap().run(stop).unwrap()),
-            (true, None) => drop(futures_lite::future::block_on($futures.build().unwrap().drain()).unwrap()),
+            (true, None) => {
+                drop(futures_lite::future::block_on($futures.build().unwrap().drain_leaving(&["*"])).unwrap())
+            }
             (true, Some(stop)) => drop(futures_lite::future::block_on($futures.build().unwrap().run(stop)).unwrap()),
         }
     };

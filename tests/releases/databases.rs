@@ -196,14 +196,20 @@ fn work_with(frozen: &Frozen, is_async: bool, schedule: Option<Schedule>) -> Vec
             let worker =
                 worker.register_blocking::<Refresh>().register_blocking::<Import>().register_blocking::<Payout>();
             let worker = schedule.into_iter().fold(worker, r#async::WorkerBuilder::schedule);
-            block_on(worker.database(database).build().expect("a worker").drain())
+            block_on(worker.database(database).build().expect("a worker").drain_leaving(&["mail"]))
         } else {
             let worker = blocking::Worker::builder(hand).register::<Chore>().register::<Held>();
             let worker = worker.register::<Refund>().register::<Apology>().register::<Poll>().register::<Chat>();
             let worker = worker.register::<Subscription>().register::<Auction>().register::<Refresh>();
             let worker = worker.register::<Import>().register::<Payout>();
             let worker = schedule.into_iter().fold(worker, blocking::WorkerBuilder::schedule);
-            worker.register::<Order>().register::<Booking>().database(database).build().expect("a worker").drain()
+            worker
+                .register::<Order>()
+                .register::<Booking>()
+                .database(database)
+                .build()
+                .expect("a worker")
+                .drain_leaving(&["mail"])
         }
     };
     // A worker that lacks a privilege tries again without end.

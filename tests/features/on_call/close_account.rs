@@ -12,11 +12,11 @@ fn close(site: &Site, task: Submit<'_, CloseAccount>) -> venturi::JobInfo {
     let queue = Queue::lazy(&database);
     if site.futures.is_some() {
         let worker = Worker::builder(queue).database(database).register_fn(close_account);
-        block_on(worker.build().unwrap().drain()).unwrap();
+        block_on(worker.build().unwrap().drain_leaving(&["import"])).unwrap();
     } else {
         let on_thread = |task: CloseAccount, queue: &Queue| block_on(close_account(task, queue));
         let worker = blocking::Worker::builder(queue).database(database).register_fn(on_thread);
-        worker.build().unwrap().drain().unwrap();
+        worker.build().unwrap().drain_leaving(&["import"]).unwrap();
     }
     site.job(job)
 }

@@ -451,11 +451,11 @@ fn a_parent_waits_for_code_that_can_read_the_result_of_its_child() {
         let parent = |_: Flow, context: &mut Context| {
             blocking::Steps::child_results::<OldChild, _>(context, "ask", [OldChild]).map(drop)
         };
-        worker().register_fn(parent).build().unwrap().drain().unwrap()
+        worker().register_fn(parent).build().unwrap().drain_leaving(&["child"]).unwrap()
     };
     old();
     let child = |task: NewChild, context: &mut Context| context.set_result(&task, &New::LoginCode);
-    worker().register_fn(child).build().unwrap().drain().unwrap();
+    worker().register_fn(child).build().unwrap().drain_leaving(&[Flow::KIND]).unwrap();
     assert_eq!(old().errors_of(job).len(), 1);
     assert_eq!(state(&site, job), (JobStatus::Pending, 0));
 

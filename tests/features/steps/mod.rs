@@ -328,7 +328,7 @@ impl Fixture {
                     .register::<flow::Flow>()
                     .register::<in_a_row::Patient>()
                     .concurrency(1);
-                worker.backoff(backoff).jitter(0.0).build().and_then(venturi::blocking::Worker::drain)
+                worker.backoff(backoff).jitter(0.0).build().and_then(|worker| worker.drain_leaving(&["*"]))
             }
             Front::Futures => tokio::runtime::Runtime::new().expect("a runtime").block_on(async {
                 let worker = venturi::r#async::Worker::builder(notes)
@@ -339,7 +339,7 @@ impl Fixture {
                     .register::<in_a_row::Patient>()
                     .register::<joined::Joined>()
                     .concurrency(1);
-                worker.backoff(backoff).jitter(0.0).spawner(tokio::spawn).build()?.drain().await
+                worker.backoff(backoff).jitter(0.0).spawner(tokio::spawn).build()?.drain_leaving(&["*"]).await
             }),
         }
         .expect("it ends");

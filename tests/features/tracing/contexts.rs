@@ -132,10 +132,10 @@ fn a_job_that_a_handler_enqueues_continues_its_trace() {
         block_on(queue.enqueue(Submit::new(Order).trace("a"))).unwrap();
         let state = (schema.name().to_owned(), blocking::Queue::lazy(&schema.database()));
         let threads = blocking::Worker::builder(state).database(schema.database()).register_fn(on_a_thread);
-        threads.build().unwrap().drain().unwrap();
+        threads.build().unwrap().drain_leaving(&["mail"]).unwrap();
         block_on(queue.enqueue(Submit::new(Order).trace("b"))).unwrap();
         let futures = r#async::Worker::builder(queue.clone()).database(schema.database()).register_fn(in_a_future);
-        block_on(futures.build().unwrap().drain()).unwrap();
+        block_on(futures.build().unwrap().drain_leaving(&["mail"])).unwrap();
         block_on(queue.enqueue(Mail)).unwrap();
         assert_eq!(stored_contexts(&schema).unwrap(), "a a own a b b b none");
     });
@@ -156,7 +156,7 @@ fn a_job_that_a_batch_enqueues_continues_a_trace_that_all_its_jobs_have() {
     for traces in [["a", "a"], ["b", "c"]] {
         queue.enqueue_many(traces.map(|trace| Submit::new(Order).trace(trace))).unwrap();
         let worker = blocking::Worker::builder(queue.clone()).database(schema.database()).concurrency(1);
-        worker.register_batch::<Order>(venturi::Batch::up_to(2)).build().unwrap().drain().unwrap();
+        worker.register_batch::<Order>(venturi::Batch::up_to(2)).build().unwrap().drain_leaving(&["mail"]).unwrap();
     }
     assert_eq!(stored_contexts(&schema).unwrap(), "a a a b c none");
 }

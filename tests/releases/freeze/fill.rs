@@ -33,33 +33,33 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
 
     queue.enqueue_many([chore("completed", 1_100), chore("dead", 0), chore("retried", 0), chore("paused", 0)])?;
     queue.cancel(queue.enqueue(chore("cancelled", 0))?.id)?;
-    worker().build()?.drain()?;
+    worker().build()?.drain_leaving(&["*"])?;
 
     queue.enqueue_many([Order::Sleep, Order::Signal, Order::Children])?;
     let early = queue.enqueue(Order::EarlySignal)?.id;
     queue.enqueue_many((0..4).map(|number| Booking { account: 1, number }))?;
     let schedule = venturi::Schedule::every("rare", 240 * HOUR)?.of(chore("scheduled", 0));
-    worker().register::<Order>().register::<Booking>().schedule(schedule).build()?.drain()?;
+    worker().register::<Order>().register::<Booking>().schedule(schedule).build()?.drain_leaving(&["*"])?;
     queue.signal(early, "approval", &"early")?;
     queue.enqueue_many((0..2).map(|number| Booking { account: 2, number }))?;
     queue.enqueue(Submit::new(&chore("once", 0)).once("call", HOUR))?;
 
     queue.enqueue(policies::Refund)?;
-    worker().register::<policies::Refund>().build()?.drain()?;
+    worker().register::<policies::Refund>().build()?.drain_leaving(&["*"])?;
 
     queue.enqueue(cooling::Poll)?;
-    worker().register::<cooling::Poll>().build()?.drain()?;
+    worker().register::<cooling::Poll>().build()?.drain_leaving(&["*"])?;
     queue.enqueue(cooling::Poll)?;
 
     let chat = queue.enqueue(Submit::new(chats::Chat).once("chat", HOUR))?.id;
     queue.push_signal(chat, "message", &"one", Some("1"))?;
-    worker().register::<chats::Chat>().build()?.drain()?;
+    worker().register::<chats::Chat>().build()?.drain_leaving(&["*"])?;
     queue.push_signal(chat, "message", &"two", Some("2"))?;
 
     queue.enqueue(Submit::new(Subscription { customer: 7, month: 1 }).once_until_ended("plan"))?;
     for month in 1..=3 {
         queue.push_signal(Recipient::key::<Subscription>("plan"), "paid", &month, Some(&month.to_string()))?;
-        worker().register::<Subscription>().build()?.drain()?;
+        worker().register::<Subscription>().build()?.drain_leaving(&["*"])?;
         if month == 1 {
             assert_eq!(queue.cleanup(Cleanup::new().kind("subscription").completed(Duration::ZERO))?.total(), 1);
         }
@@ -67,16 +67,17 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
 
     let auction = queue.enqueue(Submit::new(Auction).once_until_ended("lot"))?.id;
     queue.push_signal(auction, "bid", &1, Some("1"))?;
-    worker().register::<Auction>().build()?.drain()?;
+    worker().register::<Auction>().build()?.drain_leaving(&["*"])?;
 
     let dead = queue.enqueue(refresh("cancelled when dead"))?.id;
-    worker().register::<Refresh>().build()?.drain()?;
+    worker().register::<Refresh>().build()?.drain_leaving(&["*"])?;
     queue.cancel(dead)?;
     queue.postpone(queue.enqueue(refresh("postponed"))?.id, HOUR)?;
     queue.enqueue(refresh("pending"))?;
 
     queue.enqueue(Payout)?;
-    worker().register::<Payout>().cron("leap-day", "0 0 29 2 *", Held).register::<Held>().build()?.drain()?;
+    let payouts = worker().register::<Payout>().cron("leap-day", "0 0 29 2 *", Held).register::<Held>();
+    payouts.build()?.drain_leaving(&["*"])?;
 
     // The process ends while these two fill the worker's slots.
     queue.enqueue(chore("claimed", 1_200))?;
