@@ -38,7 +38,7 @@ fn no_id_is_used_again_after_the_metadata_of_a_node_are_synchronised() {
         ] {
             let node = site.node();
             for function in functions {
-                citus.coordinator().psql(&format!("SELECT {function}('127.0.0.1', {node})")).unwrap();
+                citus.change_node(function, node).unwrap();
             }
             ids.push(use_an_id(&site));
         }

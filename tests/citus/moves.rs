@@ -95,8 +95,7 @@ fn workflows_go_on_while_a_node_is_added_and_the_rebalancer_fills_and_drains_it(
 fn workflows_go_on_while_their_node_is_activated_again() {
     let citus = cluster(1);
     let sites = FRONTS.map(|front| Site::new(citus.coordinator(), front));
-    let activate = format!("SELECT citus_activate_node('127.0.0.1', {})", citus.nodes()[0].port());
-    while_trading(&sites, || drop(citus.coordinator().psql(&activate).unwrap()));
+    while_trading(&sites, || citus.change_node("citus_activate_node", citus.nodes()[0].port()).unwrap());
 }
 
 #[test]

@@ -17,6 +17,11 @@ const SETTINGS_OF_CITUS: &str = "
     CREATE EXTENSION citus;
     ALTER SYSTEM SET citus.local_hostname = '127.0.0.1';";
 
+/// Otherwise Citus 13.6 refuses its own `SET ROLE` when it copies the grants of a function whose
+/// owner is no superuser. Citus 13.2 has no such setting.
+const COPY_GRANTS: &str =
+    "SELECT set_config(name, 'off', false) FROM pg_settings WHERE name = 'citus.metadata_replay_protection'";
+
 /// A coordinator with nodes. Each new schema is put onto one of them.
 #[derive(Debug)]
 pub struct Citus {
@@ -51,9 +56,14 @@ impl Citus {
     pub fn add_node(&mut self) -> Result<u16, ClusterError> {
         let node = start_server()?;
         let port = node.port();
-        self.coordinator.psql(&format!("SELECT citus_add_node('127.0.0.1', {port})"))?;
+        self.change_node("citus_add_node", port)?;
         self.nodes.push(node);
         Ok(port)
+    }
+
+    /// Calls a function of Citus that copies the metadata to this node, as the manual says.
+    pub fn change_node(&self, function: &str, port: u16) -> Result<(), ClusterError> {
+        self.coordinator.psql(&format!("{COPY_GRANTS}; SELECT {function}('127.0.0.1', {port})")).map(drop)
     }
 
     /// The server that clients connect to.
