@@ -196,7 +196,7 @@ fn work_with(frozen: &Frozen, is_async: bool, schedule: Option<Schedule>) -> Vec
             let worker =
                 worker.register_blocking::<Refresh>().register_blocking::<Import>().register_blocking::<Payout>();
             let worker = schedule.into_iter().fold(worker, r#async::WorkerBuilder::schedule);
-            block_on(worker.database(database).build().expect("a worker").drain_leaving(&["mail"]))
+            block_on(worker.database(database).build().expect("a worker").drain_leaving(&["*"]))
         } else {
             let worker = blocking::Worker::builder(hand).register::<Chore>().register::<Held>();
             let worker = worker.register::<Refund>().register::<Apology>().register::<Poll>().register::<Chat>();
@@ -209,7 +209,7 @@ fn work_with(frozen: &Frozen, is_async: bool, schedule: Option<Schedule>) -> Vec
                 .database(database)
                 .build()
                 .expect("a worker")
-                .drain_leaving(&["mail"])
+                .drain_leaving(&["*"])
         }
     };
     // A worker that lacks a privilege tries again without end.

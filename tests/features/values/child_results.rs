@@ -99,7 +99,7 @@ fn run_children(site: &Site) {
         context.set_result(&task, &result)
     };
     let worker = blocking::Worker::recommended(()).database(site.schema.database());
-    worker.register_fn(echo).build().unwrap().drain().unwrap();
+    worker.register_fn(echo).build().unwrap().drain_leaving(&["*"]).unwrap();
 }
 
 /// Runs the parent once with this list, and then its children.
