@@ -50,7 +50,7 @@ pub mod prelude {
     pub use super::{CompleteIn, Enqueue as _, Handler, Queue, Steps, Worker, migrate};
     pub use crate::work::ErrorContext as _;
     #[doc(no_inline)]
-    pub use crate::workflow::Recipient;
-    #[doc(no_inline)]
     pub use crate::{CancellationToken, Context, Database, JobId, Outcome, Priority, Submit, Task, TaskError};
+    #[doc(no_inline)]
+    pub use crate::{work::DeadJob, workflow::Recipient};
 }

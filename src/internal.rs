@@ -29,7 +29,7 @@ pub use crate::features::retry::calls::reach::{BulkChange, BulkReach, Reached};
 #[cfg(feature = "derive")]
 pub use crate::handler::function::returned::ReturnsResult;
 #[cfg(feature = "derive")]
-pub use crate::handler::outcome::marked::{AsDelay, debug_marked};
+pub use crate::handler::outcome::marked::{AsDelay, debug_variant};
 #[cfg(feature = "derive")]
 pub use crate::job::any_name::{AnyName, Converted, Printed};
 pub use crate::text::{quoted, rearranges};

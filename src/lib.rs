@@ -344,7 +344,7 @@ pub mod fuzzing;
 /// | `attempts_in_a_row` | [`attempts_in_a_row`](Task::attempts_in_a_row), for workflows and pollers | the worker's |
 /// | `backoff` | [`backoff`](Task::backoff): delays that [double](Backoff::exponential), such as `"10s".."1h"`, a list such as `["10s", "1h"]`, one delay, or a [`Backoff`] | the worker's backoff |
 /// | `on_dead`, `on_dead_or_cancelled` | [`follow_up`](Task::follow_up): a task such as `struct Alert(DeadJob<Self>)` | none |
-/// | `priority` | [`priority`](Task::priority), such as `Priority::High` or `self.priority` | normal |
+/// | `priority` | [`priority`](Task::priority), such as `"high"`, `Priority::High` or `self.priority` | normal |
 /// | `coalesce`, without a value | [`COALESCE`](Task::COALESCE): drop a task if an equal job is pending | each task is a job |
 /// | `lossy`, without a value | [`LOSSY`](Task::LOSSY) | values must be read back as they were |
 /// | `unique` | [`unique_key`](Task::unique_key), such as `self.order`: drop a task until the job with its key has ended | none |
@@ -428,8 +428,9 @@ pub use venturi_queue_derive::Task;
 /// An expression has references to the variant's fields: by their names, or as `_0`, `_1` and so
 /// on. A struct takes the options itself.
 ///
-/// They hold wherever the error ends up: in a handler's result or a step's, in an `anyhow::Error`,
-/// or in another error. venturi finds it there by printing that error, so the macro writes `Debug`.
+/// They hold in a handler's result and in a step's, also if the error is wrapped in an
+/// `anyhow::Error` or in another error. venturi finds it there by printing that error, so the macro
+/// writes `Debug`.
 #[cfg(feature = "derive")]
 #[cfg_attr(docsrs, doc(cfg(feature = "derive")))]
 #[doc(inline)]

@@ -20,6 +20,7 @@ pub(crate) fn implement(input: TokenStream) -> Result<TokenStream> {
     for parameter in generics.type_params_mut() {
         parameter.bounds.push(parse_quote!(::core::fmt::Debug));
     }
+    generics.make_where_clause().predicates.push(parse_quote!(Self: ::core::fmt::Display));
     let (parameters, arguments, conditions) = generics.split_for_impl();
     Ok(quote! {
         #mistake
@@ -75,12 +76,9 @@ fn arm(path: &TokenStream, name: &Ident, fields: &Fields, attributes: &[Attribut
     for attribute in attributes.iter().filter(|attribute| attribute.path().is_ident("task")) {
         attribute.parse_nested_meta(|option| marks.read(&option))?;
     }
-    if marks.permanent.is_none() && marks.retry_after.is_none() {
-        return Ok(quote!(#pattern => #print));
-    }
     let permanent = marks.permanent.unwrap_or_else(|| quote!(false));
     let retry_after = marks.retry_after.unwrap_or_else(|| quote!(::core::option::Option::None));
-    Ok(quote!(#pattern => ::venturi::internal::debug_marked(#permanent, #retry_after, || #print)))
+    Ok(quote!(#pattern => ::venturi::internal::debug_variant(self, #permanent, #retry_after, || #print)))
 }
 
 /// The options of one variant, as expressions.

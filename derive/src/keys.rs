@@ -22,8 +22,9 @@ pub(crate) fn dedup_key(option: &ParseNestedMeta<'_>) -> Result<TokenStream> {
     })
 }
 
-pub(crate) fn unique(option: &ParseNestedMeta<'_>) -> Result<TokenStream> {
-    let key = key("unique", option)?;
+pub(crate) fn unique(option: &ParseNestedMeta<'_>, has_no_fields: bool) -> Result<TokenStream> {
+    let needs_no_key = has_no_fields && !option.input.peek(Token![=]);
+    let key = if needs_no_key { quote!(::venturi::DedupKey::from("all")) } else { key("unique", option)? };
     Ok(quote! {
         fn unique_key(&self) -> ::core::option::Option<::venturi::DedupKey> {
             ::core::option::Option::Some(#key)

@@ -8,7 +8,7 @@ use std::mem;
 use proc_macro2::{TokenStream, TokenTree};
 use quote::quote;
 use syn::{
-    DeriveInput, Expr, ExprLit, Generics, Ident, Lit, LitStr, Path, Result, Token, Type, bracketed, parse_quote,
+    Data, DeriveInput, Expr, ExprLit, Generics, Ident, Lit, LitStr, Path, Result, Token, Type, bracketed, parse_quote,
 };
 
 mod duration;
@@ -58,8 +58,9 @@ fn stand_in(input: TokenStream) -> Result<TokenStream> {
 }
 
 fn implement(input: TokenStream) -> Result<TokenStream> {
-    let DeriveInput { ident, generics, attrs, .. } = syn::parse2(input)?;
-    let mut options = Options::default();
+    let DeriveInput { ident, generics, attrs, data, .. } = syn::parse2(input)?;
+    let has_no_fields = matches!(data, Data::Struct(data) if data.fields.is_empty());
+    let mut options = Options { has_no_fields, ..Options::default() };
     for attribute in attrs.iter().filter(|attribute| attribute.path().is_ident("task")) {
         attribute.parse_nested_meta(|option| options.read(&option))?;
     }
@@ -128,6 +129,8 @@ fn is_unit(result: &Type) -> bool {
 /// The options in `#[task(…)]`.
 #[derive(Default)]
 struct Options {
+    /// All tasks of the type are equal.
+    has_no_fields: bool,
     given: BTreeSet<String>,
     kind: Option<Expr>,
     formerly: Vec<LitStr>,
@@ -188,7 +191,7 @@ impl Options {
                 self.methods.push(retries::follow_up(&option.value()?.parse()?, name != "on_dead"));
             }
             "priority" => {
-                let priority: Expr = option.value()?.parse()?;
+                let priority = priority(option.value()?.parse()?)?;
                 self.methods.push(quote! { fn priority(&self) -> ::venturi::Priority { #priority } });
             }
             "coalesce" | "dedup_key" if self.given.contains("coalesce") || self.given.contains("dedup_key") => {
@@ -202,7 +205,7 @@ impl Options {
                     option.error("unique drops a second task, so it would postpone nothing; write dedup_key instead")
                 );
             }
-            "unique" => self.methods.push(keys::unique(option)?),
+            "unique" => self.methods.push(keys::unique(option, self.has_no_fields)?),
             "debounce" => {
                 self.debounce = Some(option.path.clone());
                 self.methods.push(keys::debounce(option.value()?)?);
@@ -220,6 +223,17 @@ fn named(value: &Expr, target: &TokenStream) -> TokenStream {
         let name = (&&::venturi::internal::AnyName::<_, #target>::new(&(#value))).venturi_name();
         name
     })
+}
+
+/// The word that the CLI has for it, or any expression.
+fn priority(priority: Expr) -> Result<TokenStream> {
+    let Expr::Lit(literal) = &priority else { return Ok(quote!(#priority)) };
+    match &literal.lit {
+        Lit::Str(word) if word.value() == "high" => Ok(quote!(::venturi::Priority::High)),
+        Lit::Str(word) if word.value() == "normal" => Ok(quote!(::venturi::Priority::Normal)),
+        Lit::Str(word) if word.value() == "low" => Ok(quote!(::venturi::Priority::Low)),
+        _ => Err(syn::Error::new_spanned(literal, "write priority = \"high\", \"normal\" or \"low\"")),
+    }
 }
 
 /// A literal is checked now. The value of a constant is checked when the program runs.

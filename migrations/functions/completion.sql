@@ -46,6 +46,14 @@ BEGIN
                      THEN {settle.completed} ELSE {settle.refused} END;
       RETURN;
     END IF;
+
+    -- As in a settlement. Otherwise no cancel could end a job that enqueues its own rest.
+    IF next_jobs[nth] IS NOT NULL THEN
+      IF (SELECT job.cancel_requested_at IS NOT NULL FROM live job WHERE job.id = ids[nth]) THEN
+        answer := {settle.refused};
+        RETURN;
+      END IF;
+    END IF;
   END LOOP;
 
   -- A row that was written by hand may have an ID that is in finished already. Its end goes to the journal.

@@ -78,7 +78,7 @@ impl Outcome {
 /// the message of the error and of all its sources. A [`StepFailed`](crate::workflow::StepFailed) becomes permanent.
 ///
 /// `?` also turns it into an `anyhow::Error` or a `Box<dyn Error>`, and it can be a field of your own error, also with
-/// `#[from]` of thiserror. It keeps its meaning in any error that contains it. So a handler with
+/// `#[from]` of thiserror. It keeps its meaning in any error that wraps it. So a handler with
 /// such an error can run steps and waits, and fail with `bail!(TaskError::permanent("…"))`. Only a
 /// copy of its text, as in `anyhow!("{error}")`, is an ordinary error.
 ///

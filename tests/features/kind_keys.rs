@@ -27,7 +27,7 @@ struct Index {
 }
 
 #[derive(Serialize, Deserialize, Task)]
-#[task(kind = "parent")]
+#[task(kind = "parent", unique)]
 struct Parent;
 
 #[test]
@@ -38,6 +38,7 @@ fn a_unique_kind_has_one_job_for_each_key_until_that_has_ended() {
         assert_eq!((again.id, again.effect, other.effect), (first.id, Effect::Repeated, Effect::Inserted));
         let mut client = site.client();
         assert_eq!(client.enqueue(Export { customer: 1 }).unwrap().id, first.id);
+        assert_eq!([(); 2].map(|()| ask!(site, enqueue(Parent)).unwrap().effect), [Effect::Inserted, Effect::Repeated]);
         ask!(site, cancel(first.id)).unwrap();
         assert_eq!(enqueue(1).effect, Effect::Inserted);
     }

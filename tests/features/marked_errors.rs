@@ -77,6 +77,23 @@ fn a_variant_has_its_meaning_in_each_wrapper() {
 }
 
 #[test]
+fn an_error_beside_the_cause_or_beside_a_passing_one_does_not_end_the_retries() {
+    #[derive(Debug, thiserror::Error)]
+    enum Several {
+        #[error("the fallback has failed")]
+        Fallback { first: WebhookError, earlier: TaskError, source: std::io::Error },
+        #[error("{} calls have failed", .0.len())]
+        List(Vec<WebhookError>),
+    }
+
+    let (first, earlier, source) =
+        (WebhookError::Gone, TaskError::permanent("gone"), std::io::ErrorKind::TimedOut.into());
+    assert!(!TaskError::from(Several::Fallback { first, earlier, source }).is_permanent());
+    let list = |status| TaskError::from(Several::List(vec![WebhookError::Gone, WebhookError::Status(status)]));
+    assert!(list(404).is_permanent() && !list(503).is_permanent());
+}
+
+#[test]
 fn it_prints_as_with_the_derive_of_the_standard_library() {
     let printed = format!("{:?}", (WebhookError::Gone, WebhookError::Status(404), Invalid { r#type: "a" }));
     assert_eq!(printed, r#"(Gone, Status(404), Invalid { type: "a" })"#);

@@ -114,7 +114,7 @@ fn each_option_of_a_submit_and_of_a_kind_is_kept() {
 #[test]
 fn a_job_hands_its_own_keys_on_to_its_next_job() {
     #[derive(Serialize, Deserialize, Task)]
-    #[task(kind = "unique", unique = "all")]
+    #[task(kind = "unique", unique = "all", priority = "low")]
     struct Unique(u32);
 
     #[derive(Serialize, Deserialize, Task)]
@@ -186,18 +186,72 @@ fn a_workflow_its_child_and_its_successor_each_store_their_tasks_once() {
 }
 
 #[test]
-fn a_cancel_keeps_the_tasks_of_a_job_that_completes_but_not_those_of_one_that_hands_over() {
+fn a_cancel_during_the_run_stores_no_task_however_the_job_would_have_completed() {
     let site = Site::<()>::of(false);
-    let [completes, hands_over] = [1, 2].map(|task| site.render(task));
+    let jobs = [1, 2, 3].map(|task| site.render(task));
     let render = |task: Render, context: &mut Run, queue: &Queue| {
         context.enqueue(Mail(task.0))?;
         queue.cancel(context.job_id())?;
-        if task.0 == 2 { context.continue_as(&Render(3)) } else { Ok(Outcome::completed()) }
+        if task.0 == 3 {
+            let mut client = connect();
+            let mut tx = client.transaction()?;
+            context.complete_via(&mut tx)?;
+            tx.commit()?;
+        }
+        if task.0 == 2 { context.continue_as(&Render(4)) } else { Ok(Outcome::completed()) }
     };
     let worker = Worker::recommended(site.queue.clone()).database(site.schema.database()).register_fn(render);
-    worker.build().unwrap().drain_leaving(&[Mail::KIND]).unwrap();
-    assert_eq!([completes, hands_over].map(|job| site.job(job).status), [JobStatus::Completed, JobStatus::Cancelled]);
-    assert_eq!(site.mails(), [1]);
+    worker.build().unwrap().drain().unwrap();
+    assert_eq!((jobs.map(|job| site.job(job).status), site.mails()), ([JobStatus::Cancelled; 3], vec![]));
+}
+
+#[test]
+fn a_job_that_enqueues_itself_again_does_not_replace_a_later_task() {
+    #[derive(Serialize, Deserialize, Task)]
+    #[task(kind = "price", dedup_key = "product")]
+    struct Price(u32);
+
+    for completes_itself in [false, true] {
+        let site = Site::<()>::of(false);
+        let (sender, published) = mpsc::channel();
+        let publish = move |task: Price, context: &mut Context, queue: &Queue| -> anyhow::Result<()> {
+            sender.send(task.0)?;
+            if task.0 == 100 {
+                context.enqueue(Submit::new(Price(101)).delay(HOUR))?;
+                queue.enqueue(Price(200))?;
+            }
+            if completes_itself {
+                let mut client = connect();
+                let mut tx = client.transaction()?;
+                context.complete_via(&mut tx)?;
+                tx.commit()?;
+            }
+            Ok(())
+        };
+        site.queue.enqueue(Price(100)).unwrap();
+        let worker = Worker::recommended(site.queue.clone()).database(site.schema.database()).register_fn(publish);
+        let _running = Running::start(|stop| drop(worker.build().unwrap().run(stop).unwrap()));
+        assert_eq!([(); 2].map(|()| published.recv_timeout(TIMEOUT).unwrap()), [100, 200]);
+        assert_eq!(site.of_kind::<Price>().len(), 2);
+    }
+}
+
+#[test]
+fn many_tasks_of_one_kind_keep_their_order_and_their_options() {
+    for site in sites::<()>() {
+        site.queue.enqueue(Submit::new(Render(1)).trace("first")).unwrap();
+        drain_with!(site, |_: Render, context: &mut Run| -> Result<(), TaskError> {
+            context.enqueue(Submit::new(Mail(0)).priority(Priority::Low).lane("acme").delay(2 * HOUR).start_within(HOUR))?;
+            (1..50).try_for_each(|nth| context.enqueue(Mail(nth)))
+        }; leaving Mail);
+        assert_eq!(site.mails(), Vec::from_iter(0..50));
+        let first = &site.of_kind::<Mail>()[0];
+        assert_eq!(
+            (first.priority, first.lane.as_deref(), first.trace.as_deref()),
+            (Priority::Low, Some("acme"), Some("first"))
+        );
+        assert_eq!((site.hours_until(first.id), first.start_by), (2, Some(first.due_at + HOUR)));
+    }
 }
 
 /// The first transaction of each run is rolled back. Task 2 enqueues too late.

@@ -13,7 +13,8 @@ impl<C> Context<C> {
     ///
     /// The call only notes the task, so there is nothing to await. The transaction that completes
     /// the job stores it, also that of `complete_in` or `complete_via`. A run that fails stores
-    /// nothing, so a retry never makes a second job.
+    /// nothing, so a retry never makes a second job. If the job is cancelled while it runs, it ends
+    /// as cancelled, and stores nothing either.
     ///
     /// ```
     /// # use serde::{Deserialize, Serialize};
@@ -57,7 +58,10 @@ impl<C> Context<C> {
         // Only a job of a batch ends while its handler still has the context.
         let end = if self.has_ended { Some("end") } else { self.completed_by.filter(|_| self.may_have_completed()) };
         if let Some(method) = end {
-            let what = format!("context.enqueue: {method} has stored the job's end already; enqueue before {method}");
+            let what = format!(
+                "context.enqueue: the handler has called {method}, which takes the tasks along; enqueue before {method}, \
+                 and outside of any loop that repeats its transaction"
+            );
             return Err(Error::new(ErrorKind::Conflict, what));
         }
         job.set_default_trace(self.trace());

@@ -3,21 +3,27 @@
 use std::fmt;
 use std::time::Duration;
 
-use super::meaning::Meaning;
+use super::meaning::{Meaning, Variant};
 use crate::job::retry_after::RetryAfter;
 use crate::limits::MAX_DELAY;
 
-/// The body of `Debug` for a variant with options.
+/// The body of `Debug` for one variant of `error`.
 ///
 /// # Errors
 /// Those of `print`.
-pub fn debug_marked(permanent: bool, delay: Option<Duration>, print: impl FnOnce() -> fmt::Result) -> fmt::Result {
-    // Its conditions don't hold, so an error inside may have a meaning.
-    if !permanent && delay.is_none() {
-        return print();
-    }
-    let retry_after = delay.map(|time| RetryAfter { time: time.min(MAX_DELAY), is_minimum: false });
-    Meaning::report_or_print(|| Meaning { retry_after, is_marked: true, ..Meaning::new(permanent) }, print)
+pub fn debug_variant(
+    error: &dyn fmt::Display,
+    permanent: bool,
+    delay: Option<Duration>,
+    print: impl FnOnce() -> fmt::Result,
+) -> fmt::Result {
+    let is_marked = permanent || delay.is_some();
+    let meaning = || Meaning {
+        retry_after: delay.map(|time| RetryAfter { time: time.min(MAX_DELAY), is_minimum: false }),
+        variant: Some(Box::new(Variant { message: error.to_string(), is_marked })),
+        ..Meaning::new(permanent)
+    };
+    if is_marked { Meaning::report_or_print(meaning, print) } else { Meaning::print_or_report(meaning, print) }
 }
 
 /// The value of `retry_after`.

@@ -37,7 +37,15 @@ pub(crate) struct Meaning {
     pub(super) token: Option<Arc<()>>,
     /// The step whose work has returned it. Of nested steps, it is the innermost one.
     pub(crate) step: Option<Arc<str>>,
-    /// It is that of a variant of `#[derive(TaskError)]`.
+    /// It is only set while a variant of `#[derive(TaskError)]` reports.
+    pub(super) variant: Option<Box<Variant>>,
+}
+
+/// What a variant reports besides its meaning.
+#[derive(Clone, Debug)]
+pub(super) struct Variant {
+    pub(super) message: String,
+    /// Without an option it says nothing, except that a list with it is worth a retry.
     pub(super) is_marked: bool,
 }
 
@@ -50,22 +58,30 @@ impl Meaning {
     pub(crate) fn new(permanent: bool) -> Self {
         static MADE: AtomicU64 = AtomicU64::new(0);
         let serial = MADE.fetch_add(1, Ordering::Relaxed);
-        Self { permanent, panicked: false, retry_after: None, serial, token: None, step: None, is_marked: false }
+        Self { permanent, panicked: false, retry_after: None, serial, token: None, step: None, variant: None }
     }
 
     /// The outermost cause that has a meaning decides. Without one, the error is retryable.
     pub(super) fn of(error: &(dyn StdError + 'static)) -> Self {
         // Without `#`, anyhow would resolve the symbols of its backtrace.
-        let held = Self::reported_by(format_args!("{error:#?}"));
-        let shown = || text::causes(error).find_map(|cause| Self::mildest(Self::reported_by(format_args!("{cause}"))));
+        let held_by = |error: &dyn StdError| Self::reported_by(format_args!("{error:#?}"));
+        let printed =
+            || text::causes(error).find_map(|cause| Self::mildest(Self::reported_by(format_args!("{cause}"))));
+        let (mut variants, others): (Vec<Self>, Vec<Self>) =
+            held_by(error).into_iter().partition(|it| it.variant.is_some());
+        // A field may have an earlier error, which is not the cause. The message leaves that out.
+        if !variants.is_empty() {
+            let message = text::chain(error);
+            variants.retain(|it| it.variant.as_ref().is_some_and(|variant| message.contains(&variant.message)));
+        }
+
         // `Debug` lists a context beside its cause, so the messages have to say which is the outer
         // one. But they would pass over a marked variant, and find the error inside it.
-        let found = if held.iter().all(|meaning| meaning.is_marked) {
-            Self::mildest(held).or_else(shown)
-        } else {
-            shown().or_else(|| Self::mildest(held))
-        };
-        found.map_or_else(|| Self::new(false), |meaning| Self { is_marked: false, ..meaning })
+        let variant = Self::mildest(variants);
+        let found = if others.is_empty() { variant.or_else(printed) } else { printed().or(variant) };
+        // The last cause may hide its own causes.
+        let found = found.or_else(|| Self::mildest(held_by(text::causes(error).last()?)));
+        found.map_or_else(|| Self::new(false), |meaning| Self { variant: None, ..meaning })
     }
 
     fn reported_by(printed: fmt::Arguments<'_>) -> Vec<Self> {
@@ -77,7 +93,25 @@ impl Meaning {
 
     /// An error may list several. A retry can help if it helps one of them.
     fn mildest(reported: Vec<Self>) -> Option<Self> {
-        reported.into_iter().min_by_key(|meaning| meaning.permanent)
+        let is_unmarked = |meaning: &Self| meaning.variant.as_ref().is_some_and(|variant| !variant.is_marked);
+        if reported.iter().all(is_unmarked) {
+            return None;
+        }
+        reported.into_iter().min_by_key(|meaning| (meaning.permanent, is_unmarked(meaning)))
+    }
+
+    /// The body of `Debug` for a variant without a mark. It reports only if nothing inside it does.
+    #[cfg(feature = "derive")]
+    pub(super) fn print_or_report(meaning: impl FnOnce() -> Self, print: impl FnOnce() -> fmt::Result) -> fmt::Result {
+        let count = || {
+            let reported = REPORTED.try_with(Cell::take).ok().flatten()?;
+            let count = reported.len();
+            REPORTED.set(Some(reported));
+            Some(count)
+        };
+        let before = count();
+        print()?;
+        if before == count() { Self::report_or_print(meaning, || Ok(())) } else { Ok(()) }
     }
 
     /// The body of `Display` and `Debug` for an error with a meaning. While a conversion asks, it

@@ -20,7 +20,8 @@
 --     delay is over (6, 7). A retried job is dead once it has been unreadable for so many seconds.
 --     NULL: it was readable
 --   $23 next_jobs json[]    what a completed job enqueues (enqueue/next_jobs.sql). NULL: none
--- A job that someone asked to cancel ends as cancelled, unless its run has completed without a successor.
+-- A job that someone asked to cancel ends as cancelled, unless its run has completed without a
+-- successor or next jobs.
 -- Rows: one per run of the input: job, run, successor (if this statement has stored one), unread (of all completed jobs, as parts/unread.sql),
 --   freed_kinds (the kinds whose jobs may wait in the lanes of any of these runs), answer
 --   0 accepted
@@ -44,7 +45,8 @@
 -- well. Such a job fails no other, because of least(), greatest() and ON CONFLICT. The older entry stays. If finished has the id
 -- already, the result goes to the journal.
 WITH result AS MATERIALIZED (
-  SELECT r.*, r.outcome > {event.completed} OR r.next_kind IS NOT NULL AS obeys_cancel
+  SELECT r.*, r.outcome > {event.completed} OR r.next_kind IS NOT NULL
+    OR r.next_jobs IS NOT NULL AS obeys_cancel
   FROM unnest($2::bigint[], $3::int[], $4::smallint[], $5::float8[], $6::text[], $7::json[], $8::json[], $10::bool[],
               $11::json[], $12::bool[], $13::bool[], $14::int[], $15::bool[], $16::bool[], $17::text[], $18::json[], $19::text[],
               $20::float8[], $21::text[], $22::float8[], $23::json[])
