@@ -33,6 +33,17 @@ pub(super) enum Server {
     NodeWithoutSchema,
 }
 
+impl Server {
+    /// The error for a change of the schema that has failed.
+    fn refusal(self, fault: Fault) -> Error {
+        match self {
+            // Citus refuses with this code. Its version decides which statement is the first.
+            Self::NodeWithoutSchema if fault.code == Some(SqlState::INTERNAL_ERROR) => fault.cause_of(at_node()),
+            _ => fault.to_error(DOING),
+        }
+    }
+}
+
 /// `migrate` and `pending_migrations`, written once for both front-ends.
 macro_rules! migrate_functions {
     (threads) => {
@@ -103,11 +114,7 @@ pub(crate) async fn migrate(database: &Database) -> Result<(), Error> {
     let server = session.prefer_coordinator(database).await?;
     session.run(database.begin(session.0.route)).await.map_err(in_words)?;
     session.run(&lock(schema)).await.map_err(in_words)?;
-    session.run(&bootstrap(schema)).await.map_err(|fault| match server {
-        // Citus refuses with this code.
-        Server::NodeWithoutSchema if fault.code == Some(SqlState::INTERNAL_ERROR) => fault.cause_of(at_node()),
-        _ => in_words(fault),
-    })?;
+    session.run(&bootstrap(schema)).await.map_err(|fault| server.refusal(fault))?;
     let versions = session.versions(&applied(schema)).await.map_err(of_record)?;
     let mut pieces = session.pieces(schema).await?;
     let batches = plan(schema, &versions, &pieces)?;
@@ -115,7 +122,7 @@ pub(crate) async fn migrate(database: &Database) -> Result<(), Error> {
         if server == Server::Node {
             return Err(at_node());
         }
-        session.apply(&batches, &holders(schema, &versions)).await?;
+        session.apply(server, &batches, &holders(schema, &versions)).await?;
         pieces = session.pieces(schema).await?;
     }
     check_whole(&versions, &pieces)?;
@@ -174,14 +181,14 @@ impl MigrationSession {
     }
 
     /// Tries again while other sessions use the tables.
-    async fn apply(&mut self, batches: &[String], holders: &str) -> Result<(), Error> {
+    async fn apply(&mut self, server: Server, batches: &[String], holders: &str) -> Result<(), Error> {
         let in_words = |fault: Fault| fault.to_error(DOING);
         let mut attempts = MigrationAttempts::default();
         loop {
             self.run(BEGIN).await.map_err(in_words)?;
             let fault = match self.run(&batches.concat()).await {
                 Err(fault) if MigrationAttempts::may_help(&fault) => fault,
-                applied => return applied.map_err(in_words),
+                applied => return applied.map_err(|fault| server.refusal(fault)),
             };
             self.run(UNDO).await.map_err(in_words)?;
             let Connection { client, traffic, .. } = &mut self.0;
