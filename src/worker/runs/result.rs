@@ -143,21 +143,9 @@ impl RunResult {
 
 /// The result to store for a run that has ended like this.
 fn of_report(rules: &Rules, id: RunId, run: &Run, report: RunReport) -> Settlement {
-    let RunReport {
-        end,
-        carry,
-        attachment,
-        degraded,
-        waits,
-        successor,
-        next_jobs,
-        failed_step,
-        has_shared_error,
-        unreadable,
-        ..
-    } = report;
+    let RunReport { end, carry, attachment, degraded, waits, successor, next_jobs, unreadable, .. } = report;
     // The error of a whole batch may come from a step of another job.
-    let failed_step = failed_step.filter(|_| !has_shared_error);
+    let failed_step = report.failed_step.filter(|_| !report.has_shared_error);
     let note = |text: Option<String>| join_notes(text, degraded.clone());
     let retried = |text: String| of_failure(rules, id, run, None, note(Some(text)));
     match end {
