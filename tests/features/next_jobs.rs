@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
 
 use std::sync::mpsc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, UNIX_EPOCH};
 
 use futures_lite::future::block_on;
 use postgres::{Client, NoTls};
@@ -69,7 +69,7 @@ fn only_the_run_that_completes_stores_its_tasks_and_a_failure_after_them_stores_
             assert_eq!(*context.carry(), 0);
             *context.carry_mut() = 1;
             context.enqueue(Mail(10 * task.0 + context.attempt()))?;
-            context.enqueue(&Mail(99))?;
+            context.enqueue(Mail(99))?;
             assert!(task.0 != 3, "a bug");
             anyhow::ensure!(task.0 == 1 && context.attempt() == 2, "not yet");
             Ok(())
@@ -364,8 +364,7 @@ fn another_worker_starts_the_next_job_without_a_poll() {
     let builder = || Worker::recommended(()).database(site.schema.database()).poll_max(HOUR).discard_completed();
     let mailer = builder().register_fn(move |mail: Mail| sender.send(mail).unwrap());
     let renderer = builder().register_fn(|task: Render, context: &mut Run| {
-        let due = SystemTime::now() + Duration::from_millis(task.0.into());
-        context.enqueue(Submit::new(Mail(task.0)).due_at(due))
+        context.enqueue(Submit::new(Mail(task.0)).delay(Duration::from_millis(task.0.into())))
     });
     let _running = [mailer, renderer].map(|it| Running::start(|stop| drop(it.build().unwrap().run(stop).unwrap())));
     for delay in [0, 300, 0] {

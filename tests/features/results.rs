@@ -56,7 +56,7 @@ fn a_handler_returns_its_result_alone_or_in_a_result() {
 
 #[test]
 fn a_handler_that_completes_its_job_is_told_to_set_the_result_first() {
-    fn complete<const N: usize>(task: Text<N>, context: &mut Context, url: &String) -> anyhow::Result<String> {
+    fn complete<const N: usize>(task: Text<N>, context: &mut Context, url: &str) -> anyhow::Result<String> {
         if N == 1 {
             context.set_result(&task, &"done".to_owned())?;
         }
