@@ -208,8 +208,9 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// 3. Optionally the state, by reference or as a clone. If the state is an `Arc<App>`, `&App` will do.
     ///
     /// It returns `()` or an [`Outcome`](crate::Outcome), alone or in a `Result`. The error is a
-    /// [`TaskError`](crate::TaskError), a `Box<dyn Error>`, or any error that converts to the former, such as anyhow's.
-    /// The job is then retried, unless the error is or contains a [permanent](crate::TaskError::permanent) one.
+    /// [`TaskError`](struct@crate::TaskError), a `Box<dyn Error>`, or any error that converts to
+    /// the former, such as anyhow's. The job is then retried, unless the error is or contains a
+    /// [permanent](crate::TaskError::permanent) one.
     ///
     /// An async function runs as a future. Each run gets a clone of an async closure, so let it capture an `Arc` for
     /// what runs share. **A function that is not async runs on a thread**, as with

@@ -183,8 +183,9 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// 3. Optionally the state, by reference or as a clone. If the state is an `Arc<App>`, `&App` will do.
     ///
     /// It returns `()` or an [`Outcome`](crate::Outcome), alone or in a `Result`. The error is a
-    /// [`TaskError`](crate::TaskError), a `Box<dyn Error>`, or any error that converts to the former, such as anyhow's.
-    /// The job is then retried, unless the error is or contains a [permanent](crate::TaskError::permanent) one.
+    /// [`TaskError`](struct@crate::TaskError), a `Box<dyn Error>`, or any error that converts to
+    /// the former, such as anyhow's. The job is then retried, unless the error is or contains a
+    /// [permanent](crate::TaskError::permanent) one.
     #[must_use]
     pub fn register_fn<T: Task, Form>(mut self, handler: impl HandlerFn<T, S, Form>) -> Self {
         self.registry.add::<T>(handler.into_runner().0, Share::Any, true);

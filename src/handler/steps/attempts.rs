@@ -47,7 +47,8 @@ impl Attempts {
 
 /// A step that has used up its [`Attempts`], or has failed with a permanent error. Each replay gets the same one.
 ///
-/// So `?` makes a permanent [`TaskError`](crate::TaskError) of it, which ends the job as dead at once.
+/// So `?` makes a permanent [`TaskError`](struct@crate::TaskError) of it, which ends the job as
+/// dead at once.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct StepFailed {
