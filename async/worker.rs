@@ -207,7 +207,8 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// 2. Optionally the [`Context`](crate::Context), as `&mut Context` or `&Context`.
     /// 3. Optionally the state, by reference or as a clone. If the state is an `Arc<App>`, `&App` will do.
     ///
-    /// It returns `()` or an [`Outcome`](crate::Outcome), alone or in a `Result`. The error is a
+    /// It returns `()`, an [`Outcome`](crate::Outcome) or its task's [result](crate::Attaches),
+    /// alone or in a `Result`. The error is a
     /// [`TaskError`](struct@crate::TaskError), a `Box<dyn Error>`, or any error that converts to
     /// the former, such as anyhow's. The job is then retried, unless the error is or contains a
     /// [permanent](crate::TaskError::permanent) one.

@@ -81,7 +81,7 @@ END
 $venturi_lost_key$;
 
 -- Stores the tasks with one statement, if they have one kind and no key. Returns false otherwise.
--- For a newsletter to 10,000 readers, that is ten times as fast as a call for each.
+-- For a newsletter to 10,000 readers, that is several times as fast as a call for each.
 CREATE OR REPLACE FUNCTION {schema}.insert_next_jobs(tasks json) RETURNS boolean
 LANGUAGE plpgsql VOLATILE
 AS $venturi_insert_next_jobs$
