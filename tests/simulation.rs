@@ -68,6 +68,10 @@ pub use job::submit::Submit;
 pub use job::task::{Priority, Task};
 mod work {
     pub use crate::handler::outcome::ErrorContext;
+    pub use crate::job::follow_up::DeadJob;
+}
+mod workflow {
+    pub use crate::features::workflow::recipient::Recipient;
 }
 
 fn main() {
