@@ -5,6 +5,8 @@
 -- the declared rows of `limits`, the names in `kind_state`, and `policy`.
 
 -- The live workers. Neither claims nor the recovery of jobs read it: only leases decide there.
+-- An old snapshot keeps a version of a worker's row for each heartbeat. Only the next heartbeat of
+-- that worker reads them all, and rare statements such as a declaration.
 CREATE TABLE {schema}.worker (
   -- As in `live.claimed_by`.
   name       text        COLLATE "C" NOT NULL,

@@ -6,6 +6,16 @@
 --              ended. Signals find a workflow by it. It has a row in `once`.
 --
 -- An enqueue takes an advisory lock on its key, and then looks for the job.
+--
+-- `key_mark` keeps searches cheap beside an old snapshot. But these costs grow with the age
+-- of that snapshot, because they come from the versions of one row:
+--
+--   * A row of `once` gets a version with each job that takes the key. The next call that takes the
+--     key reads them all, and so does a signal or a cancel by that key. A repeated call does not.
+--   * A row of `requeue_marker` gets one with each job of the key that dies, is cancelled or is
+--     replaced after a run. The next write of that row reads them all.
+--   * A pending job gets one with each merge that rewrites it. Each search for its key reads them
+--     all, until the job has ended.
 
 -- Finds the jobs of a dedup key, of which one may run while a newer one waits. A task that
 -- coalesces uses a hash of itself as the key. With the time, it steps over the entries of ended

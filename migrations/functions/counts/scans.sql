@@ -3,6 +3,8 @@
 --
 -- They are inlined into their callers, whose LIMIT then ends the scan. So they set no search_path,
 -- and statements call those in results.sql instead.
+--
+-- `live_lanes` has no ranges, so the dead entries behind the oldest job of a lane are still read.
 
 -- The mark to read with. While few rows are dead, it has no kinds and all keys. So the numbers then
 -- rely on nothing that workers or triggers maintain, and show rows that were loaded without those.

@@ -3,6 +3,9 @@
 --
 -- A claim that finds such a job notes it in `wanted_job`. Enqueues then treat it as if it had
 -- started, and store a new job. So the first one is free as soon as its holder commits.
+--
+-- The claim decides this, because only it knows that the job could have started. So a job behind a
+-- full lane, or deep in a backlog, goes on taking tasks.
 
 -- Lets claims tell an enqueue's lock on this job from each other's. It is only a hint, so nobody
 -- waits for it. Jobs share 256 keys, because the server has few locks.

@@ -10,6 +10,16 @@
 -- The STABLE functions read the mark in the snapshot of the statement that calls them. So a count
 -- that follows a lock misses nothing that the last holder of the lock has committed.
 --
+-- Where the scans begin:
+--
+--   * Changes, due turns and jobs without a lane: in the ranges of the mark. So do the retries and
+--     the delayed jobs of an ordered lane.
+--   * The ready jobs of a lane: at the oldest age that its changes and turns name (coverage.sql). A
+--     turn also has the ID of its first job, because the jobs of an import have one age.
+--   * The running jobs of a lane: at the oldest run of the last count, which the turn keeps until
+--     the names or the order of its kind change. From there on, in the ranges of the mark.
+--   * The lanes that wait for a claim that may take a suspect: at the misses of the last minute.
+--
 -- README.md explains the terms and the names that all files of this folder use.
 
 -- Replaces a mark that was stored before the server's clock was set back. The keys that a claim

@@ -17,6 +17,10 @@
 -- the list under the shared lock. This does not depend on the limits, on the other names of the
 -- kind, or on a clock.
 --
+-- Plain claims start jobs only while a kind has no limits, so the first count under new limits
+-- drops the list, too. So does `repair()`, which is needed after a job was made a running one by
+-- hand while its kind had a list.
+--
 -- README.md explains the terms and the names that all files of this folder use.
 
 -- The current row of a kind in `run_list`, if it has one. A dropped list keeps its row, with NULL

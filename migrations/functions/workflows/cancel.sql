@@ -1,4 +1,7 @@
 -- Cancelling jobs with their descendants. These functions wait for no lock of an unfinished job.
+--
+-- A cancel is also recorded on each dead job that it reaches, because retention may delete the
+-- cancelled ancestor first. The statement that requeues checks that under the job's lock.
 
 -- Ends pending jobs, and asks the runs of claimed jobs to end.
 --   pending, claimed  which of the two it may touch

@@ -1,5 +1,7 @@
 -- A chain is a job with its successors. `chain_link` stores the chain's first ID with each of its
 -- jobs, so that ID leads to the current job without any job in between. IDs rise along a chain.
+--
+-- `chain_link` is a table of its own, because an upgrade can't give `finished` a new index.
 
 -- The first job of a chain. A job outside of a chain is its own first one.
 CREATE OR REPLACE FUNCTION {schema}.first_job(job bigint) RETURNS bigint

@@ -1,4 +1,7 @@
 //! Failing jobs, grouped by their errors.
+//!
+//! A group is defined in Rust, by `src/job/error_pattern.rs` and `src/job/error_cause.rs`. So the
+//! server only finds candidates for a group, and the client decides.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

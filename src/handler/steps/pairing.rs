@@ -4,6 +4,9 @@
 //! journal has a fingerprint of each child's task, which outlasts the child.
 //!
 //! The type of the tasks may have changed, too. So the journal also says which fields it had.
+//!
+//! The fingerprints have an entry apart from that of the children, because workers of schema 50
+//! read exactly three numbers there.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -2,6 +2,15 @@
 //!
 //! A worker that was cut off or frozen doesn't know what has happened to its jobs. So no step begins without a new reply of the
 //! server. Mostly that is the reply to the claim or to the step before. Otherwise one statement asks for all runs that wait.
+//!
+//! A run has to ask in these cases:
+//!
+//! * The reply is too old, or is about another step than the run's last one.
+//! * It is the first step of a child, whose cancel may be only in the table `wake`.
+//! * It is the first step of a job in a batch, which may have waited for other jobs.
+//! * The run has stored a step in its own transaction, of which the reply knows nothing.
+//! * A step in a transaction follows another step. It is stored without a check of that one, which
+//!   a failover may have lost.
 
 use std::mem::take;
 use std::sync::Arc;

@@ -1,5 +1,7 @@
 -- hold_lane: let a lane cool down for the next minute, so that none of its jobs starts.
 --
+-- A limit of 0 would replace the setting of an operator, and would stay if the erasure died.
+--
 -- Unlike cool_down, it does not move `next_start` into the future. So that column still has the end
 -- of a handler's cooldown, for release_lane. Retention keeps a row for a minute beyond it.
 --

@@ -12,6 +12,9 @@
 //! From then on, the end of a job is followed by a search, until one finds that no job waits.
 //!
 //! `pacing.rs` says when exactly this worker searches such a kind.
+//!
+//! A job that `in_all` holds back is announced to all workers, so those with running jobs learn
+//! that they have to search. The server could only tell them if each end took the lock of the kind.
 
 use std::time::{Duration, Instant};
 
