@@ -16,8 +16,8 @@ use super::{QueueEngine, QueuePurpose};
 /// The most rows that calls share in one INSERT. More calls wait for the next.
 const MAX_ROWS: usize = 1_000;
 
-/// Calls with this many rows are copied. Measured against an INSERT of the same rows, with the time to reserve the ids:
-/// 1.0 to 1.2 times as fast with 1,000 rows, 1.1 to 1.2 with 2,000, 1.5 with 10,000.
+/// Calls with this many rows are copied. With fewer, a COPY is hardly faster than an INSERT,
+/// because it has to reserve the IDs first.
 pub(super) const COPY_FROM: usize = 2_000;
 
 impl QueueEngine {

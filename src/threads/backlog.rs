@@ -8,8 +8,8 @@ use std::collections::VecDeque;
 
 use crate::sync::{Condvar, Mutex, MutexGuard};
 
-/// With this value, the last of 256 long runs starts some 5 ms after the first. Measured with no-op runs at 16 and 256
-/// slots: 1 is as fast, and 4 takes more processor time.
+/// A higher value costs short runs more processor time. With this one, the last of 256 long runs
+/// starts some 5 ms after the first.
 const MAX_WAKING: usize = 2;
 
 pub(super) struct Backlog<T> {

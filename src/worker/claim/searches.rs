@@ -186,7 +186,7 @@ impl Claimer {
         // A wake of all kinds is for a shared lane that was locked, or for the other names of a
         // renamed kind, which has one permit. If this worker searches again, it will probably get
         // that lane. A search of all kinds by all workers would lock further lanes, and so cause
-        // more wakes (measured at 400 jobs a second: three times the server's CPU).
+        // more wakes, which multiplies the load on the server.
         let tries_again = (seen.busy || seen.more) && !seen.permits.contains(&Some(1));
         let keeps_shared_lane = tries_again && seen.wakes.iter().any(|name| name == ALL);
         if keeps_shared_lane {

@@ -1,4 +1,4 @@
--- settle_completed: settle a batch of runs that all completed. At 16 jobs it takes a sixth less work than settle.
+-- settle_completed: settle a batch of runs that all completed. It takes less work than settle.
 --   $1 worker text
 -- Rows: one: ids, runs of the accepted results; NULL if there are none. Ask settle about the others, with the same results.
 --   One row, because a row for each job would cost more to send and to read than the rest of the answer.

@@ -11,7 +11,7 @@ gone AS (
       ELSE claimed_at + make_interval(secs => ($7::float8[])[width_bucket(id, $2::bigint[])])
     END AS claimed_at,
     array_position($4::bigint[], id) AS noted),
--- Not parts/finish.sql: its care for rows that were written by hand costs the server 5 % more in each of these settlements.
+-- Not parts/finish.sql, whose care for rows that were written by hand would slow each settlement.
 done AS (
   INSERT INTO {schema}.finished (id, created_at, visible_at, run_count, failure_count, priority, status, outcome,
     claimed_by, claimed_at, carry, note, attachment, {kept_columns})

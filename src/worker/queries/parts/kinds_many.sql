@@ -1,8 +1,7 @@
 -- Narrows the kinds down if there are more of them than the claim reads rows (want + spare + past).
 -- For 16 jobs among 100 kinds, reading 16 rows of each would be 1,600 rows. So this reads only the
 -- first row of each kind, and keeps the 16 kinds whose first rows come first. That loses nothing,
--- because these 16 rows come before all rows of the other kinds. With 100 rows in each kind, the
--- claim takes 1.05 ms instead of 1.45 ms.
+-- because these 16 rows come before all rows of the other kinds.
 --
 -- `asked` are the kinds of $3 that are not paused (parts/kinds.sql), and `first_row` is the first
 -- ready job of one of them (parts/head.sql).
