@@ -726,6 +726,7 @@ pub(crate) struct Which {
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
     pub(crate) note: Option<String>,
     /// Only retrying and dead jobs with this error, whole or as `venturi failures` has cut it.
+    /// A shortened text that fits several errors is refused.
     #[arg(long, allow_hyphen_values = true)]
     pub(crate) error: Option<String>,
     /// Only the children of this job.

@@ -34,6 +34,10 @@ const MAX_SCHEMA: usize = 63;
 /// `connect_timeout` 10 s, `keepalives_idle` 30 s, `keepalives_interval` 10 s,
 /// `keepalives_count` 3, `tcp_user_timeout` 60 s, `application_name` venturi.
 ///
+/// No result depends on how the server, the database or the role writes and reads values, as with
+/// `DateStyle`, `TimeZone` or `search_path`. That is also true in your own transactions. venturi's
+/// own sessions set their isolation level and their timeouts, and switch `transaction_timeout` off.
+///
 /// If you give several hosts, the one that accepts writes is used, and `target_session_attrs` is ignored. If all hosts
 /// are standbys, a queue can still read from one.
 ///
@@ -218,7 +222,8 @@ impl Database {
     /// string. If this database has read the environment, that fills the gaps. Queues and `migrate` don't use it.
     ///
     /// If this database has `sslmode=require`, so has that connection, unless its string says `sslmode=disable`.
-    /// `Database::require_tls` overrules that too.
+    /// `Database::require_tls` overrules that too. That connection also inherits
+    /// `channel_binding=require`, unless its string disables it.
     ///
     /// ```
     /// let database = venturi::Database::new("postgres://worker@pooler:6432/app")?

@@ -13,7 +13,7 @@ use crate::job::stats::Stats;
 ///
 /// Each event is also written to the log, with the target `venturi` and with its fields as key-values. Steps of single
 /// jobs have the level debug. Retried jobs, starts, stops and connections have info. Dead jobs and other events that an
-/// operator should check have warn.
+/// operator should check have warn. Use a fast logger, because the worker's own thread calls it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Event {

@@ -29,6 +29,9 @@ type OnBatchStart = dyn Fn(&Span, &BatchInfo<'_>) + Send + Sync;
 /// The span of a future is entered for each poll and for its drop. The fields `otel.*`, `messaging.*` and `error.type`
 /// follow OpenTelemetry's conventions for messaging. `docs/reference/tracing.md` lists them.
 ///
+/// A thread can't be stopped, so the span of a blocking handler shows its timeout only when the
+/// handler returns. A task that a handler spawns needs its own instrumentation.
+///
 /// **Steps.** The work of a step runs in a span named `step`, with the fields `step`, `job`, `outcome` and `error`, and with
 /// `attempt` in `step_with`. A step that is replayed from its stored result has no span.
 ///

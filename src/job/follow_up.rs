@@ -14,7 +14,7 @@ use crate::text::{self, Json};
 /// Names the task that follows when a job dies: see [`Task::follow_up`].
 ///
 /// The database stores it in the transaction that ends the job, whatever the cause is. It has the job's priority and trace context.
-/// It has no lane and no dedup key, because the database can't run Rust code.
+/// It has no dedup key, because the database can't run Rust code, and gets its lane from a worker.
 /// A retry of the job cancels its follow-up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]

@@ -62,6 +62,9 @@ pub struct Prepared {
 impl<T: Task> Submit<'_, T> {
     /// Returns the job as plain values, to enqueue it through any database client.
     ///
+    /// It does not call the function of a queue's `trace_with`, so give the job its trace context
+    /// with [`trace`](Self::trace).
+    ///
     /// # Errors
     /// [`ErrorKind::Payload`](crate::ErrorKind::Payload) when the task can't be written as JSON of at most 1 MB.
     /// [`ErrorKind::DedupKey`](crate::ErrorKind::DedupKey) when its key is not valid.

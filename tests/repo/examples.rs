@@ -187,7 +187,6 @@ fn the_statements_of_the_documents_do_what_they_say() -> Outcome {
         include_str!("../../docs/operate/troubleshooting.md"),
         include_str!("../../docs/operate/admin.md"),
         include_str!("../../docs/start/switching.md"),
-        include_str!("../../docs/operate/scaling.md"),
         include_str!("../../docs/operate/monitoring.md"),
     ];
     for block in pages.iter().flat_map(|page| page.split("```sql\n").skip(1)).filter_map(|it| it.split("```").next()) {

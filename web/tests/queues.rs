@@ -144,7 +144,7 @@ async fn a_single_queue_looks_as_if_it_had_no_name() {
 
 /// Compiles the excerpts of `docs/operate/dashboard.md`.
 #[expect(unused, reason = "an excerpt is compiled as it stands, and never run")]
-fn excerpts(queue: Queue, north: Queue, south: Queue) {
+fn excerpts(queue: Queue) {
     use venturi_web::Access;
     struct User {
         name: String,
@@ -157,9 +157,4 @@ fn excerpts(queue: Queue, north: Queue, south: Queue) {
         _ => Access::nothing(),
     });
     let app: Router = Router::new().nest_service("/queue", dashboard);
-    let queues = [("north", north), ("south", south)];
-    let dashboard = venturi_web::router_of(queues, |request| match request.extensions.get::<User>() {
-        Some(user) if user.is_operator => Access::act(&user.name),
-        _ => Access::nothing(),
-    });
 }

@@ -10,6 +10,8 @@ use venturi::{Database, Error};
 /// It has the pool's host or socket, login, `options` and TLS settings, as they are now. For a password that changes,
 /// add [`Database::password_with`]. The pool's hooks, such as `after_connect`, don't run for it.
 ///
+/// As in sqlx, `sslrootcert` is trusted beside the platform's authorities.
+///
 /// The server's certificate is checked exactly if sqlx checks it, which is with `verify-ca` and `verify-full`. To
 /// encrypt, venturi needs its own feature `tls-ring`. Without it, a remote server that offers TLS
 /// is refused, unless the pool has `sslmode=disable`.

@@ -136,8 +136,9 @@ impl crate::r#async::Queue {
     ///
     /// The job keeps its ID and its age, and its [deadline](crate::Submit::start_within) moves with it. In an ordered lane, a job that
     /// was due keeps its position, so the later ones wait for it. A job that was still delayed has
-    /// no position until it is due. If the job has continued as a new one, the call is for the
-    /// [current job](Self::current_job) of its chain.
+    /// no position until it is due, and a postponed job loses its position if it is cancelled. If
+    /// the job has continued as a new one, the call is for the [current job](Self::current_job) of
+    /// its chain.
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel).
@@ -434,8 +435,9 @@ impl crate::blocking::Queue {
     ///
     /// The job keeps its ID and its age, and its [deadline](crate::Submit::start_within) moves with it. In an ordered lane, a job that
     /// was due keeps its position, so the later ones wait for it. A job that was still delayed has
-    /// no position until it is due. If the job has continued as a new one, the call is for the
-    /// [current job](Self::current_job) of its chain.
+    /// no position until it is due, and a postponed job loses its position if it is cancelled. If
+    /// the job has continued as a new one, the call is for the [current job](Self::current_job) of
+    /// its chain.
     ///
     /// # Errors
     /// As [`cancel`](Self::cancel).

@@ -20,6 +20,8 @@ impl crate::r#async::Queue {
     /// The jobs that it cancels get no follow-up. **Check [`is_complete`](Erased::is_complete)**, because some jobs may have to stay for now.
     /// A mistyped name shows in [`found_nothing`](Erased::found_nothing).
     ///
+    /// A completed parent loses its copy of how the erased children have ended.
+    ///
     /// The lane cools down during the call, so that none of its jobs starts. After an error or an interruption, that ends within a minute.
     ///
     /// It reads all jobs in short statements, because no index has the lanes of the history. The queue's `timeout` bounds each statement,
@@ -66,6 +68,8 @@ impl crate::blocking::Queue {
     /// Their children, follow-ups, payloads, journals, output and once keys go, too. So do the lane's schedules, limits and cooldowns.
     /// The jobs that it cancels get no follow-up. **Check [`is_complete`](Erased::is_complete)**, because some jobs may have to stay for now.
     /// A mistyped name shows in [`found_nothing`](Erased::found_nothing).
+    ///
+    /// A completed parent loses its copy of how the erased children have ended.
     ///
     /// The lane cools down during the call, so that none of its jobs starts. After an error or an interruption, that ends within a minute.
     ///

@@ -40,6 +40,7 @@ impl Erasure {
     /// Erases the lane only in this kind. Use it if the name means something else in other kinds, and repeat it to name several.
     ///
     /// The children and follow-ups of its jobs are erased whatever their kinds are.
+    /// A shared lane is still held in all kinds while the call runs, and its cooldown stays.
     pub fn kind(mut self, kind: impl Into<String>) -> Self {
         self.kinds.push(kind.into());
         self

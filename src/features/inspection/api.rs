@@ -23,7 +23,7 @@ impl crate::r#async::Queue {
     /// Errors with the same innermost cause are one group. Numbers, IDs, addresses, paths and quoted names don't count, but HTTP
     /// statuses do. It reads the first 1,000 characters of an error, and compares the first 200 of its cause.
     /// If several steps of a job have failed, the first one counts. To retry a group, give its
-    /// [`filter`](crate::FailureGroup::filter) to [`run_now_all`](Self::run_now_all), or to [`requeue_all`](Self::requeue_all) if it is dead.
+    /// [`filter`](crate::FailureGroup::filter) to [`retry_all`](Self::retry_all).
     ///
     /// It reads the 5,000 latest deaths, the 5,000 newest unfinished jobs with failures, and as many other ones that have run before.
     /// Of each of these, it also reads as many older ones. If there are still more, these are an
@@ -89,7 +89,7 @@ impl crate::blocking::Queue {
     /// Errors with the same innermost cause are one group. Numbers, IDs, addresses, paths and quoted names don't count, but HTTP
     /// statuses do. It reads the first 1,000 characters of an error, and compares the first 200 of its cause.
     /// If several steps of a job have failed, the first one counts. To retry a group, give its
-    /// [`filter`](crate::FailureGroup::filter) to [`run_now_all`](Self::run_now_all), or to [`requeue_all`](Self::requeue_all) if it is dead.
+    /// [`filter`](crate::FailureGroup::filter) to [`retry_all`](Self::retry_all).
     ///
     /// It reads the 5,000 latest deaths, the 5,000 newest unfinished jobs with failures, and as many other ones that have run before.
     /// Of each of these, it also reads as many older ones. If there are still more, these are an
