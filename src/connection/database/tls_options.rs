@@ -34,9 +34,9 @@ pub(in crate::connection) enum Trust {
 #[cfg(feature = "tls")]
 #[cfg_attr(docsrs, doc(cfg(feature = "tls")))]
 impl Database {
-    /// Encrypts connections with these settings of rustls. They count instead of `sslrootcert`, `sslcert` and `sslkey`.
+    /// Encrypts connections with these settings of rustls. They count instead of `sslrootcert`,
+    /// `sslcert`, `sslkey` and the string's protocol versions.
     ///
-    /// They count instead of `sslrootcert`, `sslcert`, `sslkey` and the string's protocol versions.
     /// The `sslmode` of the connection string says when they are used:
     ///
     /// * `require`: always. `verify-ca`, `verify-full` and `no-verify` mean the same.
