@@ -12,7 +12,7 @@ use test_support::wait::{TIMEOUT, until};
 use venturi::blocking::prelude::*;
 use venturi::testing::CrashTest;
 use venturi::work::{Batch, BatchJob};
-use venturi::{Ended, JobFilter, JobInfo, JobStatus, JournalEvent, r#async};
+use venturi::{CancelOutcome, Ended, JobFilter, JobInfo, JobStatus, JournalEvent, r#async};
 
 use super::site::{Running, Site, drain_with, sites};
 
@@ -203,6 +203,36 @@ fn a_cancel_during_the_run_stores_no_task_however_the_job_would_have_completed()
     let worker = Worker::recommended(site.queue.clone()).database(site.schema.database()).register_fn(render);
     worker.build().unwrap().drain().unwrap();
     assert_eq!((jobs.map(|job| site.job(job).status), site.mails()), ([JobStatus::Cancelled; 3], vec![]));
+}
+
+#[test]
+fn a_cancel_by_key_reaches_the_next_job_that_takes_the_key_meanwhile() {
+    #[derive(Serialize, Deserialize, Task)]
+    #[task(kind = "remind", unique = "all")]
+    struct Remind;
+
+    for site in sites::<()>() {
+        let first = site.queue.enqueue(Remind).unwrap().id;
+        let (cancels, cancel) = mpsc::channel();
+        let canceller = site.queue.clone();
+        let remind = move |_: Remind, context: &mut Context| -> anyhow::Result<()> {
+            context.enqueue(Submit::new(Remind).delay(HOUR))?;
+            let mut client = connect();
+            let mut tx = client.transaction()?;
+            context.complete_via(&mut tx)?;
+            let queue = canceller.clone();
+            cancels.send(std::thread::spawn(move || queue.cancel(Recipient::key::<Remind>("all"))))?;
+            // The cancel finds this job meanwhile, and waits for its row. A later one passes, too.
+            std::thread::sleep(Duration::from_millis(300));
+            Ok(tx.commit()?)
+        };
+        let worker = Worker::recommended(()).database(site.schema.database()).register_fn(remind);
+        worker.build().unwrap().drain().unwrap();
+
+        assert_eq!(cancel.recv().unwrap().join().unwrap().unwrap(), CancelOutcome::Cancelled);
+        let jobs: Vec<_> = site.of_kind::<Remind>().iter().map(|job| (job.id == first, job.status)).collect();
+        assert_eq!(jobs, [(true, JobStatus::Completed), (false, JobStatus::Cancelled)]);
+    }
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Each call looks the key up, and then does what the call with an ID does.
 
+use std::collections::HashSet;
 use std::time::Duration;
 
 use super::queries::JobOfKey;
@@ -47,10 +48,19 @@ pub(super) async fn wait<T: Attaches>(
 ///
 /// The outcome is that of the first job that was unfinished, if any was.
 pub(crate) async fn cancel(queue: &QueueHandle, job: Recipient) -> Result<CancelOutcome, Error> {
-    let mut outcomes = Vec::new();
-    for id in job_ids(queue, job, true).await? {
-        outcomes.push(admin::calls::cancel(queue, id).await?);
+    let was_unfinished = |it: &CancelOutcome| matches!(it, CancelOutcome::Cancelled | CancelOutcome::Requested);
+    let (mut asked, mut outcomes) = (HashSet::new(), Vec::new());
+    // A job may complete between two statements, and hand the key on to a job that it has enqueued.
+    let mut may_have_moved = true;
+    while may_have_moved {
+        may_have_moved = false;
+        for id in job_ids(queue, job.clone(), true).await? {
+            if asked.insert(id) {
+                let outcome = admin::calls::cancel(queue, id).await?;
+                may_have_moved |= !was_unfinished(&outcome);
+                outcomes.push(outcome);
+            }
+        }
     }
-    let was_unfinished = |it: &&CancelOutcome| matches!(it, CancelOutcome::Cancelled | CancelOutcome::Requested);
-    Ok(*outcomes.iter().find(was_unfinished).or(outcomes.first()).unwrap_or(&CancelOutcome::NotFound))
+    Ok(*outcomes.iter().find(|it| was_unfinished(it)).or(outcomes.first()).unwrap_or(&CancelOutcome::NotFound))
 }
