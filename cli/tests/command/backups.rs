@@ -37,10 +37,11 @@ const OWNERS: &str = "
     SELECT relowner::regrole FROM pg_class WHERE relnamespace = 'venturi'::regnamespace
     UNION SELECT proowner::regrole FROM pg_proc WHERE pronamespace = 'venturi'::regnamespace";
 
-/// What must arrive unchanged.
+/// What must arrive unchanged. Idempotency keys depend on the first row of `migration`.
 const CONTENT: &str = "
     TABLE venturi.live; TABLE venturi.finished; TABLE venturi.payload; TABLE venturi.journal; TABLE venturi.once;
-    TABLE venturi.limits; TABLE venturi.schedule; SELECT kind, needs FROM venturi.kind_state";
+    TABLE venturi.limits; TABLE venturi.schedule; TABLE venturi.migration;
+    SELECT kind, needs FROM venturi.kind_state";
 
 struct Servers {
     old: Cluster,
