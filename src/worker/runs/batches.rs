@@ -37,6 +37,8 @@ struct Members {
     /// How many jobs the handler was called with.
     called_with: usize,
     failed_call: Option<FailedCall>,
+    /// The grace of a cancelled run is over, so the future lives only for the others.
+    is_past_a_grace: bool,
 }
 
 /// A batch that is not full, and has not started.
@@ -115,6 +117,14 @@ impl Batches {
     pub(super) fn call_failed(&mut self, run: &Run) -> Option<FailedCall> {
         let members = self.members.get_mut(&run.batch?).filter(|members| members.called_with > 1)?;
         Some(*members.failed_call.get_or_insert_with(|| self.splitting.call_failed(run.kind, members.called_with)))
+    }
+
+    pub(super) fn end_grace(&mut self, batch: RunId) {
+        self.members.get_mut(&batch).into_iter().for_each(|members| members.is_past_a_grace = true);
+    }
+
+    pub(super) fn is_past_a_grace(&self, batch: RunId) -> bool {
+        self.members.get(&batch).is_some_and(|members| members.is_past_a_grace)
     }
 
     pub(super) fn runs(&self, batch: RunId) -> impl ExactSizeIterator<Item = RunId> {

@@ -24,7 +24,12 @@ impl Runs {
         let ends_now = |run: &mut Run| run.cancel_grace.as_mut().is_some_and(|grace| grace.take(now));
         let timed = self.timed.iter().copied();
         let ended: Vec<RunId> = timed.filter(|id| self.runs.get_mut(id).is_some_and(|run| ends_now(run))).collect();
-        ended.into_iter().for_each(|id| self.drop_if_cancelled(id));
+        for id in ended {
+            if let Some(batch) = self.get(id).and_then(|run| run.batch) {
+                self.batches.end_grace(batch);
+            }
+            self.drop_if_cancelled(id);
+        }
     }
 
     /// Drops the future that this run belongs to, if no other job needs it.

@@ -41,8 +41,9 @@ impl Runs {
             self.batches.splitting.job_succeeded(run.kind);
         }
         self.out.notice(Notice::HandlerStopped(Stopped { started_at: run.started_at, kind: run.kind, how }));
-        // Only a run that was not cancelled can have kept the future of its batch alive.
-        if run.batch.is_some() && !run.is_past_cancel_grace() {
+        // Only a run that was not cancelled can have kept the future of its batch alive. The check
+        // reads all runs of the batch, so a batch without a cancel has to skip it.
+        if run.batch.is_some_and(|batch| self.batches.is_past_a_grace(batch)) && !run.is_past_cancel_grace() {
             self.drop_if_cancelled(id);
         }
         self.leave_slot(now, id, ran);
