@@ -128,9 +128,17 @@ pub(crate) fn bootstrap(schema: &SchemaName) -> String {
          CONSTRAINT migration_valid CHECK (version > 0 AND compatible_from BETWEEN 1 AND version))",
         schema,
     ));
+    // `"$user"` on the default path would make the new schema the role's current one. Its migration
+    // tool would find no records there, and create empty tables in front of the real ones.
+    let check_path = "IF pg_catalog.current_schema() <> former AND EXISTS (\
+         SELECT FROM pg_catalog.pg_tables WHERE schemaname = former AND tableowner = current_user) THEN \
+         RAISE EXCEPTION 'the new schema would hide the tables of the role % in %; first run: \
+         ALTER ROLE % SET search_path = %', current_user, former, \
+         pg_catalog.quote_ident(current_user), pg_catalog.quote_ident(former) USING ERRCODE = '22023'; END IF;";
     let body = literal(&format!(
-        "BEGIN \
-         IF NOT EXISTS (SELECT FROM pg_catalog.pg_namespace WHERE nspname = {name}) THEN EXECUTE {create_schema}; END IF; \
+        "DECLARE former CONSTANT name := pg_catalog.current_schema(); BEGIN \
+         IF NOT EXISTS (SELECT FROM pg_catalog.pg_namespace WHERE nspname = {name}) THEN \
+         EXECUTE {create_schema}; IF current_user = {name} THEN {check_path} END IF; END IF; \
          IF NOT EXISTS (SELECT FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace \
          WHERE n.nspname = {name} AND c.relname = 'migration') THEN EXECUTE {create_table}; END IF; \
          END"

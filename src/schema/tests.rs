@@ -119,6 +119,25 @@ fn a_role_without_create_on_the_database_can_migrate_into_a_schema_made_for_it()
 }
 
 #[test]
+fn a_new_schema_is_refused_if_it_would_hide_the_tables_of_a_role_with_its_name() {
+    test_support::not_on_citus!("it makes a role that can't log in to the nodes");
+    let mut db = Db::without_schema();
+    let (role, database) = (db.schema.as_str().to_owned(), db.value::<String>("SELECT current_database()::text"));
+    db.run(&format!("CREATE ROLE {role}; GRANT CREATE ON DATABASE \"{database}\" TO {role}"));
+    db.run(&format!("CREATE SCHEMA {role}_shop AUTHORIZATION {role}; SET ROLE {role}"));
+    db.run(&format!("SET search_path = \"$user\", {role}_shop; CREATE TABLE orders ()"));
+
+    let script = migration_script(&db.schema);
+    let refusal = db.client.batch_execute(&script).unwrap_err();
+    let advice = format!("ALTER ROLE {role} SET search_path = {role}_shop");
+    assert!(refusal.as_db_error().unwrap().message().contains(&advice), "{refusal:?}");
+
+    db.run(&format!("ROLLBACK; SET search_path = {role}_shop"));
+    assert_eq!(migrate(&mut db.client, &db.schema).unwrap(), ALL);
+    db.run(&format!("RESET ROLE; DROP OWNED BY {role}; DROP ROLE {role}"));
+}
+
+#[test]
 fn defaults_of_the_role_change_nothing_that_is_created() {
     test_support::not_on_citus!("it makes a role that can't log in to the nodes");
     let mut db = Db::without_schema();
