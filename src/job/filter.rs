@@ -66,7 +66,8 @@ impl JobFilter {
         Self::default()
     }
 
-    /// Only jobs of this kind. Together with a [`key`](Self::key), also those under the other names that workers declare for it.
+    /// Only jobs of this kind, also those under its [former names](crate::Task::FORMERLY). A former
+    /// name stands only for its own jobs, unless the filter has a [`key`](Self::key).
     pub fn kind(mut self, kind: impl Into<String>) -> Self {
         self.kind = Some(kind.into());
         self

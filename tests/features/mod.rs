@@ -27,6 +27,7 @@ mod next_jobs;
 mod on_call;
 mod outages;
 mod recovery_grace;
+mod renamed_kinds;
 mod replacing;
 mod results;
 mod retries;

@@ -2,8 +2,8 @@
 --
 -- Example: `mail` has `in_all = 10`, and a deployment renames it to `send_email`. Jobs of both
 -- names now exist. If each name counted only its own jobs, 20 could run at once. So the new workers
--- declare the names {"send_email", "mail"}, and these become one kind for limits, cooldowns and
--- order.
+-- declare the names {"send_email", "mail"}, and these become one kind for limits, cooldowns,
+-- pauses and order.
 --
 --   declared   a listed worker has the name in its code, as its rows in `declaration` say
 --   current    the newest name of a kind. It comes first in each array of names
@@ -216,6 +216,15 @@ BEGIN
     FROM kind_state other
     WHERE other.kind = ANY (all_names)) latest (until)
   WHERE state.kind = ANY (all_names) AND latest.until > coalesce(state.cools_until, now());
+
+  -- Likewise a pause, which a deployment must not end.
+  UPDATE kind_state state
+  SET paused_at = earliest.at
+  FROM (
+    SELECT min(other.paused_at)
+    FROM kind_state other
+    WHERE other.kind = ANY (all_names)) earliest (at)
+  WHERE state.kind = ANY (all_names) AND state.paused_at IS NULL AND earliest.at IS NOT NULL;
 END
 $venturi_join_names$;
 

@@ -1,7 +1,7 @@
 -- find: the newest jobs that fit, among the `look` newest rows of each table below an id.
 --   $1 statuses smallint[]      0 pending, 2 claimed, 3 completed, 4 dead, 5 cancelled
 --   $2 before bigint            only jobs with a smaller id
---   $3 kind text                NULL: any. With a key, its other names fit, too
+--   $3 kind text                NULL: any. Its other names fit, too, with the current one or a key
 --   $4 dedup_key text           NULL: any or none
 --   $5 created_from float8  $6 created_until float8    seconds since 1970, without the end itself; infinite: no bound
 --   $7 finished_from float8  $8 finished_until float8  likewise; with a bound only finished jobs fit
@@ -47,7 +47,11 @@ look AS MATERIALIZED (
   SELECT j.id, j.part, j.scan,
     CASE WHEN (j.status = ANY ($1::smallint[])
         AND (j.kind = coalesce($3::text, j.kind)
-             OR $21::text IS NOT NULL AND j.kind = ANY ((SELECT {schema}.with_declared_names(ARRAY[$3::text]))::text[]))
+             OR j.kind = ANY ((
+               SELECT state.names
+               FROM {schema}.kind_state state
+               WHERE state.kind = $3::text
+                 AND (state.names[1] = state.kind OR $21::text IS NOT NULL))::text[]))
         AND ($4::text IS NULL OR j.dedup_key = $4::text) AND ($13::text IS NULL OR j.lane = $13::text)
         AND ($21::text IS NULL OR j.dedup_key = $21::text OR j.id = ANY (ARRAY(
           WITH RECURSIVE with_once (kind) AS (
