@@ -219,6 +219,24 @@ function isNewQuestion(form, count) {
     return count !== history.state.count || !(goesOn || startsOver);
 }
 
+// A browser may keep a page in memory for Back, in spite of `no-store`. Its question would then
+// count jobs that have changed long ago.
+function readAgainAfterBack() {
+    addEventListener("pageshow", async ({ persisted }) => {
+        if (!persisted) {
+            return;
+        }
+        try {
+            const page = await read(location.href, { signal: AbortSignal.timeout(TIMEOUT) });
+            shown = withoutTokens(page.getElementById("content"));
+            show(page);
+            goOn();
+        } catch {
+            setOnline(false);
+        }
+    });
+}
+
 // The second click of a double click would hide the reply to the first. Or it would press the
 // button that the next page has in that place, such as "Resume" after "Pause".
 function ignoreSecondClicks() {
@@ -230,6 +248,7 @@ function ignoreSecondClicks() {
 }
 
 keepToken();
+readAgainAfterBack();
 ignoreSecondClicks();
 keepExactTimes();
 setTimeout(refresh, PAUSE, PAUSE);
