@@ -10,8 +10,9 @@ use venturi::ErrorKind;
 use crate::out::for_stderr;
 
 /// The library's advice, and the same for users of the command.
-const FLAGS: [(&str, &str); 6] = [
+const FLAGS: [(&str, &str); 7] = [
     ("its key, or set on_duplicate to independent", "--key, or --on-duplicate independent"),
+    ("that key, or set on_duplicate to independent", "--once KEY --until-ended, or --on-duplicate independent"),
     ("`Database::tls_root_file`", "--ca-file FILE"),
     ("`Database::tls_no_verify`", "--tls-no-verify"),
     ("`Database::pooled(true)`", "--pooled"),

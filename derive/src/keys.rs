@@ -26,6 +26,8 @@ pub(crate) fn unique(option: &ParseNestedMeta<'_>, has_no_fields: bool) -> Resul
     let needs_no_key = has_no_fields && !option.input.peek(Token![=]);
     let key = if needs_no_key { quote!(::venturi::DedupKey::from("all")) } else { key("unique", option)? };
     Ok(quote! {
+        const HAS_UNIQUE_KEY: bool = true;
+
         fn unique_key(&self) -> ::core::option::Option<::venturi::DedupKey> {
             ::core::option::Option::Some(#key)
         }

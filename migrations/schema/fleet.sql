@@ -58,6 +58,7 @@ CREATE TABLE {schema}.declaration (
   in_a_row    boolean          NOT NULL DEFAULT false,
   replaces    boolean,
   needs_key   boolean,
+  is_unique   boolean,
   -- The worker deletes old jobs of this kind. Only the doctor reads it.
   retains     boolean,
   expires     double precision,
@@ -91,6 +92,8 @@ CREATE TABLE {schema}.policy (
   replaces    boolean,
   -- It replaces, and its code gives each task a dedup key.
   needs_key   boolean,
+  -- Its code gives each task a unique key.
+  is_unique   boolean,
   -- No run begins so many seconds after a job was due. See functions/enqueue/expiry.sql.
   expires     double precision,
   CONSTRAINT policy_pkey PRIMARY KEY (kind)

@@ -5,8 +5,8 @@
 -- Dedup keys
 
 ALTER TABLE {schema}.live ADD replaces_earlier boolean;
-ALTER TABLE {schema}.declaration ADD replaces boolean, ADD needs_key boolean;
-ALTER TABLE {schema}.policy ADD replaces boolean, ADD needs_key boolean;
+ALTER TABLE {schema}.declaration ADD replaces boolean, ADD needs_key boolean, ADD is_unique boolean;
+ALTER TABLE {schema}.policy ADD replaces boolean, ADD needs_key boolean, ADD is_unique boolean;
 
 DROP INDEX {schema}.live_dedup;
 CREATE INDEX live_dedup ON {schema}.live (kind, dedup_key, created_at)

@@ -21,6 +21,8 @@ pub(crate) struct Policy {
     pub(crate) replaces: bool,
     /// It replaces, and each of its tasks has a dedup key.
     pub(crate) needs_key: bool,
+    /// Each of its tasks has a unique key.
+    pub(crate) is_unique: bool,
     /// No run begins so long after a job was due.
     pub(crate) expires: Option<Duration>,
 }
@@ -35,6 +37,7 @@ impl Default for Policy {
             follow_up: None,
             replaces: false,
             needs_key: false,
+            is_unique: false,
             expires: None,
         }
     }

@@ -52,9 +52,10 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
     /// same rules and within the same limit. New jobs get the new name. Remove an old name when no job with it is
     /// pending and no program enqueues it any more. A dead job with a removed name no longer stops its lane.
     ///
-    /// A job keeps the name that it was stored with. [`JobInfo`](crate::JobInfo), filters, counts and paused kinds go
-    /// by that name. Events, metrics and the handler's context say `KIND`. Tasks are only merged into jobs with the same
-    /// stored name. So a job with the old name and one with the new name may have the same dedup key.
+    /// A job keeps the name that it was stored with. [`JobInfo`](crate::JobInfo) and counts go by
+    /// that name, whereas a pause, and a filter for `KIND`, have the jobs of all names. Events,
+    /// metrics and the handler's context say `KIND`. Tasks are only merged into jobs with the same
+    /// stored name. So jobs with the old and the new name may have the same dedup key.
     ///
     /// ```
     /// # use serde::{Deserialize, Serialize};
@@ -97,6 +98,13 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
     /// Only your code can compute that key. So if the kind [replaces](Self::REPLACES), SQL, the
     /// CLI, the dashboard and a [`RawJob`](crate::RawJob) have to pass it, or they are refused.
     const HAS_DEDUP_KEY: bool = false;
+
+    /// Says that each task of this type has a [unique key](Self::unique_key). `#[task(unique = …)]`
+    /// sets it. Default: `false`.
+    ///
+    /// SQL, the CLI, the dashboard and a [`RawJob`](crate::RawJob) then have to pass it as a once
+    /// key, or they are refused.
+    const HAS_UNIQUE_KEY: bool = false;
 
     /// Says that the values of this kind are meant to be read back differently. Default: `false`.
     ///
@@ -236,7 +244,7 @@ pub enum Priority {
     /// The default.
     #[default]
     Normal,
-    /// Claimed when no other job is waiting. A few slots are reserved for such jobs, so that they never starve.
+    /// Claimed after the other jobs. Such jobs still get a share of the starts, so none starves.
     Low,
 }
 

@@ -17,7 +17,7 @@ use crate::queue::call::{KeyedRequest, KeyedResponse, Request, Response};
 use crate::queue::enqueue_tasks::{MAX_BATCH, ROW};
 use crate::queue::merging::first_round;
 use crate::queue::queries::keyed::{Decision, Stance};
-use crate::queue::queries::missing_key::FindMissingKey;
+use crate::queue::queries::missing_key::{FindMissingKey, GivenKeys, MissingKey};
 use crate::text::check_json;
 
 /// A job given by the name of its kind and its payload as JSON text, for tools and gateways that have no [`Task`] type
@@ -46,8 +46,9 @@ pub struct RawJob {
 ///
 /// The `merge` of the kind's task is not called, because its code is not here.
 ///
-/// A job without a dedup key is refused if its kind [needs one](crate::Task::HAS_DEDUP_KEY), unless
-/// it is `Independent` or coalesces. That check takes a round trip.
+/// A job is refused if it lacks the [dedup key](crate::Task::HAS_DEDUP_KEY) or the
+/// [unique key](crate::Task::HAS_UNIQUE_KEY) that each task of its kind has, unless it is
+/// `Independent` or coalesces. That check takes a round trip.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum OnDuplicate {
@@ -183,24 +184,43 @@ impl RawJob {
         self.job.set_default_trace(trace);
     }
 
-    /// The question whether any of these jobs lacks the dedup key of its task, unless none can.
+    /// The question whether any of these jobs lacks a key of its task, unless none can.
     pub(crate) fn key_check(jobs: &[Self]) -> Option<FindMissingKey> {
-        let kinds: BTreeSet<&str> = jobs
+        let cases: BTreeSet<(&str, bool, bool)> = jobs
             .iter()
-            .filter(|it| it.job.dedup_key.is_none())
-            .filter(|it| !matches!(it.on_duplicate, OnDuplicate::Independent | OnDuplicate::Coalesce))
-            .map(|it| &*it.job.kind)
+            .filter(|it| it.may_lack_key())
+            .map(|it| (&*it.job.kind, it.job.dedup_key.is_some(), it.job.once.is_some()))
             .collect();
-        (!kinds.is_empty()).then(|| FindMissingKey(kinds.into_iter().map(str::to_owned).collect()))
+        let given = cases.into_iter().map(|(kind, has_dedup_key, has_once_key)| GivenKeys {
+            kind: kind.to_owned(),
+            has_dedup_key,
+            has_once_key,
+        });
+        Some(FindMissingKey(given.collect())).filter(|check| !check.0.is_empty())
     }
 
-    /// Fails if the answer to [`key_check`](Self::key_check) names a kind.
-    pub(crate) fn refuse_missing_key(kind: Option<String>) -> Result<(), Error> {
-        let Some(kind) = kind else { return Ok(()) };
-        let what = format!(
-            "each task of the kind {kind} has a dedup key, but this job has none; pass its key, \
-             or set on_duplicate to independent to do without it"
-        );
+    /// As in SQL, a caller that chooses what happens to a duplicate is taken at its word.
+    fn may_lack_key(&self) -> bool {
+        match self.on_duplicate {
+            OnDuplicate::Independent | OnDuplicate::Coalesce => false,
+            OnDuplicate::Replace | OnDuplicate::Keep => self.job.dedup_key.is_none(),
+            OnDuplicate::Auto => self.job.dedup_key.is_none() || self.job.once.is_none(),
+        }
+    }
+
+    /// Fails if [`key_check`](Self::key_check) has found a job.
+    pub(crate) fn refuse_missing_key(missing: Option<MissingKey>) -> Result<(), Error> {
+        let what = match missing {
+            None => return Ok(()),
+            Some(MissingKey::Dedup(kind)) => format!(
+                "each task of the kind {kind} has a dedup key, but this job has none; pass its key, \
+                 or set on_duplicate to independent to do without it"
+            ),
+            Some(MissingKey::Unique(kind)) => format!(
+                "each task of the kind {kind} has a unique key, but this job has none; pass that key, \
+                 or set on_duplicate to independent to do without it"
+            ),
+        };
         Err(Error::new(ErrorKind::DedupKey, what))
     }
 

@@ -34,6 +34,8 @@ pub(crate) struct KindRule {
     pub(crate) replaces: bool,
     /// As `Policy::needs_key`.
     pub(crate) needs_key: bool,
+    /// As `Policy::is_unique`.
+    pub(crate) is_unique: bool,
     /// As `Task::EXPIRES`.
     pub(crate) expires: Option<Duration>,
     /// How many jobs of this kind may run at the same time. `None` means no limit besides the worker's slots.
@@ -164,6 +166,7 @@ struct Policies {
     follow_up: Option<FollowUp>,
     replaces: bool,
     has_dedup_key: bool,
+    has_unique_key: bool,
     expires: Option<Duration>,
     limits: Limits,
 }
@@ -190,6 +193,7 @@ impl<R> Registry<R> {
                 follow_up: T::follow_up(),
                 replaces: T::REPLACES,
                 has_dedup_key: T::HAS_DEDUP_KEY,
+                has_unique_key: T::HAS_UNIQUE_KEY,
                 expires: expiry::<T>(),
                 limits: T::limits(),
             },
@@ -306,6 +310,7 @@ impl Entry {
             follow_up: policies.follow_up,
             replaces: policies.replaces,
             needs_key: policies.replaces && policies.has_dedup_key,
+            is_unique: policies.has_unique_key,
             expires: policies.expires,
             cap: if let Share::AtMost(most) = share { Some(most.max(1)) } else { None },
             reserved: if let Share::AtLeast(slots) = share { slots } else { 0 },

@@ -209,6 +209,7 @@ impl Rules {
             follow_up: rule.and_then(|rule| rule.follow_up),
             replaces: rule.is_some_and(|rule| rule.replaces),
             needs_key: rule.is_some_and(|rule| rule.needs_key),
+            is_unique: rule.is_some_and(|rule| rule.is_unique),
             expires: rule.and_then(|rule| rule.expires),
         }
     }

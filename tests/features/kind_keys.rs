@@ -6,11 +6,11 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use venturi::blocking::prelude::*;
 use venturi::{
-    CancelOutcome, ChangeOutcome, DeleteOutcome, Effect, Ended, JobFilter, JobStatus, RequeueOptions, RequeueOutcome,
-    RetryOutcome, RunNowOutcome, SignalOutcome,
+    CancelOutcome, ChangeOutcome, DeleteOutcome, Effect, Ended, ErrorKind, JobFilter, JobStatus, OnDuplicate, RawJob,
+    RequeueOptions, RequeueOutcome, RetryOutcome, RunNowOutcome, SignalOutcome,
 };
 
-use super::site::{Site, ask, sites};
+use super::site::{Site, ask, drain_with, sites};
 
 const HOUR: Duration = Duration::from_secs(3_600);
 
@@ -41,6 +41,39 @@ fn a_unique_kind_has_one_job_for_each_key_until_that_has_ended() {
         assert_eq!([(); 2].map(|()| ask!(site, enqueue(Parent)).unwrap().effect), [Effect::Inserted, Effect::Repeated]);
         ask!(site, cancel(first.id)).unwrap();
         assert_eq!(enqueue(1).effect, Effect::Inserted);
+    }
+}
+
+#[test]
+fn a_job_without_the_unique_key_that_its_type_declares_is_refused() {
+    for site in sites::<()>() {
+        drain_with!(site, |_: Export| -> () {});
+        let raw = || RawJob::new("export", r#"{"customer": 1}"#).unwrap();
+
+        let mut client = site.client();
+        for option in ["", ", dedup_key => '1'"] {
+            let refusal = client.execute(&format!("SELECT enqueue('export', '{{}}'{option})"), &[]).unwrap_err();
+            assert!(refusal.as_db_error().unwrap().message().contains("has a unique key"), "{refusal:?}");
+        }
+        let refusals = [
+            ask!(site, enqueue_raw(raw())).unwrap_err(),
+            ask!(site, enqueue_raw(raw().dedup_key("1").unwrap())).unwrap_err(),
+            ask!(site, enqueue_raw_many([raw().once_until_ended("1").unwrap(), raw()])).unwrap_err(),
+            site.queue.enqueue_raw_with(&mut client, raw()).unwrap_err(),
+        ];
+        for refusal in refusals {
+            assert_eq!(refusal.kind(), ErrorKind::DedupKey, "{refusal}");
+            assert!(refusal.to_string().contains("export has a unique key"), "{refusal}");
+        }
+        assert_eq!(site.value::<i64>("SELECT count(*) FROM jobs"), 0);
+
+        let job = ask!(site, enqueue_raw(raw().once_until_ended("1").unwrap())).unwrap().id;
+        assert_eq!(site.value::<i64>("SELECT enqueue('export', once_key => '1', until_ended => true)"), job.get());
+        assert_eq!(ask!(site, enqueue(Export { customer: 1 })).unwrap().id, job);
+        // A caller may say that it knows better.
+        site.sql("SELECT enqueue('export', on_duplicate => 'independent')");
+        ask!(site, enqueue_raw(raw().on_duplicate(OnDuplicate::Independent))).unwrap();
+        assert_eq!(site.value::<i64>("SELECT count(*) FROM jobs"), 3);
     }
 }
 

@@ -335,6 +335,7 @@ pub(crate) async fn enqueue(visit: Visit, Form(mut form): Form<enqueue::Fields>)
     let stored = visit.queue().enqueue_raw(job).await.map_err(|error| again(error.into()))?;
     let done = match stored.effect {
         Effect::Inserted => "enqueued",
+        Effect::Repeated => "has_unique_key",
         _ => "replaced",
     };
     visit.note(&format!("enqueued job {} of {:?} ({done})", stored.id, form.kind));

@@ -145,6 +145,11 @@ fn a_key_that_is_pending_is_replaced_kept_or_doubled_as_asked() {
     let refused = fixture.venturi(&["enqueue", "page"]);
     assert!(refused.code == 2 && refused.err.contains("--key, or --on-duplicate independent"), "{}", refused.err);
     assert_eq!(fixture.venturi(&["enqueue", "page", "--on-duplicate", "independent"]).code, 0);
+
+    fixture.run("UPDATE {schema}.policy SET needs_key = false, is_unique = true");
+    let refused = fixture.venturi(&["enqueue", "page"]);
+    assert!(refused.code == 2 && refused.err.contains("pass --once KEY --until-ended"), "{}", refused.err);
+    assert_eq!(fixture.venturi(&["enqueue", "page", "--once", "7", "--until-ended"]).code, 0);
 }
 
 #[test]

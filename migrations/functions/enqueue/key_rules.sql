@@ -231,3 +231,25 @@ BEGIN
   RETURN rival;
 END
 $venturi_unless_held_up$;
+
+-- The key that a job lacks although its kind's code gives one to each task: 'dedup', 'unique' or
+-- NULL. Only that code can compute the key, and a job without it could overtake a later one, or run
+-- beside its twin. So other callers have to pass it. SQL callers may not read `policy` themselves.
+CREATE OR REPLACE FUNCTION {schema}.missing_key(
+  kind text, has_dedup_key boolean, has_once_key boolean)
+RETURNS text
+LANGUAGE plpgsql STABLE SECURITY DEFINER
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+AS $venturi_missing_key$
+#variable_conflict use_variable
+BEGIN
+  RETURN (
+    SELECT CASE
+      WHEN own.needs_key AND NOT has_dedup_key THEN 'dedup'
+      WHEN own.is_unique AND NOT has_once_key THEN 'unique'
+    END
+    FROM policy own
+    WHERE own.kind = kind COLLATE "C");
+END
+$venturi_missing_key$;

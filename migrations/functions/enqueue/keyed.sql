@@ -67,7 +67,7 @@ $venturi_news_of_kind$;
 --                                      carry; keep the more urgent priority
 --                       'independent'  leave it as it is, and insert this job beside it
 --                       'auto'         'replace' if the kind replaces, or else insert this job.
---                                      It refuses a job that lacks a key (kind_needs_key)
+--                                      It refuses a job that lacks a key (missing_key)
 --                       'occurrence'   of a schedule: 'keep' for the same payload, or else 'auto'
 --                       'coalesce'     without a dedup key: see coalesce.sql
 --                     'replace' and 'with' keep the earlier due time, but 'replace' takes a
@@ -153,6 +153,7 @@ DECLARE
     nullif(coalesce(trace, current_trace()), ''),
     start_within, once_key, once_for, nullif(lane, ''), debounce_at_most, until_ended);
   names   text[];
+  missing text;
   met     record;
   pending merge_candidate;
   stored  stored_task;
@@ -192,17 +193,21 @@ BEGIN
 
   -- Not now(), which is when the transaction began.
   at := coalesce(created_at, clock_timestamp());
+  IF decision = 'auto' THEN
+    missing := missing_key(
+      kind, has_dedup_key => dedup_key IS NOT NULL, has_once_key => once_key IS NOT NULL);
+    IF missing IS NOT NULL THEN
+      RAISE EXCEPTION 'venturi: each task of the kind % has a % key, but this job has none',
+        quote_literal(kind), missing
+        USING ERRCODE = '22023', HINT = format(
+          'Pass %s. To do without it, pass on_duplicate => ''independent''.',
+          CASE missing WHEN 'dedup' THEN 'dedup_key' ELSE 'once_key, and until_ended => true' END);
+    END IF;
+  END IF;
+
   IF decision = 'coalesce' THEN
     stored := coalesce_task(task, at);
   ELSIF dedup_key IS NULL OR decision = 'independent' THEN
-    IF decision = 'auto' THEN
-      IF kind_needs_key(kind) THEN
-        RAISE EXCEPTION 'venturi: each task of the kind % has a dedup key, but this job has none',
-          quote_literal(kind)
-          USING ERRCODE = '22023',
-            HINT = 'Pass dedup_key. To do without it, pass on_duplicate => ''independent''.';
-      END IF;
-    END IF;
     stored := insert_task(task, at, replaces_earlier => false);
   ELSE
     stored := store_with_key(task, pending, decision, formerly, at);

@@ -25,20 +25,6 @@ BEGIN
 END
 $venturi_kind_replaces$;
 
--- True if the workers of a kind declare that it replaces, and that each task has a dedup key. Only
--- their code can compute the key, and a job without it could overtake a later one. So a caller
--- without that code has to pass it.
-CREATE OR REPLACE FUNCTION {schema}.kind_needs_key(kind text) RETURNS boolean
-LANGUAGE plpgsql STABLE SECURITY DEFINER
-SET search_path = pg_catalog, {schema}, pg_temp
-SET enable_seqscan = off
-AS $venturi_kind_needs_key$
-#variable_conflict use_variable
-BEGIN
-  RETURN EXISTS (SELECT FROM policy own WHERE own.kind = kind COLLATE "C" AND own.needs_key);
-END
-$venturi_kind_needs_key$;
-
 -- False for the jobs that keep rules of their own. An equal job has no older payload, the steps of
 -- a workflow belong to its task, and an ordered lane runs the earlier job first anyway.
 CREATE OR REPLACE FUNCTION {schema}.is_replaceable(

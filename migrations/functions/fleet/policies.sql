@@ -20,6 +20,7 @@ DECLARE
   r            record;
   all_replace  boolean;
   all_need_key boolean;
+  all_unique   boolean;
   all_expire   double precision;
 BEGIN
   IF NOT all_names && kinds_of_caller() THEN
@@ -35,30 +36,30 @@ BEGIN
     RETURN;
   END IF;
   -- While workers disagree, the kind combines and expires last, because that loses no task.
-  SELECT bool_and(d.replaces), bool_and(d.needs_key),
+  SELECT bool_and(d.replaces), bool_and(d.needs_key), bool_and(d.is_unique),
     nullif(max(coalesce(d.expires, 'infinity')), 'infinity')
-  INTO all_replace, all_need_key, all_expire
+  INTO all_replace, all_need_key, all_unique, all_expire
   FROM declaration d
   WHERE d.kind = ANY (all_names)
     AND EXISTS (SELECT FROM worker w WHERE w.name = d.worker {hint.keep_subquery});
 
   INSERT INTO policy (
     kind, attempts, delays, least_delay, jitter, follow_up, on_cancel, in_a_row, replaces,
-    needs_key, expires)
+    needs_key, is_unique, expires)
   SELECT n.name, r.attempts, r.delays, r.least_delay, r.jitter, r.follow_up, r.on_cancel,
-    r.in_a_row, all_replace, all_need_key, all_expire
+    r.in_a_row, all_replace, all_need_key, all_unique, all_expire
   FROM unnest(all_names) n (name)
   WHERE NOT EXISTS (
     SELECT FROM policy p WHERE p.kind = n.name AND NOT p.is_in_doubt
-      AND (p.replaces, p.needs_key, p.expires)
-        IS NOT DISTINCT FROM (all_replace, all_need_key, all_expire)
+      AND (p.replaces, p.needs_key, p.is_unique, p.expires)
+        IS NOT DISTINCT FROM (all_replace, all_need_key, all_unique, all_expire)
       AND (p.attempts, p.delays, p.least_delay, p.jitter, p.follow_up, p.on_cancel, p.in_a_row)
         IS NOT DISTINCT FROM (r.attempts, r.delays, r.least_delay, r.jitter, r.follow_up, r.on_cancel, r.in_a_row)
     OFFSET 0)
   ON CONFLICT (kind) DO UPDATE
   SET attempts = r.attempts, delays = r.delays, least_delay = r.least_delay, jitter = r.jitter, follow_up = r.follow_up, on_cancel = r.on_cancel,
-    in_a_row = r.in_a_row, replaces = all_replace, needs_key = all_need_key, expires = all_expire,
-    is_in_doubt = false;
+    in_a_row = r.in_a_row, replaces = all_replace, needs_key = all_need_key,
+    is_unique = all_unique, expires = all_expire, is_in_doubt = false;
 END
 $venturi_store_policy$;
 

@@ -11,7 +11,7 @@ use crate::features::schedule::queries::{
 use crate::features::schedule::{Schedule, ScheduleBuilder, ScheduleChange, refused};
 use crate::job::id::JobId;
 use crate::limits::MAX_PAYLOAD;
-use crate::queue::queries::missing_key::FindMissingKey;
+use crate::queue::queries::missing_key::{FindMissingKey, GivenKeys};
 use crate::queue::raw_job::RawJob;
 use crate::queue::runner::Runner;
 use crate::text::quoted;
@@ -61,7 +61,9 @@ pub(crate) async fn run_now(queue: &impl Runner, name: &str, at: Option<SystemTi
 }
 
 async fn needs_key(queue: &impl Runner, kind: &str) -> Result<bool, Error> {
-    Ok(queue.run(FindMissingKey(vec![kind.to_owned()])).await?.is_some())
+    // The jobs of schedules never get a unique key, so they don't lack it.
+    let given = GivenKeys { kind: kind.to_owned(), has_dedup_key: false, has_once_key: true };
+    Ok(queue.run(FindMissingKey(vec![given])).await?.is_some())
 }
 
 fn missing_key(name: &str, kind: &str) -> Error {

@@ -205,7 +205,7 @@ fn inquiries() -> Vec<AnyStatement> {
         ReadEnds([1].into()).into(),
         find(JobFilter::new().kind("a").dedup_key("k"), &JobStatus::ALL).into(),
         ReadJournal { job: 1, after: 0, most: 1 }.into(),
-        FindMissingKey(vec!["a".into()]).into(),
+        FindMissingKey(vec![GivenKeys { kind: "a".into(), has_dedup_key: false, has_once_key: false }]).into(),
         CountJobs.into(),
         WatchJobs.into(),
         BeginChange { hold: hold(), progress: "p".into() }.into(),

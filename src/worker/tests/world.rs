@@ -103,6 +103,7 @@ pub(super) fn kind(name: &'static str) -> KindRule {
         follow_up: None,
         replaces: false,
         needs_key: false,
+        is_unique: false,
         expires: None,
         cap: None,
         reserved: 0,

@@ -29,6 +29,8 @@ pub(crate) struct Fields {
     lane: String,
     #[serde(deserialize_with = "trimmed")]
     key: String,
+    #[serde(deserialize_with = "trimmed")]
+    unique_key: String,
 }
 
 /// Reads a typed name. A pasted one often has a space around it, which nobody would see.
@@ -55,6 +57,7 @@ pub(crate) fn form(it: &Fields) -> Markup {
             label { "Start in" input name="delay" value=(it.delay) placeholder="10m"; }
             label { "Lane" input name="lane" value=(it.lane); }
             label { "Dedup key" input name="key" value=(it.key); }
+            label { "Unique key" input name="unique_key" value=(it.unique_key); }
             (unknown_kind::button("Enqueue", it.accepted_kind.as_deref()))
         }
     }
@@ -68,6 +71,9 @@ impl Fields {
         }
         if !self.lane.is_empty() {
             job = job.lane(&self.lane)?;
+        }
+        if !self.unique_key.is_empty() {
+            job = job.once_until_ended(self.unique_key.as_str())?;
         }
         Ok(if self.key.is_empty() { job } else { job.dedup_key(self.key.as_str())? })
     }

@@ -94,6 +94,7 @@ const REFUSALS: &[&str] = &[
     "completed",
     "ended",
     "replaced",
+    "has_unique_key",
     "not_ended",
     "was_pending",
     "died_again",
@@ -138,6 +139,7 @@ pub(crate) fn notice(done: Option<&str>) -> Markup {
         }
         "enqueued" => "The job is stored.",
         "was_pending" => "This job was pending with the schedule’s dedup key, so no new job was stored.",
+        "has_unique_key" => "This job has that unique key already, so nothing was enqueued.",
         "replaced" => "This pending job had the same dedup key, so it has got the new payload.",
         "deleted" => "The job is deleted.",
         "not_ended" => "The job had not ended, so it was not deleted. Cancel it first.",

@@ -488,6 +488,20 @@ async fn the_form_for_a_new_job_replaces_a_pending_one_only_in_a_kind_that_repla
     assert!(page.contains("third payload") && page.contains("has got the new payload"), "{page}");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn the_form_for_a_new_job_asks_for_the_key_of_a_unique_kind() {
+    let fixture = Fixture::new();
+    fixture.execute(REPLACES);
+    fixture.execute("UPDATE {schema}.policy SET is_unique = true");
+    let new = |key| [("kind", "pay"), ("accepted_kind", "pay"), ("payload", "1"), ("unique_key", key)];
+    let refused = fixture.post("ada", "enqueue", &new("")).await.text;
+    assert!(refused.contains("has a unique key"), "{refused}");
+    assert_eq!(fixture.post("ada", "enqueue", &new("7")).await.to, "job?id=1&done=enqueued");
+    let again = fixture.post("ada", "enqueue", &new("7")).await;
+    let page = fixture.get("ada", &again.to).await.text;
+    assert!(again.to.starts_with("job?id=1&") && page.contains("so nothing was enqueued"), "{page}");
+}
+
 const REPLACES: &str = "INSERT INTO {schema}.policy (kind, delays, least_delay, jitter, on_cancel, replaces)
     VALUES ('pay', '{1}', 1, 0, false, true)";
 

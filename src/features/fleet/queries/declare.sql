@@ -7,7 +7,7 @@
 --   $19 attempts int[]  $20 delays text[] (each the text of a float8[]; NULL: the default policy)  $21 least_delay float8[]
 --   $22 jitter float8[]  $23 follow_up text[]  $24 on_cancel bool[]  $25 in_a_row bool[]
 --   $26 replaces bool[]  $27 needs_key bool[]  $28 retains bool (it has a retention)
---   $29 expires float8[]
+--   $29 expires float8[]  $30 is_unique bool[]
 -- Rows: one: again_in float8, as in heartbeat.sql; unjoined text[] (the kinds whose names can't join before others have parted).
 -- Index: worker_pkey, all of it; declaration_pkey.
 -- Locks: the worker's rows, then those of apply_declarations. It waits for them.
@@ -21,20 +21,20 @@ stored AS (
                                          kind_starts, kind_period, kind_burst, ordered, stops,
                                          attempts, delays, least_delay, jitter, follow_up,
                                          on_cancel, in_a_row, replaces, needs_key, retains,
-                                         expires)
+                                         expires, is_unique)
   SELECT g.kind, j.name,
     array_agg(g.kind) OVER (PARTITION BY g.current_name ORDER BY g.nth ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING),
     g.per_lane, g.in_all, g.lane_starts, g.lane_period, g.lane_burst, g.kind_starts, g.kind_period, g.kind_burst, g.ordered, g.stops,
     g.attempts, g.delays::float8[], g.least_delay, g.jitter, g.follow_up, g.on_cancel, g.in_a_row,
-    g.replaces, g.needs_key, $28::bool, g.expires
+    g.replaces, g.needs_key, $28::bool, g.expires, g.is_unique
   FROM joined j, unnest($7::text[], $8::text[], $9::int[], $10::int[], $11::int[], $12::float8[], $13::int[],
                         $14::int[], $15::float8[], $16::int[], $17::bool[], $18::bool[],
                         $19::int[], $20::text[], $21::float8[], $22::float8[], $23::text[],
                         $24::bool[], $25::bool[], $26::bool[], $27::bool[],
-                        $29::float8[]) WITH ORDINALITY
+                        $29::float8[], $30::bool[]) WITH ORDINALITY
     g (kind, current_name, per_lane, in_all, lane_starts, lane_period, lane_burst, kind_starts, kind_period, kind_burst, ordered, stops,
        attempts, delays, least_delay, jitter, follow_up, on_cancel, in_a_row, replaces, needs_key,
-       expires, nth)
+       expires, is_unique, nth)
   -- The code of a worker never changes. This only returns the row.
   ON CONFLICT (kind, worker) DO UPDATE SET names = excluded.names
   RETURNING d.kind)

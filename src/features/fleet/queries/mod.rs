@@ -66,6 +66,7 @@ impl Operation for Declare {
             column(&kinds, |it| policy(it).is_some_and(|it| it.needs_key)),
             param(self.retains),
             column(&kinds, |it| Some(policy(it)?.expires?.as_secs_f64())),
+            column(&kinds, |it| policy(it).is_some_and(|it| it.is_unique)),
         ]);
         params
     }
