@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
 
 use std::sync::mpsc;
+use std::thread::Builder;
 use std::time::{Duration, UNIX_EPOCH};
 
 use futures_lite::future::block_on;
@@ -214,16 +215,20 @@ fn a_cancel_by_key_reaches_the_next_job_that_takes_the_key_meanwhile() {
     for site in sites::<()>() {
         let first = site.queue.enqueue(Remind).unwrap().id;
         let (cancels, cancel) = mpsc::channel();
-        let canceller = site.queue.clone();
+        let (url, name) = (cluster::shared_url().unwrap(), site.schema.name().to_owned());
+        let joint = if url.contains('?') { '&' } else { '?' };
+        let database = Database::new(&format!("{url}{joint}application_name={name}")).unwrap();
+        let canceller = Queue::lazy(&database.schema(&name).unwrap());
         let remind = move |_: Remind, context: &mut Context| -> anyhow::Result<()> {
             context.enqueue(Submit::new(Remind).delay(HOUR))?;
             let mut client = connect();
             let mut tx = client.transaction()?;
             context.complete_via(&mut tx)?;
             let queue = canceller.clone();
-            cancels.send(std::thread::spawn(move || queue.cancel(Recipient::key::<Remind>("all"))))?;
-            // The cancel finds this job meanwhile, and waits for its row. A later one passes, too.
-            std::thread::sleep(Duration::from_millis(300));
+            cancels.send(Builder::new().spawn(move || queue.cancel(Recipient::key::<Remind>("all")))?)?;
+            let mut watcher = connect();
+            let sessions = "SELECT FROM pg_stat_activity WHERE application_name = $1 AND query ^@ '-- cancel'";
+            until("the cancel waits for this job", || watcher.execute(sessions, &[&name]).unwrap() > 0);
             Ok(tx.commit()?)
         };
         let worker = Worker::recommended(()).database(site.schema.database()).register_fn(remind);
