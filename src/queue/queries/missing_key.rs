@@ -3,7 +3,7 @@
 use crate::sql::prelude::*;
 
 /// Which keys a job has.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug)]
 pub(crate) struct GivenKeys {
     pub(crate) kind: String,
     pub(crate) has_dedup_key: bool,
