@@ -336,7 +336,8 @@ pub(super) fn inspect(stage: &Stage<'_>) -> Outcomes {
         let mut next = Some(JobFilter::new().kind(kind));
         while let Some(filter) = next {
             let page = ask!(stage.queue, jobs(filter.clone()))?;
-            listed.extend(page.jobs.iter().map(|job| job.id.get()));
+            // The pages of a current name also have the jobs of its former one.
+            listed.extend(page.jobs.iter().filter(|job| job.kind == kind).map(|job| job.id.get()));
             next = page.next.map(|cursor| filter.after(cursor));
         }
     }
