@@ -27,11 +27,11 @@ pub use crate::features::form_change::{api::FormChange, queries::StoredChange};
 pub use crate::features::inspection::child::ChildSpan;
 pub use crate::features::retry::calls::reach::{BulkChange, BulkReach, Reached};
 #[cfg(feature = "derive")]
-pub use crate::handler::function::returned::ReturnsResult;
-#[cfg(feature = "derive")]
 pub use crate::handler::outcome::marked::{AsDelay, debug_variant};
 #[cfg(feature = "derive")]
 pub use crate::job::any_name::{AnyName, Converted, Printed};
+#[cfg(feature = "derive")]
+pub use crate::job::ended::ReturnsResult;
 pub use crate::text::{quoted, rearranges};
 
 /// Begins a transaction for jobs that are stored all or not at all, such as the lines of a file.

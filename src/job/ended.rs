@@ -44,6 +44,11 @@ pub trait Attaches: Task {
     type Attachment: DeserializeOwned;
 }
 
+/// A task whose handler may return its result. `#[task(result = …)]` implements it, unless that is
+/// `()`: the compiler could not tell such a result from none.
+#[cfg(any(feature = "derive", feature = "driver"))]
+pub trait ReturnsResult: Attaches {}
+
 /// [`check_is_of`] for one task.
 pub(crate) type KindCheck = fn(&[String]) -> Result<(), Error>;
 

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::handler::context::{Context, encode_result};
 use crate::handler::outcome::{Outcome, TaskError};
-use crate::job::ended::Attaches;
+use crate::job::ended::ReturnsResult;
 use crate::text::Json;
 
 /// Turns what a function for the task `T` has returned into the result of a handler.
@@ -40,10 +40,6 @@ impl Succeeded {
         Ok(self.outcome)
     }
 }
-
-/// A task whose handler may return its result. `#[task(result = …)]` implements it, unless that is
-/// `()`: the compiler could not tell such a result from none.
-pub trait ReturnsResult: Attaches {}
 
 /// The value of a function that has not failed.
 pub trait Success<T, Form> {
