@@ -30,7 +30,6 @@ pub use crate::features::retry::calls::reach::{BulkChange, BulkReach, Reached};
 pub use crate::handler::outcome::marked::{AsDelay, debug_variant};
 #[cfg(feature = "derive")]
 pub use crate::job::any_name::{AnyName, Converted, Printed};
-#[cfg(feature = "derive")]
 pub use crate::job::ended::ReturnsResult;
 pub use crate::text::{quoted, rearranges};
 

@@ -46,7 +46,6 @@ pub trait Attaches: Task {
 
 /// A task whose handler may return its result. `#[task(result = …)]` implements it, unless that is
 /// `()`: the compiler could not tell such a result from none.
-#[cfg(any(feature = "derive", feature = "driver"))]
 pub trait ReturnsResult: Attaches {}
 
 /// [`check_is_of`] for one task.
