@@ -35,7 +35,13 @@ fn the_page_of_an_order_survives_a_killed_worker() {
     let shop = Shop::start_at(&server, 1, &address);
     tab.sees("Sent as parcel P-7.");
     tab.find("//progress[@value = 3]");
-    let each_once = json!(["Pieces reserved: 2.", "Waiting for your payment.", "Packing the parcel for <b>Ada</b>."]);
+    let each_once = json!([
+        "Pieces reserved: 2.",
+        "Waiting for your payment.",
+        // The killed worker may have had further lines.
+        "Some lines are missing.",
+        "Packing the parcel for <b>Ada</b>."
+    ]);
     assert_eq!(lines(&tab), each_once);
 
     // A customer who comes after the end sees the same.
