@@ -671,11 +671,15 @@ CREATE TRIGGER schedule_50 BEFORE UPDATE ON {schema}.schedule
 
 DROP TABLE {schema}.shared_rule;
 
+-- After a move, Citus keeps the old shards for a while, and they still have these triggers.
 DROP FUNCTION IF EXISTS
   {schema}.older_worker_declares(),
   {schema}.older_worker_declares_on_node(),
   {schema}.older_worker_declared(),
-  {schema}.older_worker_declared_on_node(),
+  {schema}.older_worker_declared_on_node()
+  CASCADE;
+
+DROP FUNCTION IF EXISTS
   {schema}.older_worker_claims(text[]),
   {schema}.older_worker_claims_on_node(text[]),
   {schema}.renew_older_worker(text, text, timestamptz),

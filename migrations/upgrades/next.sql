@@ -5,7 +5,8 @@
 -- object. So write the types of parameters as src/schema/inventory.txt does.
 
 DROP TRIGGER IF EXISTS schedule_50 ON {schema}.schedule;
-DROP FUNCTION IF EXISTS {schema}.schedule_50();
+-- After a move, Citus keeps the old shards for a while, and they still have that trigger.
+DROP FUNCTION IF EXISTS {schema}.schedule_50() CASCADE;
 DROP INDEX IF EXISTS {schema}.schedule_due_50;
 DROP INDEX IF EXISTS {schema}.live_astray;
 
