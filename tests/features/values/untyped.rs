@@ -72,8 +72,8 @@ fn sql_refuses_json_that_no_handler_could_read() {
     let site = Site::of(false);
     let mut client = site.client();
     let large = (format!("\"{}\"", "x".repeat(999_999)), "1000001 bytes, at most 1000000");
-    for strings in ["on", "off"] {
-        client.batch_execute(&format!("SET standard_conforming_strings = {strings}")).unwrap();
+    for strings in ["SET standard_conforming_strings = on", test_support::NONSTANDARD_STRINGS] {
+        client.batch_execute(strings).unwrap();
         client.batch_execute("DISCARD PLANS; DELETE FROM schedule").unwrap();
         for call in CALLS {
             for json in readable() {
