@@ -123,6 +123,21 @@ fn a_new_worker_gets_the_unreadable_jobs_of_the_night_without_reading_the_dead_o
 }
 
 #[test]
+fn a_promotion_reads_no_job_that_is_due_after_its_horizon() {
+    let mut night = Night::new();
+    night.db.run(
+        "INSERT INTO {schema}.live (id, kind, state, visible_at)
+         SELECT id, 'a', 1, now() + interval '1 day' + id * interval '1 s'
+         FROM generate_series(1000, 61000) id",
+    );
+    night.store_marks();
+
+    assert_eq!(night.promote(ME), [0; 0]);
+    night.db.run(&due_hours_ago(1, 0));
+    assert_eq!(night.promote(ME), [1]);
+}
+
+#[test]
 fn a_sweep_takes_the_wakes_before_and_behind_the_dead_ones_without_reading_those() {
     let mut night = Night::new();
     let note = |job: i64| format!("INSERT INTO {{schema}}.wake VALUES ({job}, txid_current(), now(), false, NULL)");

@@ -23,9 +23,11 @@
 WITH current AS MATERIALIZED (SELECT {schema}.current_mark() AS known),
 
 -- Usually one kind of twenty has a due job. For the others, this is the only scan.
+-- Each scan has one upper bound, because PostgreSQL 18 and later may end it at the weaker of two.
 occupied_spans AS MATERIALIZED (
   SELECT asked.kind, span.*, first.visible_at
   FROM current, unnest($1::text[]) asked (kind),
+    (SELECT now() + make_interval(secs => $2::float8)) horizon (at),
     {schema}.time_ranges(current.known, 'scheduled', asked.kind) span
   CROSS JOIN LATERAL (
     SELECT job.visible_at
@@ -33,12 +35,17 @@ occupied_spans AS MATERIALIZED (
     WHERE job.state = {state.scheduled}
       AND job.kind = asked.kind
       AND (job.visible_at, job.id) >= (span.first_at, span.first_id)
-      AND (job.visible_at, job.id) <= (span.last_at, span.last_id)
       -- No mark helps here. Each wait that has ended early leaves a dead entry at its timeout.
-      AND job.visible_at <= now() + make_interval(secs => $2::float8)
+      AND (job.visible_at, job.id) <= (
+        least(span.last_at, horizon.at),
+        CASE WHEN span.last_at > horizon.at THEN 9223372036854775807 ELSE span.last_id END)
     ORDER BY job.kind, job.visible_at, job.id
     LIMIT 1) first),
-due_spans AS MATERIALIZED (SELECT * FROM occupied_spans WHERE visible_at <= now()),
+due_spans AS MATERIALIZED (
+  SELECT span.kind, span.first_at, span.first_id, least(span.last_at, now()) AS last_at,
+    CASE WHEN span.last_at > now() THEN 9223372036854775807 ELSE span.last_id END AS last_id
+  FROM occupied_spans span
+  WHERE span.visible_at <= now()),
 due_kinds AS MATERIALIZED (
   SELECT asked.kind
   FROM unnest($1::text[]) asked (kind)
@@ -87,7 +94,6 @@ in_turn AS MATERIALIZED (
         AND job.kind = span.kind
         AND (job.visible_at, job.id) >= (span.first_at, span.first_id)
         AND (job.visible_at, job.id) <= (span.last_at, span.last_id)
-        AND job.visible_at <= now()
         AND (job.xmax = 0
           OR NOT {schema}.may_be_held(job.id, job.dedup_key)
           OR {schema}.lock_or_want(job.id))
@@ -160,7 +166,6 @@ SELECT ARRAY(SELECT p.id FROM promoted p) AS ids, ARRAY(SELECT p.kind FROM promo
         AND job.kind = span.kind
         AND (job.visible_at, job.id) >= (span.first_at, span.first_id)
         AND (job.visible_at, job.id) <= (span.last_at, span.last_id)
-        AND job.visible_at <= now()
         AND job.id NOT IN (SELECT d.id FROM decided d WHERE d.obstacle IS DISTINCT FROM d.id)
       ORDER BY job.kind, job.visible_at, job.id
       LIMIT 1) job) AS more_due,
