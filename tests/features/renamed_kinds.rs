@@ -47,6 +47,17 @@ fn a_filter_for_the_current_name_has_all_jobs_and_one_for_a_former_name_only_the
 }
 
 #[test]
+fn a_group_of_failures_has_the_jobs_of_all_names_as_its_filter_does() {
+    for site in sites::<()>() {
+        site.mail_under_both_names();
+        assert_eq!(site.fail_all_mails(), 2);
+        let groups = ask!(site, failures()).unwrap().groups;
+        assert_eq!(Vec::from_iter(groups.iter().map(|group| (&*group.kind, group.jobs))), [("send_email", 2)]);
+        assert_eq!(ask!(site, jobs(groups[0].filter())).unwrap().jobs.len(), 2);
+    }
+}
+
+#[test]
 fn a_pause_under_either_name_holds_all_jobs_also_if_it_is_older_than_the_rename() {
     for site in sites::<()>() {
         // The first pause comes before any worker has declared the new name.

@@ -30,7 +30,7 @@ pub struct Failures {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FailureGroup {
-    /// The kind of the jobs.
+    /// The kind of the jobs, by its current name.
     pub kind: String,
     /// `false` means that they are [retrying](PendingState::Retrying).
     pub is_dead: bool,

@@ -5,14 +5,15 @@
 --   $3 older int       among so many older rows of each unfinished part, it reads an even sample
 --                      of about `most`
 --   $4 older_dead int  the same for the dead
--- Rows: kind, error text, is_dead bool, jobs, newest bigint,
+-- Rows: kind text (its current name), error text, is_dead bool, jobs, newest bigint,
 --   at timestamptz (the first next try, or the last death),
 --   weight bigint      for how many jobs each of these stands
 --   lanes text[]       one for each job that has a lane
 --   is_exact bool      all such jobs were read
 --   is_covered bool    the sample is taken from all such jobs
 --   Without any jobs, one row has only is_dead, is_exact and is_covered.
--- Locks: none.  Index: live_again, finished_age, finished_failed, finished_pkey, journal_run.
+-- Locks: none.
+-- Index: live_again, finished_age, finished_failed, finished_pkey, journal_run, kind_state_pkey.
 WITH bounds AS MATERIALIZED (SELECT * FROM {schema}.bounds_of_counts({schema}.mark_for_counts())),
 begun AS MATERIALIZED (
   SELECT l.*, p.has_failed FROM bounds, (VALUES (true), (false)) p (has_failed) CROSS JOIN LATERAL (
@@ -75,7 +76,12 @@ whole AS (
     bool_and(p.is_covered AND p.stride = 1) AS is_exact
   FROM part p
   GROUP BY p.is_dead)
-SELECT w.is_dead, w.is_exact, w.is_covered, f.kind, f.error, f.weight, count(f.id) AS jobs,
+SELECT w.is_dead, w.is_exact, w.is_covered,
+  -- A filter for the current name also has the jobs of former ones, so they are one group.
+  coalesce(
+    (SELECT state.names[1] FROM {schema}.kind_state state WHERE state.kind = f.kind),
+    f.kind) AS kind,
+  f.error, f.weight, count(f.id) AS jobs,
   max(f.id) AS newest, coalesce(array_agg(f.lane) FILTER (WHERE f.lane > ''), '{}') AS lanes,
   least(
     greatest(CASE WHEN w.is_dead THEN max(f.at) ELSE min(f.at) END, 'epoch'),
