@@ -315,6 +315,12 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
             "actions": [{"Enqueue": {"count": 300, "delay": 400, "lanes": 2, "start_within": 1, "via": "Bulk"}}, "Idle", "Idle"]}"#,
     ),
     (
+        "a late job frees its unique key before a worker ends it",
+        r#"{"workers": [{"kinds": [0], "slots": 1}],
+            "actions": [{"Pause": 0}, {"Enqueue": {"count": 1, "once_keys": 1, "start_within": 1, "until_ended": true}},
+                {"Wait": 10}, {"Enqueue": {"count": 1, "once_keys": 1, "until_ended": true}}, "Rest", {"Resume": 0}]}"#,
+    ),
+    (
         "the suspects of a batch that has panicked run one after another",
         r#"{"workers": [{"kinds": [0], "share": {"Batches": [20, 300]}, "slots": 4}],
             "actions": [{"Pause": 0}, {"Enqueue": {"count": 1, "program": ["Panic"]}},

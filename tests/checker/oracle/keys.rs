@@ -68,8 +68,19 @@ pub(super) fn judge_snapshot(history: &History, snapshot: &Snapshot, found: &mut
     let unique =
         history.tasks.iter().filter(|it| it.batch.until_ended && it.repeats.is_none() && it.job.is_some_and(is_live));
     for tasks in group(unique, |it| Some((it.batch.kind, it.batch.once_key(it.nth)?))).values() {
-        if let [Enqueue { job: Some(one), .. }, Enqueue { job: Some(other), .. }, ..] = tasks[..] {
-            found.push(Check::OneJob.of(*other, format!("job {one} has the same unique key, and has not ended")));
+        for [earlier, later] in tasks.array_windows() {
+            if let (Some(one), Some(other)) = (earlier.job, later.job)
+                && !may_have_expired(history, earlier, later)
+            {
+                found.push(Check::OneJob.of(other, format!("job {one} has the same unique key, and has not ended")));
+            }
         }
     }
+}
+
+/// A job that has missed its latest start frees its key at once, although a worker ends it later.
+fn may_have_expired(history: &History, task: &Enqueue, at_call: &Enqueue) -> bool {
+    let deadline = task.batch.start_within.map(|time| task.began + task.batch.delay(task.nth) + ms(time));
+    let has_run = task.job.is_some_and(|job| history.runs.contains_key(&(job, 1)));
+    !has_run && deadline.is_some_and(|deadline| deadline < at_call.ended)
 }
