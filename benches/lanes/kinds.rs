@@ -74,7 +74,7 @@ impl Worker {
         let (is_ahead, is_probe, slot_waits) = (false, false, None::<Vec<f64>>);
         #[rustfmt::skip]
         let rows = self.client.query(&self.exchange, &[
-            &"bench", &leases, &self.kinds, &capacities, &0, &16, &0, &0.0, &none, &true, &cursor, &0.0,
+            &"bench", &leases, &self.kinds, &capacities, &0, &16, &0, &none, &true, &cursor, &0.0,
             &None::<i32>, &None::<SystemTime>, &"{}", &is_ahead, &is_probe,
             &self.running, &runs, &none, &notes, &attachments, &slot_waits,
         ])?;

@@ -45,6 +45,7 @@ fn hash(schedule: &Declaration) -> i64 {
 }
 
 impl Server {
+    #[cfg(feature = "schedules")]
     pub(crate) fn set_schedule(&mut self, new: NewSchedule) {
         self.store_schedule(new, None);
     }
