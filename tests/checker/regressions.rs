@@ -461,6 +461,13 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 "Rest", {"Kill": 0}, "Rest"]}"#,
     ),
     (
+        "a job that was lost in its last attempt dies if the attempt alone fails",
+        r#"{"setup": {"polls": true, "short_leases": true, "retries": {"attempts": 2, "in_a_row": true}},
+            "workers": [{"kinds": [0], "slots": 1, "futures": true}],
+            "actions": [{"Enqueue": {"count": 1, "program": [{"GateInRun": 2}, {"Fail": 3}]}},
+                "Rest", {"Kill": 0}, "Rest"]}"#,
+    ),
+    (
         "a dead job that an erasure leaves does not stop its resumed lane again",
         r#"{"setup": {"declared": [{"ordered": true, "stops": true}, {}, {}]}, "workers": [{"kinds": [0, 1], "slots": 4}],
             "actions": [{"Enqueue": {"kind": 1, "count": 1, "program": [{"Children": {"count": 1, "lanes": 1, "program": ["Die"]}},

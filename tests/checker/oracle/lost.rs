@@ -3,6 +3,7 @@
 use venturi::JournalEvent;
 
 use super::history::{History, Line, Run, group};
+use super::retries::fatal_failures;
 use super::task::{Origin, float};
 use super::views::{JobRow, Snapshot};
 use super::workload::{Batch, Erase, Kind, Merging, NEVER, Op, Race, Status, Verb, ms};
@@ -122,6 +123,7 @@ pub(super) fn judge_end(history: &History, last: &Snapshot, found: &mut Vec<Brea
 fn end_has_cause(history: &History, job: &JobRow) -> Option<Breach> {
     let run = history.runs.get(&(job.id, job.runs));
     let children = || run.into_iter().flat_map(Run::open_lines).filter_map(|line| line.op.children());
+    let is_exhausted = || fatal_failures(history, job.id, job.runs).is_some_and(|it| it.contains(&job.failures));
     let (check, has_cause) = match (job.status, run.and_then(Run::stopped_at)) {
         (Status::Pending | Status::Claimed, _) => (Check::EndsOnce, false),
         (Status::Completed, _) => (Check::EndHasCause, run.is_some_and(|run| run.completes)),
@@ -129,7 +131,7 @@ fn end_has_cause(history: &History, job: &JobRow) -> Option<Breach> {
             Check::EndHasCause,
             may_be_cancelled(history, job.kind, job.id, job.origin) || handovers::has_cancelled_heir(history, job),
         ),
-        (Status::Dead, _) if history.setup.retries.attempts == Some(job.failures) => (Check::EndHasCause, true),
+        (Status::Dead, _) if is_exhausted() => (Check::EndHasCause, true),
         (Status::Dead, _) if job.note.contains("a child could never run") => {
             (Check::EndHasCause, children().any(|batch| has_ordered_lane(history, batch)))
         }

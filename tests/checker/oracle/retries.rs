@@ -1,6 +1,7 @@
 //! A job has no more attempts than its kind allows, none before the time in its error, and one follow-up for each bad end.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 use venturi::JournalEvent;
 
@@ -13,11 +14,7 @@ use super::{Breach, Check};
 
 pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
     for run in history.runs.values() {
-        // If only failures in a row count, a crash on the last attempt is followed by a run alone.
-        let has_crashed = |it: &Run| it.number <= run.number && it.claim.last_end.as_deref() == Some("stale-recovered");
-        let extra =
-            |most| u32::from(history.setup.retries.in_a_row && most > 1 && history.runs_of(run.job).any(has_crashed));
-        if history.setup.retries.attempts.is_some_and(|most| run.failures >= most + extra(most)) {
+        if fatal_failures(history, run.job, run.number).is_some_and(|fatal| run.failures >= *fatal.end()) {
             found
                 .push(Check::Attempts.of(run.job, format!("run {} began after {} failures", run.number, run.failures)));
         }
@@ -26,6 +23,15 @@ pub(super) fn judge(history: &History, found: &mut Vec<Breach>) {
                 .then(|| Check::RetryAfter.of(run.job, format!("run {} came too soon", run.number))),
         );
     }
+}
+
+/// The numbers of failures with which a job may die after so many runs. If only failures in a row
+/// count, a crash on the last attempt is followed by a run alone.
+pub(super) fn fatal_failures(history: &History, job: i64, runs: u32) -> Option<RangeInclusive<u32>> {
+    let most = history.setup.retries.attempts?;
+    let follows_crash = |run: &Run| run.number <= runs && run.claim.last_end.as_deref() == Some("stale-recovered");
+    let may_have_extra = history.setup.retries.in_a_row && most > 1 && history.runs_of(job).any(follows_crash);
+    Some(most..=most + u32::from(may_have_extra))
 }
 
 fn is_too_soon(history: &History, run: &Run) -> bool {
