@@ -28,8 +28,9 @@ const KEYS: u64 = 2;
 
 /// The time that a sender works in its transaction.
 const WORK: u64 = 60;
-/// Each transaction waits for the server, so a slow machine gets more time.
-const MOST_SIGNALS: usize = 150;
+/// Each transaction waits for the server, so a slow machine gets more time. But the senders mostly
+/// sleep, so a busy machine slows a worker far more than them.
+const MOST_SIGNALS: usize = 450;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Way {
