@@ -150,8 +150,8 @@ async fn click_twice(forms: impl Iterator<Item = &'static Form>) {
     let Some(mut tab) = Tab::open() else { return };
     for form in forms {
         let fixture = form.open(&mut tab, Reply::Hangs).await;
-        // The focus, which a real click gives, keeps a refresh from replacing the button. The
-        // second click would be lost then, and the browser would wait for the first reply.
+        // A real click gives the focus, too. Without it, a refresh could replace the button. The
+        // second click would send nothing, and the browser would wait for ever for the first reply.
         let twice = "button.focus(); button.click(); fetch('/had_form').then(() => button.click()); return true";
         navigate(&tab, || form.on_button(&tab, twice));
         form.sees_result_or_refusal(&tab);
