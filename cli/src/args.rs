@@ -10,9 +10,9 @@ use clap::{ArgGroup, Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 use venturi::internal::parse_duration as duration;
 use venturi::{Cursor, Missed, OnDuplicate, OutputCursor, PendingState, Priority, Rate};
+use venturi_web::time_text::parse_instant as instant;
 
 use crate::states::{Word, state_parser, status_parser};
-use crate::time::{instant, pause};
 
 const CODES: &str = "Exit codes: 0 done; 1 it failed wholly or in part, or there is no such job; 2 the arguments are \
                      wrong, or a change was not confirmed; 3 `doctor` has found an error; 4 to 7 see `jobs follow`. With \
@@ -764,4 +764,10 @@ pub(crate) struct Consent {
     /// start a completed job over.
     #[arg(long)]
     pub(crate) yes: bool,
+}
+
+/// Refuses intervals that would keep the server busy.
+fn pause(text: &str) -> Result<Duration, String> {
+    let pause = duration(text)?;
+    if pause < Duration::from_millis(100) { Err("at least 100ms".to_owned()) } else { Ok(pause) }
 }

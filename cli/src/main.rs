@@ -40,7 +40,6 @@ mod show;
 mod states;
 mod status;
 mod targets;
-mod time;
 mod timeline;
 mod times;
 mod ui;

@@ -6,6 +6,7 @@ use clap::CommandFactory;
 use serde_json::{Value, json};
 use venturi::blocking::{self, Queue};
 use venturi::{Database, Severity};
+use venturi_web::time_text::format_duration;
 
 use crate::answer::{Answer, answer};
 use crate::args::{Arguments, Command, Grant};
@@ -132,7 +133,7 @@ fn grant(database: &Database, Grant { roles, to, wrappers }: &Grant, as_json: bo
 
 fn recover(queue: &Queue, grace: Option<Duration>, as_json: bool) -> Result<Answer, Failure> {
     if grace != Some(Duration::ZERO) && queue.workers()?.iter().any(|worker| worker.expired > 0) {
-        let time = grace.map_or("40s".to_owned(), |grace| humantime::format_duration(grace).to_string());
+        let time = grace.map_or("40s".to_owned(), format_duration);
         remark(&format!("waiting up to {time}, so that live workers can renew their leases"));
     }
     let done = match grace {

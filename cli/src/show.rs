@@ -7,6 +7,7 @@ use venturi::{
     ChildCounts, Finding, JobId, JobInfo, JobStatus, JournalEntry, LaneStats, MigrationStep, PendingMigrations,
     Severity, Timeline, WaitsFor, WorkerClaims,
 };
+use venturi_web::time_text::{format_duration, format_instant};
 
 use crate::answer::Table;
 use crate::json::Json;
@@ -99,15 +100,11 @@ pub(crate) fn steps_json(steps: &[MigrationStep]) -> Value {
 }
 
 pub(crate) fn age(time: Option<Duration>) -> String {
-    time.map_or("-".to_owned(), |time| humantime::format_duration(Duration::from_secs(time.as_secs())).to_string())
+    time.map_or("-".to_owned(), |time| format_duration(Duration::from_secs(time.as_secs())))
 }
 
 pub(crate) fn instant(at: SystemTime) -> String {
-    // `Display` fails for years that it cannot write, and a row that was edited by hand may have any year.
-    match at.duration_since(SystemTime::UNIX_EPOCH) {
-        Ok(since) if since.as_secs() < 253_402_300_800 => humantime::format_rfc3339_seconds(at).to_string(),
-        _ => "out of range".to_owned(),
-    }
+    format_instant(at, 0).unwrap_or_else(|| "out of range".to_owned())
 }
 
 pub(crate) fn optional(at: Option<SystemTime>) -> String {

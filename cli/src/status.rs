@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use venturi::Stats;
 use venturi::blocking::Queue;
+use venturi_web::time_text::format_duration;
 
 use crate::answer::{Answer, print};
 use crate::failure::{Failure, code_of, complain};
@@ -55,7 +56,7 @@ impl<'a> Look<'a> {
 
     /// One table of `status --watch`, with the failures above it if they are wanted there.
     fn frame(&self, interval: Duration, with_failures: bool) -> String {
-        let every = humantime::format_duration(interval);
+        let every = format_duration(interval);
         let time = self.seen.first().map(|(_, _, it)| format!("{}, every {every}", show::instant(it.stats.at)));
         let tables = time.as_ref().map(|_| self.tables(|_, _| String::new()).to_string());
         let failures = self.failures.iter().filter(|_| with_failures).map(Failure::to_string);

@@ -14,6 +14,7 @@ use crate::pages::jobs::oldest_due_link;
 use crate::state::State;
 use crate::table::Column;
 use crate::text::{age, age_at_least, none, number};
+use crate::time_text::format_instant;
 use crate::which::Which;
 
 /// Counting the jobs of a kind stops here, so that the page is quick and harmless.
@@ -147,7 +148,7 @@ impl Counts {
     /// The jobs that `finished_last_minute` has counted. An empty kind means any.
     pub(crate) fn last_minute(&self, kind: &str) -> Which {
         let since = self.stats.at.checked_sub(Duration::from_secs(60)).unwrap_or(self.stats.at);
-        Which { finished_since: humantime::format_rfc3339_millis(since).to_string(), ..Which::of(kind, None) }
+        Which { finished_since: format_instant(since, 3).unwrap_or_default(), ..Which::of(kind, None) }
     }
 
     /// The number of one kind or of all. `None` means that this state is not counted.

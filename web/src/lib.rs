@@ -68,6 +68,8 @@ mod tabs;
 mod text;
 mod ticked;
 mod time_chart;
+#[doc(hidden)]
+pub mod time_text;
 mod timeline;
 mod typed;
 mod unknown_kind;

@@ -1,27 +1,21 @@
 //! Times, ages and numbers as people read them.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime};
 
 use maud::{Markup, html};
 
-/// The first second after the year 9999. A row that was edited by hand may have any year.
-const TOO_LATE: u64 = 253_402_300_800;
+use crate::time_text::{format_duration, format_instant};
 
 /// A time such as `3m ago`. Its tooltip and the switch "Exact times" show it in UTC.
 #[expect(clippy::disallowed_methods, reason = "only the wording depends on it, and the exact time is the server's")]
 pub(crate) fn when(at: SystemTime) -> Markup {
-    match at.duration_since(UNIX_EPOCH) {
-        Ok(since) if since.as_secs() < TOO_LATE => {
-            let exact = humantime::format_rfc3339_seconds(at).to_string();
-            let readable = exact.replace('T', " ").replace('Z', " UTC");
-            html! {
-                time datetime=(exact) title=(readable) {
-                    span.relative { (relative(at, SystemTime::now())) }
-                    span.exact { (readable) }
-                }
-            }
+    let Some(exact) = format_instant(at, 0) else { return html! { "out of range" } };
+    let readable = exact.replace('T', " ").replace('Z', " UTC");
+    html! {
+        time datetime=(exact) title=(readable) {
+            span.relative { (relative(at, SystemTime::now())) }
+            span.exact { (readable) }
         }
-        _ => html! { "out of range" },
     }
 }
 
@@ -42,7 +36,7 @@ pub(crate) fn when_known(at: Option<SystemTime>) -> Markup {
 
 /// The largest two units of a duration, such as `3m 4s`.
 pub(crate) fn age(time: Duration) -> String {
-    let whole = humantime::format_duration(Duration::from_secs(time.as_secs())).to_string();
+    let whole = format_duration(Duration::from_secs(time.as_secs()));
     whole.split(' ').take(2).collect::<Vec<_>>().join(" ")
 }
 
@@ -144,7 +138,12 @@ pub(crate) fn pretty(json: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::time::UNIX_EPOCH;
+
     use super::*;
+
+    /// The first second after the year 9999.
+    const TOO_LATE: u64 = 253_402_300_800;
 
     #[test]
     fn numbers_and_times_are_easy_to_read() {

@@ -9,6 +9,7 @@ use venturi::{JobFilter, JobId, JobStatus, PendingState};
 use crate::failure::Failure;
 use crate::pages::job::id_of;
 use crate::state::word;
+use crate::time_text::parse_instant;
 use crate::typed::trimmed;
 
 const STATUSES: [JobStatus; 5] =
@@ -220,5 +221,5 @@ impl Which {
 
 fn time_of(text: &str) -> Result<SystemTime, Failure> {
     let wrong = |_| Failure::of_input(format!("{text:?} is no time. Write one in UTC, such as 2027-01-31 14:05:00."));
-    humantime::parse_rfc3339_weak(text.trim()).map_err(wrong)
+    parse_instant(text).map_err(wrong)
 }

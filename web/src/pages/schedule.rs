@@ -15,6 +15,7 @@ use crate::frame::Shown;
 use crate::once::token;
 use crate::page::Page;
 use crate::text::when;
+use crate::time_text::format_duration;
 use crate::typed::trimmed;
 use crate::unknown_kind;
 use crate::visit::Visit;
@@ -148,7 +149,7 @@ impl Fields {
             overlap: if it.overlap == Overlap::Skip { "skip" } else { "allow" }.to_owned(),
             payload: hash(&payload),
             priority: it.priority.as_str().to_owned(),
-            start_within: it.start_within.map(|time| humantime::format_duration(time).to_string()).unwrap_or_default(),
+            start_within: it.start_within.map(format_duration).unwrap_or_default(),
             lane: it.lane.clone().unwrap_or_default(),
             key: it.dedup_key.clone().unwrap_or_default(),
         };

@@ -65,6 +65,22 @@ async fn a_state_has_one_word_and_old_addresses_keep_their_meaning() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_filter_reads_times_as_the_cli_does() {
+    let fixture = crowded();
+    let jobs_since = async |time: &str| {
+        let page = fixture.get("ada", &format!("jobs?finished_since={time}")).await;
+        assert_eq!(page.status, 200, "{time}: {}", page.text);
+        page.text.matches("Tick job").count()
+    };
+    let all = jobs_since("1970-01-01+00:00:00").await;
+    assert!(all > 0);
+    for time in ["0000-01-01", "1999-01-31+14:05:00+UTC", "1999-01-31T14:05%2B02"] {
+        assert_eq!(jobs_since(time).await, all, "{time}");
+    }
+    assert_eq!(jobs_since("9999-12-31T23:59:59.999Z").await, 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_list_offers_the_changes_that_can_reach_its_jobs() {
     let fixture = crowded();
     let all = fixture.get("ada", "jobs?kind=send_mail_3").await.text;
