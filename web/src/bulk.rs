@@ -2,7 +2,7 @@
 
 use axum::Form;
 use axum::response::Redirect;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::{Deserialize, Serialize};
 use venturi::{Cursor, JobFilter};
 
@@ -176,7 +176,7 @@ impl Change {
         Ok(Page { name: "jobs", title: title.to_owned(), refreshes: false, body })
     }
 
-    fn numbers(&self, run: &Run<Progress>) -> Markup {
+    fn numbers(&self, run: &Run<Progress>) -> Html {
         let progress = &run.record.progress;
         let may_be_more = has_lower_bounds::<Self>(run);
         let items = |counts: Vec<(u64, &str)>, may_be_more: bool| {

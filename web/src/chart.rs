@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::Throughput;
 
 use crate::plot::{Plot, Scale, TimeAxis};
@@ -105,7 +105,7 @@ impl Chart {
     }
 
     /// A chart as wide as the page, with a legend and axes.
-    pub(crate) fn large(&self) -> Markup {
+    pub(crate) fn large(&self) -> Html {
         let scale = Scale::of_numbers(self.highest());
         let values = |(nth, bar): (usize, &Bar)| (bar.all() > 0).then(|| self.axis.values(nth, bar.lines()));
         let plot = Plot {
@@ -120,11 +120,11 @@ impl Chart {
     }
 
     /// A chart for a cell of a table. It is so low that failed runs need twice their least height.
-    pub(crate) fn bars(&self) -> Markup {
+    pub(crate) fn bars(&self) -> Html {
         self.drawing(self.highest().max(1), 2.0 * VISIBLE)
     }
 
-    fn caption(&self) -> Markup {
+    fn caption(&self) -> Html {
         let period = self.period;
         html! {
             strong { (period.pick("Runs per minute", "Runs per half hour")) }
@@ -139,7 +139,7 @@ impl Chart {
         }
     }
 
-    fn drawing(&self, top: u64, visible: f64) -> Markup {
+    fn drawing(&self, top: u64, visible: f64) -> Html {
         let width = self.bars.len() * 10;
         html! {
             svg.bars viewBox={ "0 0 " (width) " " (HEIGHT) } preserveAspectRatio="none" role="img" aria-label=(self.words()) {
@@ -153,7 +153,7 @@ impl Chart {
 
 /// The parts of a bar stand on each other, the dead runs below. The completed ones give way to
 /// parts that are raised to be visible, so that the top of the bar is true to the axis.
-fn bar(x: usize, runs: Bar, top: u64, visible: f64) -> Markup {
+fn bar(x: usize, runs: Bar, top: u64, visible: f64) -> Html {
     let height = |runs: u64| runs as f64 * HEIGHT / top as f64;
     let raised = |runs: u64, height: f64, least: f64| if runs == 0 { 0.0 } else { height.max(least) };
     let dead = raised(runs.dead, height(runs.dead), visible);

@@ -11,7 +11,7 @@ use async_io::Timer;
 use axum::http::StatusCode;
 use axum::response::Redirect;
 use futures_util::future::{Either, select};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use venturi::internal::FormChange;
@@ -136,7 +136,7 @@ async fn check_repetition<W: Work>(visit: &Visit, work: &W, id: &str, question: 
     Err(Failure::sent_before().with(html! { (result) (count_again(work)) }))
 }
 
-fn count_again<W: Work>(work: &W) -> Markup {
+fn count_again<W: Work>(work: &W) -> Html {
     html! { p { a href={ (W::PAGE) "?" (query(&work.fields())) } { "Count the jobs again" } } }
 }
 
@@ -279,7 +279,7 @@ fn query(fields: &[(&str, String)]) -> String {
     serde_urlencoded::to_string(fields).unwrap_or_default()
 }
 
-fn check<W: Work>(work: &W, id: &str) -> Markup {
+fn check<W: Work>(work: &W, id: &str) -> Html {
     html! { form method="get" action=(W::PAGE) { (hidden(&fields_of(work, id))) button { "See whether it has begun" } } }
 }
 

@@ -5,7 +5,7 @@ use std::fmt;
 use std::iter::Sum;
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::r#async::Queue;
 use venturi::internal::failures_up_to;
 use venturi::{Error, Failures, KindStats, ScheduledCounts, Stats};
@@ -60,7 +60,7 @@ pub(crate) fn columns() -> impl Iterator<Item = Column> {
 }
 
 /// The sums of these queues, as entries of a `dl`. Each queue comes with its page Jobs.
-pub(crate) fn sums(queues: &[(String, &Counts)]) -> Markup {
+pub(crate) fn sums(queues: &[(String, &Counts)]) -> Html {
     let totals = || queues.iter().map(|(_, queue)| queue.stats.total());
     let oldest = totals().filter_map(|total| total.oldest_ready).max();
     let for_worker = totals().filter_map(|total| total.waits_for_worker).max();
@@ -81,7 +81,7 @@ pub(crate) fn sums(queues: &[(String, &Counts)]) -> Markup {
     }
 }
 
-fn sum(queues: &[(String, &Counts)], state: State) -> Markup {
+fn sum(queues: &[(String, &Counts)], state: State) -> Html {
     let sum: Count = queues.iter().filter_map(|(_, queue)| queue.of(None, state)).sum();
     let has_some = |queue: &Counts| queue.of(None, state).is_some_and(|count| !count.is_zero());
     html! {
@@ -106,7 +106,7 @@ fn link(
 }
 
 /// Says so if more workers would not help the oldest due job.
-fn held_back(oldest: Option<Duration>, for_worker: Option<Duration>) -> Markup {
+fn held_back(oldest: Option<Duration>, for_worker: Option<Duration>) -> Html {
     html! {
         @if for_worker < oldest {
             " " small.held title=(HELD_BACK) {
@@ -133,7 +133,7 @@ impl Counts {
     }
 
     /// The numbers of one kind or of all, with links to their jobs on the page `list`.
-    pub(crate) fn cells(&self, kind: Option<&str>, list: &str) -> Markup {
+    pub(crate) fn cells(&self, kind: Option<&str>, list: &str) -> Html {
         html! {
             @for state in COUNTED {
                 td.number data-label=(state.title()) {
@@ -191,7 +191,7 @@ impl Counts {
     }
 
     /// The age of the oldest due job, for a cell of a table. It links to the page `list`.
-    pub(crate) fn oldest_due(&self, kind: Option<&str>, list: &str) -> Markup {
+    pub(crate) fn oldest_due(&self, kind: Option<&str>, list: &str) -> Html {
         let oldest = self.kinds(kind).filter_map(|(_, stats)| stats.oldest_ready).max();
         let for_worker = self.kinds(kind).filter_map(|(_, stats)| stats.waits_for_worker).max();
         html! {

@@ -3,7 +3,7 @@
 use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::Histogram;
 
 use crate::plot::{Plot, Scale, Tick, Values, round_milliseconds, round_time};
@@ -20,7 +20,7 @@ const LABEL: f64 = 0.17;
 
 const TITLE: &str = "Runs by their time";
 
-pub(crate) fn distribution(run_times: &Histogram) -> Markup {
+pub(crate) fn distribution(run_times: &Histogram) -> Html {
     let ranges = Vec::from_iter(run_times.ranges());
     let (Some((first, _)), Some((last, _))) = (ranges.first(), ranges.last()) else { return html! {} };
     let shown = (column_of(first) - MARGIN).max(0)..=column_of(last) + MARGIN;
@@ -48,7 +48,7 @@ fn column_of(range: &Range<Duration>) -> i32 {
     position(range.end).round() as i32
 }
 
-fn drawing(bars: &[Option<u64>], top: u64) -> Markup {
+fn drawing(bars: &[Option<u64>], top: u64) -> Html {
     html! {
         svg.bars viewBox={ "0 0 " (bars.len() * 10) " 100" } preserveAspectRatio="none" role="img" aria-label=(TITLE) {
             @for (nth, runs) in bars.iter().enumerate() {

@@ -2,7 +2,7 @@
 
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::internal::has_met_lock;
 use venturi::{ErrorKind, JobId};
 
@@ -20,7 +20,7 @@ pub(crate) struct Failure {
     /// The message of the library, if `message` only explains it.
     details: Option<String>,
     /// The form again, with what the user typed.
-    form: Option<Markup>,
+    form: Option<Html>,
     /// The same request is safe, and may succeed later.
     is_retryable: bool,
     /// The change may have been made all the same.
@@ -100,18 +100,18 @@ impl Failure {
     }
 
     /// Shows this form below the message.
-    pub(crate) fn with(self, form: Markup) -> Self {
+    pub(crate) fn with(self, form: Html) -> Self {
         Self { form: Some(form), ..self }
     }
 
     /// Offers this form if another try may help, unless the failure has its own.
-    pub(crate) fn offer(&mut self, form: Markup) {
+    pub(crate) fn offer(&mut self, form: Html) {
         if self.is_retryable {
             self.form.get_or_insert(form);
         }
     }
 
-    pub(crate) fn edit_form(&mut self, edit: impl FnOnce(Markup) -> Markup) {
+    pub(crate) fn edit_form(&mut self, edit: impl FnOnce(Html) -> Html) {
         self.form = self.form.take().map(edit);
     }
 

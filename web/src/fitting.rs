@@ -2,7 +2,7 @@
 
 use std::time::UNIX_EPOCH;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use venturi::Cursor;
 use venturi::internal::{BulkReach, reached};
@@ -65,7 +65,7 @@ impl Fitting {
     }
 
     /// Such as `12 jobs fit`.
-    pub(crate) fn number(&self) -> Markup {
+    pub(crate) fn number(&self) -> Html {
         html! {
             strong { (number(self.jobs)) @if !self.is_complete() && self.jobs > 0 { "+" } }
             @if self.jobs == 1 && self.is_complete() { " job fits" } @else { " jobs fit" }
@@ -73,7 +73,7 @@ impl Fitting {
     }
 
     /// The jobs that are counted apart, and the form that counts on.
-    pub(crate) fn rest(&self, fields: &[(&'static str, String)]) -> Markup {
+    pub(crate) fn rest(&self, fields: &[(&'static str, String)]) -> Html {
         let apart = [
             (self.children, "more as their children"),
             (self.cancelled, "more stay as they are, because they or their parents were cancelled"),

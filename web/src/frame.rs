@@ -8,7 +8,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Redirect, Response};
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 
 use crate::access::{Access, is_from_here};
 use crate::failure::Failure;
@@ -89,7 +89,7 @@ pub(crate) async fn around(State(frame): State<Frame>, request: Request, next: N
 
 impl Frame {
     /// All links are relative, and all pages of a queue are side by side. So they work under any path, and behind any proxy.
-    fn whole(&self, page: &Page, access: &Access, searched: &str) -> Markup {
+    fn whole(&self, page: &Page, access: &Access, searched: &str) -> Html {
         let here = self.here.as_ref().filter(|_| access.refusal().is_none());
         let queue = here.map(|here| format!("{} – ", here.name));
         html! {
@@ -124,7 +124,7 @@ impl Frame {
         }
     }
 
-    fn navigation(&self, page: &Page, access: &Access, searched: &str) -> Markup {
+    fn navigation(&self, page: &Page, access: &Access, searched: &str) -> Html {
         let is_listed = PAGES.iter().any(|(name, _)| *name == page.name);
         html! {
             @if !self.mounts.is_empty() {

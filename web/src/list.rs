@@ -1,6 +1,6 @@
 //! A table of jobs, with the buttons that change the ticked ones.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::{Cooldown, JobInfo, JobStatus, Progress};
 
 use crate::access::Access;
@@ -21,7 +21,7 @@ const PREVIEW: usize = 200;
 /// Browsers show about this many characters of a tooltip. The page of the job has the rest.
 const TOOLTIP: usize = 1_000;
 
-pub(crate) fn list(access: &Access, jobs: &[JobInfo], cooldowns: &[Cooldown]) -> Markup {
+pub(crate) fn list(access: &Access, jobs: &[JobInfo], cooldowns: &[Cooldown]) -> Html {
     html! {
         @if access.user().is_some() {
             // Back would restore the ticks by their positions, and so on other jobs.
@@ -93,14 +93,14 @@ impl<'a> Shown<'a> {
     }
 }
 
-fn table(access: &Access, jobs: &[JobInfo], cooldowns: &[Cooldown]) -> Markup {
+fn table(access: &Access, jobs: &[JobInfo], cooldowns: &[Cooldown]) -> Html {
     let shown = Shown::of(access, jobs);
     let rows = html! { @for job in jobs { (row(access, &shown, job, cooldowns)) } };
     html! { div.jobs.crowded[shown.is_crowded()] { (cards(None, shown.columns(), rows)) } }
 }
 
 /// The style sheet cuts each text at the end of its cell, so each has a tooltip.
-fn row(access: &Access, shown: &Shown<'_>, job: &JobInfo, cooldowns: &[Cooldown]) -> Markup {
+fn row(access: &Access, shown: &Shown<'_>, job: &JobInfo, cooldowns: &[Cooldown]) -> Html {
     html! {
         tr {
             th.id scope="row" {
@@ -128,7 +128,7 @@ fn row(access: &Access, shown: &Shown<'_>, job: &JobInfo, cooldowns: &[Cooldown]
     }
 }
 
-fn state_cell(job: &JobInfo, cooldowns: &[Cooldown]) -> Markup {
+fn state_cell(job: &JobInfo, cooldowns: &[Cooldown]) -> Html {
     html! {
         td.status {
             (badges(job))
@@ -143,18 +143,18 @@ fn progress_words(progress: Progress) -> String {
     if progress.total > 0 { format!("{done} of {}", number(progress.total)) } else { format!("{done} done") }
 }
 
-fn name_cell(label: &str, name: Option<&str>, all: &Names<'_>) -> Markup {
+fn name_cell(label: &str, name: Option<&str>, all: &Names<'_>) -> Html {
     html! { td.name title=[name] data-label=(label) { @if let Some(name) = name { (all.shorten(name)) } @else { (none()) } } }
 }
 
 /// The payload of a job without a note also takes the column of the notes.
-fn payload_cell(job: &JobInfo, takes_both: bool) -> Markup {
+fn payload_cell(job: &JobInfo, takes_both: bool) -> Html {
     let preview = cut(job.payload_preview().unwrap_or_default(), PREVIEW - 1);
     html! { td.rest.payload colspan=[takes_both.then_some(2)] title=(preview) { code { (preview) } } }
 }
 
 /// The note of a workflow's pause only repeats its waits.
-fn note_cell(job: &JobInfo) -> Markup {
+fn note_cell(job: &JobInfo) -> Html {
     if let (None, Some(waits)) = (job.error(), waits(job)) {
         let names = Vec::from_iter(job.waits().map(|(_, name)| name)).join(", or ");
         return html! { td.rest title={ "Waits for " (cut(&names, TOOLTIP)) } { "Waits for " (waits) } };
@@ -195,7 +195,7 @@ fn holds_back(cooldown: &Cooldown, job: &JobInfo) -> bool {
 }
 
 /// The state, and the cancel of a dead job.
-pub(crate) fn badges(job: &JobInfo) -> Markup {
+pub(crate) fn badges(job: &JobInfo) -> Html {
     html! {
         (badge(word_of(job)))
         @if is_cancelled_dead(job) { " " (badge("cancelled")) }
@@ -207,6 +207,6 @@ pub(crate) fn is_cancelled_dead(job: &JobInfo) -> bool {
     job.status == JobStatus::Dead && job.cancel_requested_at.is_some()
 }
 
-pub(crate) fn badge(word: &'static str) -> Markup {
+pub(crate) fn badge(word: &'static str) -> Html {
     html! { span class={ "badge " (word) } { (word) } }
 }

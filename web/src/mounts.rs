@@ -1,6 +1,6 @@
 //! The names of several queues, and the links between their pages.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// Paths of the first level that no queue can have.
 const TAKEN: [&str; 6] = ["", ".", "..", "style.css", "refresh.js", "icon.svg"];
@@ -36,7 +36,7 @@ fn escaped(name: &str) -> String {
 }
 
 /// A menu that leads to the same page of the other queues. It needs no script.
-pub(crate) fn menu(mounts: &[Mount], here: Option<&Mount>, page: &str) -> Markup {
+pub(crate) fn menu(mounts: &[Mount], here: Option<&Mount>, page: &str) -> Html {
     let up = if here.is_some() { "../" } else { "" };
     html! {
         details.queues {

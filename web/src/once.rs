@@ -10,7 +10,7 @@ use axum::http::Method;
 use axum::http::request::Parts;
 use axum::middleware::Next;
 use axum::response::Response;
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 use venturi::r#async::Queue;
 
 use crate::detached::to_its_end;
@@ -23,7 +23,7 @@ use crate::which::Which;
 const FIELD: &str = "token";
 
 /// The field for each form that changes something. A token has to be unique, but is no secret.
-pub(crate) fn token() -> Markup {
+pub(crate) fn token() -> Html {
     html! { input type="hidden" name=(FIELD) value=(format!("{:032x}", random())); }
 }
 
@@ -84,7 +84,7 @@ fn outcome_of(response: &Response) -> Outcome {
     }
 }
 
-fn refusal(earlier: Outcome, links: Markup) -> Failure {
+fn refusal(earlier: Outcome, links: Html) -> Failure {
     if earlier == Outcome::Made {
         Failure::sent_before().with(html! { p { "See the result of the first time:" } (links) })
     } else {
@@ -99,15 +99,17 @@ fn fingerprint_of_change(fields: &[(String, String)]) -> u128 {
 }
 
 /// Replaces the token of a form. Users' text can't look like its field, as its quotes are escaped.
-fn with_token(form: &Markup, token: &str) -> Markup {
+fn with_token(form: &Html, token: &str) -> Html {
     let field = format!("name=\"{FIELD}\" value=\"");
-    let parts = form.0.split_once(&field).and_then(|(before, rest)| Some((before, rest.split_once('"')?.1)));
+    let text = form.clone().into_string();
+    let parts = text.split_once(&field).and_then(|(before, rest)| Some((before, rest.split_once('"')?.1)));
     let Some((before, after)) = parts else { return form.clone() };
-    html! { (PreEscaped(before)) (PreEscaped(&field)) (token) (PreEscaped("\"")) (PreEscaped(after)) }
+    let token = html! { (token) }.into_string();
+    Html::from_already_escaped(format!("{before}{field}{token}\"{after}"))
 }
 
 /// The pages that show what a form to this address changes.
-fn links_to_change(path: &str, fields: &[(String, String)]) -> Markup {
+fn links_to_change(path: &str, fields: &[(String, String)]) -> Html {
     let values = |wanted| fields.iter().filter(move |(name, _)| name == wanted).map(|(_, value)| value.as_str());
     let jobs = Vec::from_iter(values("id").filter_map(|id| id.trim().parse::<i64>().ok()));
     let (page, name) = match path.rsplit('/').next().unwrap_or_default() {
@@ -134,14 +136,14 @@ pub(crate) fn fingerprint(form: &[u8]) -> u128 {
 }
 
 /// Keeps what the user has typed, with a new token.
-pub(crate) fn same_form(fields: &[(String, String)]) -> Markup {
+pub(crate) fn same_form(fields: &[(String, String)]) -> Html {
     try_again(html! { (token()) (hidden(fields.iter().filter(|(name, _)| name != FIELD))) })
 }
 
-fn try_again(fields: Markup) -> Markup {
+fn try_again(fields: Html) -> Html {
     html! { form method="post" { (fields) button { "Try again" } } }
 }
 
-fn hidden<'a>(fields: impl IntoIterator<Item = &'a (String, String)>) -> Markup {
+fn hidden<'a>(fields: impl IntoIterator<Item = &'a (String, String)>) -> Html {
     html! { @for (name, value) in fields { input type="hidden" name=(name) value=(value); } }
 }

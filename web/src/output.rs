@@ -1,6 +1,6 @@
 //! The latest output of a job, as log lines or as one text.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::{JobId, OutputItem, Update};
 
 use crate::text::when;
@@ -17,7 +17,7 @@ pub(crate) enum Layout {
 }
 
 /// Without a layout, each step gets the one that suits its items.
-pub(crate) fn output(job: JobId, updates: &[Update<()>], layout: Option<Layout>) -> Markup {
+pub(crate) fn output(job: JobId, updates: &[Update<()>], layout: Option<Layout>) -> Html {
     html! {
         @if !updates.is_empty() {
             section #output {
@@ -52,7 +52,7 @@ fn belong_together(earlier: &Update<()>, later: &Update<()>) -> bool {
     }
 }
 
-fn heading(item: &OutputItem) -> Markup {
+fn heading(item: &OutputItem) -> Html {
     html! {
         h3 {
             span { "run " (item.run_count) @if let Some(step) = &item.step { ", step “" (visible(step)) "”" } }
@@ -61,7 +61,7 @@ fn heading(item: &OutputItem) -> Markup {
     }
 }
 
-fn items(updates: &[Update<()>], layout: Option<Layout>) -> Markup {
+fn items(updates: &[Update<()>], layout: Option<Layout>) -> Html {
     let mut texts = Vec::new();
     for update in updates {
         if let Update::Item(item) = update {

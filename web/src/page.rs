@@ -2,7 +2,7 @@
 
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
-use maud::Markup;
+use maud::Html;
 
 /// The part of a page that differs from the others.
 #[derive(Clone)]
@@ -12,7 +12,7 @@ pub(crate) struct Page {
     pub(crate) title: String,
     /// The script reads the page again every two seconds.
     pub(crate) refreshes: bool,
-    pub(crate) body: Markup,
+    pub(crate) body: Html,
 }
 
 impl IntoResponse for Page {

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// A change stores its progress after this time.
 const LENGTH: Duration = Duration::from_millis(300);
@@ -31,10 +31,10 @@ impl Part {
 }
 
 /// The form of the next part. Inside of an element with the id `part`, the script sends it by itself.
-pub(crate) fn next_part(page: &str, button: &str, fields: &[(&str, String)]) -> Markup {
+pub(crate) fn next_part(page: &str, button: &str, fields: &[(&str, String)]) -> Html {
     html! { form method="get" action=(page) { (hidden(fields)) button { (button) } } }
 }
 
-pub(crate) fn hidden(fields: &[(&str, String)]) -> Markup {
+pub(crate) fn hidden(fields: &[(&str, String)]) -> Html {
     html! { @for (name, value) in fields { input type="hidden" name=(name) value=(value); } }
 }

@@ -2,7 +2,7 @@
 
 use axum::Form;
 use axum::response::Redirect;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use venturi::admin::{ChangeOutcome, JobInfo};
 use venturi::{JobId, JobStatus, Priority};
@@ -16,7 +16,7 @@ use crate::pages::{button, duration};
 use crate::visit::Visit;
 
 /// A button for each priority that the job does not have.
-pub(crate) fn priorities(access: &Access, job: &JobInfo) -> Markup {
+pub(crate) fn priorities(access: &Access, job: &JobInfo) -> Html {
     let id = job.id.to_string();
     let others =
         What::ALL.into_iter().filter(|what| matches!(what, What::SetPriority(other) if *other != job.priority));
@@ -28,12 +28,12 @@ pub(crate) fn priorities(access: &Access, job: &JobInfo) -> Markup {
 }
 
 /// The form that postpones a job that has never run.
-pub(crate) fn form(access: &Access, job: &JobInfo) -> Markup {
+pub(crate) fn form(access: &Access, job: &JobInfo) -> Html {
     let is_possible = job.status == JobStatus::Pending && job.run_count == 0 && access.user().is_some();
     html! { @if is_possible { (postponement(job.id, "")) } }
 }
 
-fn postponement(id: JobId, delay: &str) -> Markup {
+fn postponement(id: JobId, delay: &str) -> Html {
     html! {
         form.filters method="post" action="postpone" autocomplete="off" {
             (token())

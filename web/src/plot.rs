@@ -5,7 +5,7 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::chart::Period;
 use crate::text::{age, length, number};
@@ -20,10 +20,10 @@ const ROUND_SECONDS: [u64; 17] =
 pub(crate) struct Plot {
     /// Unique on its page.
     pub(crate) id: &'static str,
-    pub(crate) caption: Markup,
+    pub(crate) caption: Html,
     pub(crate) scale: Scale,
     pub(crate) ticks: Vec<Tick>,
-    pub(crate) drawing: Markup,
+    pub(crate) drawing: Html,
     /// From left to right. `None` stands for a column without values.
     pub(crate) columns: Vec<Option<Values>>,
 }
@@ -60,7 +60,7 @@ pub(crate) struct TimeAxis {
 }
 
 impl Plot {
-    pub(crate) fn figure(&self) -> Markup {
+    pub(crate) fn figure(&self) -> Html {
         html! {
             figure.chart id=(self.id) {
                 figcaption { (self.caption) }
@@ -84,7 +84,7 @@ impl Plot {
         }
     }
 
-    fn grid(&self) -> Markup {
+    fn grid(&self) -> Html {
         html! {
             svg.grid aria-hidden="true" {
                 @for step in 0..self.scale.steps {
@@ -95,7 +95,7 @@ impl Plot {
         }
     }
 
-    fn column(&self, nth: usize, values: Option<&Values>) -> Markup {
+    fn column(&self, nth: usize, values: Option<&Values>) -> Html {
         let Some(values) = values else { return html! { div {} } };
         html! {
             div.late[nth * 2 >= self.columns.len()] id={ (self.id) "-" (values.key) } tabindex="0" role="img" aria-label=(values.words()) {

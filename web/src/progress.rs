@@ -1,12 +1,12 @@
 //! The progress of a job as a bar.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::Progress;
 
 use crate::text::number;
 
 /// Without a total there is no bar, because a moving one would claim that the job still runs.
-pub(crate) fn bar(progress: Progress) -> Markup {
+pub(crate) fn bar(progress: Progress) -> Html {
     html! {
         div.progress {
             @if progress.total > 0 {

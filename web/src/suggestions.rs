@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::r#async::Queue;
 use venturi::{Error, JobInfo};
 
@@ -29,7 +29,7 @@ impl Suggestions {
     }
 
     /// A field names one of them with `list="kinds"` or `list="lanes"`.
-    pub(crate) fn lists(&self) -> Markup {
+    pub(crate) fn lists(&self) -> Html {
         html! {
             @for (id, names) in [("kinds", &self.kinds), ("lanes", &self.lanes)] {
                 datalist id=(id) { @for name in names.iter().take(MOST) { option value=(name) {} } }

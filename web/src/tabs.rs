@@ -1,6 +1,6 @@
 //! The tabs of the page Jobs: one for each state, with its number of jobs.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::JobStatus;
 
 use crate::counts::{Count, Counts};
@@ -18,7 +18,7 @@ struct Tab {
 }
 
 /// Each tab keeps the other filters of `which`.
-pub(crate) fn tabs(which: &Which, counts: Option<&Counts>) -> Markup {
+pub(crate) fn tabs(which: &Which, counts: Option<&Counts>) -> Html {
     let kind = Some(which.kind.as_str()).filter(|kind| !kind.is_empty());
     let mut tabs = vec![Tab::plain("All", Which::default()), Tab::pending(kind, counts)];
     tabs.extend(State::ALL.map(|state| Tab::of(state, kind, counts)));
@@ -65,7 +65,7 @@ impl Tab {
         Self { meaning: Some(state.meaning()), count, alarm, ..Self::plain(state.title(), state.jobs("")) }
     }
 
-    fn link(&self, which: &Which) -> Markup {
+    fn link(&self, which: &Which) -> Html {
         let Which { status, state, .. } = self.jobs.clone();
         let jobs = Which { status, state, after: String::new(), ..which.clone() };
         html! {

@@ -2,13 +2,13 @@
 
 use std::time::{Duration, SystemTime};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::time_text::{format_duration, format_instant};
 
 /// A time such as `3m ago`. Its tooltip and the switch "Exact times" show it in UTC.
 #[expect(clippy::disallowed_methods, reason = "only the wording depends on it, and the exact time is the server's")]
-pub(crate) fn when(at: SystemTime) -> Markup {
+pub(crate) fn when(at: SystemTime) -> Html {
     let Some(exact) = format_instant(at, 0) else { return html! { "out of range" } };
     let readable = exact.replace('T', " ").replace('Z', " UTC");
     html! {
@@ -30,7 +30,7 @@ fn relative(at: SystemTime, now: SystemTime) -> String {
     }
 }
 
-pub(crate) fn when_known(at: Option<SystemTime>) -> Markup {
+pub(crate) fn when_known(at: Option<SystemTime>) -> Html {
     at.map_or_else(none, when)
 }
 
@@ -66,7 +66,7 @@ pub(crate) fn cut(text: &str, longest: usize) -> String {
     text.chars().take(longest).chain(text.chars().nth(longest).map(|_| '…')).collect()
 }
 
-pub(crate) fn none() -> Markup {
+pub(crate) fn none() -> Html {
     html! { span.none { "–" } }
 }
 

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use axum::Form;
 use axum::http::{HeaderMap, Uri, header};
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::r#async::Queue;
 use venturi::internal::only;
 use venturi::{
@@ -88,7 +88,7 @@ pub(crate) async fn change(visit: Visit, headers: HeaderMap, Form(fields): Form<
     Ok(Page { name: "jobs", title: title.to_owned(), refreshes: false, body })
 }
 
-fn listed(results: &[(JobId, Became)]) -> Markup {
+fn listed(results: &[(JobId, Became)]) -> Html {
     html! {
         ul { @for (id, became) in results { li { a href={ "job?id=" (id) } { "Job " (id) } " " (became.words()) "." } } }
     }

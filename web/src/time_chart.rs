@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::{Histogram, KindTimings, TimedRuns};
 
 use crate::chart::Period;
@@ -58,7 +58,7 @@ impl<'a> TimeChart<'a> {
     }
 
     /// A chart as wide as the page, with a legend and axes.
-    pub(crate) fn large(&self) -> Markup {
+    pub(crate) fn large(&self) -> Html {
         let scale = Scale::of_times(self.highest);
         let axis = TimeAxis::since(self.period, self.timings.whole.since);
         let caption = html! {
@@ -72,11 +72,11 @@ impl<'a> TimeChart<'a> {
     }
 
     /// A chart for a cell of a table.
-    pub(crate) fn lines(&self) -> Markup {
+    pub(crate) fn lines(&self) -> Html {
         self.drawing(self.highest)
     }
 
-    fn drawing(&self, top: Duration) -> Markup {
+    fn drawing(&self, top: Duration) -> Html {
         let words = format!(
             "{} in the last {}: {}",
             self.measure.title(),

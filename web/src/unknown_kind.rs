@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use axum::http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::JobFilter;
 use venturi::internal::quoted;
 
@@ -17,7 +17,7 @@ use crate::visit::Visit;
 const MOST_NAMED: usize = 30;
 
 /// The button of a form with a kind.
-pub(crate) fn button(text: &str, accepted: Option<&str>) -> Markup {
+pub(crate) fn button(text: &str, accepted: Option<&str>) -> Html {
     let accepted = accepted.unwrap_or_default();
     html! {
         input type="hidden" name="accepted_kind" value=(accepted);

@@ -2,7 +2,7 @@
 
 use std::time::SystemTime;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::{Deserialize, Deserializer};
 use venturi::{JobFilter, JobId, JobStatus, PendingState};
 
@@ -163,7 +163,7 @@ impl Which {
     }
 
     /// The same choice as fields of a form.
-    pub(crate) fn hidden(&self) -> Markup {
+    pub(crate) fn hidden(&self) -> Html {
         html! { @for (name, value) in self.carried() { input type="hidden" name=(name) value=(value); } }
     }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::{Query, State};
 use futures_util::future::join_all;
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::r#async::Queue;
 use venturi::{Error, Throughput};
 
@@ -59,7 +59,7 @@ pub(crate) async fn show(State(queues): State<Arc<Queues>>, Query(Asked { period
     Ok(Page { name: "overview", title: "All queues".to_owned(), refreshes: true, body })
 }
 
-fn row(mount: &Mount, numbers: Result<Numbers, Error>, period: Period) -> Markup {
+fn row(mount: &Mount, numbers: Result<Numbers, Error>, period: Period) -> Html {
     let folder = format!("{}/", mount.folder);
     let list = format!("{folder}jobs");
     html! {
@@ -92,7 +92,7 @@ impl Numbers {
     }
 
     /// What keeps jobs of this queue from running.
-    fn badges(&self, folder: &str) -> Markup {
+    fn badges(&self, folder: &str) -> Html {
         let paused = self.counts.stats.kinds.values().filter(|it| it.paused).count() as u64;
         html! {
             @if paused > 0 { " " a.badge.paused href={ (folder) "overview" } { (counted(paused, "kind")) " paused" } }

@@ -3,7 +3,7 @@
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use axum::extract::Query;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use venturi::internal::{BulkChange, for_cancel};
 use venturi::{JobFilter, JobId, JobStatus, PendingState, Priority};
@@ -275,7 +275,7 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>, Query(so_far)
     Ok(Page { name: "jobs", title: question.to_owned(), refreshes: false, body })
 }
 
-fn confirm(change: &Change, button: &str, fields: &[(&str, String)]) -> Markup {
+fn confirm(change: &Change, button: &str, fields: &[(&str, String)]) -> Html {
     html! {
         form #confirm method="post" action="change" autocomplete="off" {
             (token())

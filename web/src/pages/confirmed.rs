@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use async_io::Timer;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::confirmed::{End, Run, Work, fields_of, link, newest, read};
 use crate::failure::Failure;
@@ -46,7 +46,7 @@ pub(crate) fn has_lower_bounds<W: Work>(run: &Run<W::Progress>) -> bool {
     run.record.has_gap || run.has_halted() && run.record.may_lack_jobs()
 }
 
-pub(crate) fn jobs_left(jobs: u64, are_all_counted: bool) -> Markup {
+pub(crate) fn jobs_left(jobs: u64, are_all_counted: bool) -> Html {
     html! {
         @match (jobs, are_all_counted) {
             (0, false) => "Counting the jobs that are left",
@@ -57,7 +57,7 @@ pub(crate) fn jobs_left(jobs: u64, are_all_counted: bool) -> Markup {
 }
 
 /// `left` counts the jobs that are left, if the change has halted.
-pub(crate) fn body<W: Work>(visit: &Visit, work: &W, run: &Run<W::Progress>, numbers: Markup, left: Markup) -> Markup {
+pub(crate) fn body<W: Work>(visit: &Visit, work: &W, run: &Run<W::Progress>, numbers: Html, left: Html) -> Html {
     let fields = fields_of(work, &run.id);
     let button = |step: &str, text: &str| {
         html! {
@@ -104,7 +104,7 @@ pub(crate) fn body<W: Work>(visit: &Visit, work: &W, run: &Run<W::Progress>, num
 
 /// For a question. It leads a colleague, or somebody who has closed the tab, to the last such
 /// change.
-pub(crate) async fn earlier(visit: &Visit, work: &impl Work) -> Markup {
+pub(crate) async fn earlier(visit: &Visit, work: &impl Work) -> Html {
     // The database user of a dashboard that only looks may not read it, and can still count jobs.
     let Ok(Some(run)) = newest(visit, work).await else { return html! {} };
     let (state, words) = match (run.is_done(), run.is_under_way) {

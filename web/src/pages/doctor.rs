@@ -1,6 +1,6 @@
 //! The findings of the doctor.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::Finding;
 
 use crate::frame::Shown;
@@ -47,7 +47,7 @@ pub(crate) async fn show(visit: Visit) -> Shown {
 }
 
 /// The library's remedies name commands of the CLI. Where a page does the same, this links to it.
-fn remedy(finding: &Finding) -> Markup {
+fn remedy(finding: &Finding) -> Html {
     let link = |address: &str, title: &str| html! { a href=(address) { (title) } };
     let (workers, schedules) = (link("workers", "Workers"), link("schedules", "Schedules"));
     html! {
@@ -102,7 +102,7 @@ fn remedy(finding: &Finding) -> Markup {
 }
 
 /// Shows what stands between two backticks as code. A backtick without a partner stays.
-fn with_code(text: &str) -> Markup {
+fn with_code(text: &str) -> Html {
     let pieces = Vec::from_iter(text.split('`'));
     html! {
         @for (nth, piece) in pieces.iter().enumerate() {

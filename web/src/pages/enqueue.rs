@@ -2,7 +2,7 @@
 
 use axum::Extension;
 use axum::http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::{Deserialize, Deserializer};
 use venturi::RawJob;
 
@@ -46,7 +46,7 @@ pub(crate) async fn show(Extension(access): Extension<Access>) -> Shown {
     Ok(Page { name: "enqueue", title: "Enqueue a job".to_owned(), refreshes: false, body })
 }
 
-pub(crate) fn form(it: &Fields) -> Markup {
+pub(crate) fn form(it: &Fields) -> Html {
     html! {
         // Back would fill it in again, and without the script it would look like a new form.
         form.fields method="post" action="enqueue" autocomplete="off" {

@@ -6,7 +6,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use axum::Form;
 use axum::extract::Query;
 use axum::response::Redirect;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use venturi::internal::{awaited, only, without_lane};
 use venturi::{Erased, Erasure, JobFilter, Leftover};
@@ -117,7 +117,7 @@ impl Work for Target {
 }
 
 /// Without a worker, an erasure waits in vain for a job whose lease has expired.
-async fn expired_lease(visit: &Visit, erased: &Erased) -> Result<Option<Markup>, Failure> {
+async fn expired_lease(visit: &Visit, erased: &Erased) -> Result<Option<Html>, Failure> {
     // The erasure waits for them in this order.
     let Some(job) = awaited(erased).first().copied() else { return Ok(None) };
     let found = visit.queue().jobs(only(JobFilter::new().without_content(), job)).await?.jobs;
@@ -133,21 +133,21 @@ async fn expired_lease(visit: &Visit, erased: &Erased) -> Result<Option<Markup>,
     Ok((end.duration_since(UNIX_EPOCH).unwrap_or_default() < now).then_some(warning))
 }
 
-fn count_on(found: &Erased, mut fields: Vec<(&'static str, String)>) -> Markup {
+fn count_on(found: &Erased, mut fields: Vec<(&'static str, String)>) -> Html {
     fields.push(("so_far", serde_json::to_string(found).unwrap_or_default()));
     html! { @if !found.is_finished() { p.small { (found) } (next_part("erase", "Count on", &fields)) } }
 }
 
-fn page(title: &str, body: Markup) -> Page {
+fn page(title: &str, body: Html) -> Page {
     Page { name: "limits", title: title.to_owned(), refreshes: false, body }
 }
 
-fn nothing_found() -> Markup {
+fn nothing_found() -> Html {
     html! { p { "The queue has nothing of this lane. Unless it was erased before, check its name and the kind. Upper and lower case differ." } }
 }
 
 /// `bound` stands before each number.
-fn results(it: &Erased, bound: &str, about_leftovers: &str) -> Markup {
+fn results(it: &Erased, bound: &str, about_leftovers: &str) -> Html {
     let rules =
         [("Once keys", it.once_keys), ("Schedules", it.schedules), ("Limits", it.limits), ("Cooldowns", it.cooldowns)];
     html! {
@@ -249,14 +249,14 @@ impl Target {
         Ok(page(title(&run).unwrap_or(result), body))
     }
 
-    fn name(&self) -> Markup {
+    fn name(&self) -> Html {
         html! {
             "the lane " strong.lane { (self.lane) }
             @if self.kind.is_empty() { " in all kinds" } @else { " in the kind " strong.lane { (self.kind) } }
         }
     }
 
-    fn choice(&self) -> Markup {
+    fn choice(&self) -> Html {
         html! {
             form.fields method="get" action="erase" {
                 label { "Lane" input name="lane" value=(self.lane) required; }
@@ -266,7 +266,7 @@ impl Target {
         }
     }
 
-    fn question(&self) -> Markup {
+    fn question(&self) -> Html {
         html! {
             form.fields method="post" action="erase" autocomplete="off" {
                 (token())

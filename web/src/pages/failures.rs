@@ -1,6 +1,6 @@
 //! The retrying and the dead jobs, grouped by their errors.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::{FailureGroup, JobStatus, PendingState};
 
 use super::change::What;
@@ -40,7 +40,7 @@ pub(crate) async fn show(visit: Visit) -> Shown {
     Ok(Page { name: "failures", title: "Failures".to_owned(), refreshes: true, body })
 }
 
-fn row(access: &Access, group: &FailureGroup) -> Markup {
+fn row(access: &Access, group: &FailureGroup) -> Html {
     let (jobs, state, at) = if group.is_dead {
         (Which::of(&group.kind, Some(JobStatus::Dead)), "dead", "last death ")
     } else {
@@ -68,7 +68,7 @@ fn row(access: &Access, group: &FailureGroup) -> Markup {
     }
 }
 
-fn lanes(access: &Access, group: &FailureGroup, jobs: &Which) -> Markup {
+fn lanes(access: &Access, group: &FailureGroup, jobs: &Which) -> Html {
     let (named, others) = group.lanes.split_at(group.lanes.len().min(LANES));
     html! {
         @if !named.is_empty() {

@@ -1,7 +1,7 @@
 //! A list of jobs: the newest first, or those that have been due longest.
 
 use axum::extract::Query;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use venturi::internal::with_preview;
 use venturi::{JobFilter, JobPage, JobStatus};
@@ -110,7 +110,7 @@ async fn oldest_due(visit: &Visit, kind: &str) -> Shown {
     Ok(Page { name: "jobs", title: "Oldest due".to_owned(), refreshes: true, body })
 }
 
-fn unreadable(page: &JobPage) -> Markup {
+fn unreadable(page: &JobPage) -> Html {
     html! {
         @for id in &page.unreadable {
             p.failure { "The row of job " (id) " can't be read, because its values make no sense." }
@@ -132,7 +132,7 @@ async fn find(visit: &Visit, mut filter: JobFilter) -> Result<JobPage, Failure> 
     }
 }
 
-fn filters(which: &Which) -> Markup {
+fn filters(which: &Which) -> Html {
     let states = Which { status: which.status.clone(), state: which.state.clone(), ..Which::default() };
     let rare = [&which.key, &which.parent, &which.finished_since, &which.error];
     html! {
@@ -158,7 +158,7 @@ fn filters(which: &Which) -> Markup {
 }
 
 /// Links to the pages that say how many jobs a change is about, and ask.
-fn changes(which: &Which) -> Markup {
+fn changes(which: &Which) -> Html {
     let all = Which { after: String::new(), ..which.clone() };
     html! {
         section.changes {
@@ -178,6 +178,6 @@ fn changes(which: &Which) -> Markup {
     }
 }
 
-fn link_to_question(which: &Which, what: What, words: &str) -> Markup {
+fn link_to_question(which: &Which, what: What, words: &str) -> Html {
     html! { a.action href={ (which.link("change")) "&what=" (what.name()) } { (words) "…" } }
 }

@@ -1,6 +1,6 @@
 //! The stopped and the largest lanes, as parts of other pages.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::LaneStats;
 
 use super::button;
@@ -11,7 +11,7 @@ use crate::table::cards;
 use crate::text::{age_at_least, at_least, none, number};
 use crate::which::Which;
 
-pub(super) fn largest(access: &Access, lanes: &[LaneStats]) -> Markup {
+pub(super) fn largest(access: &Access, lanes: &[LaneStats]) -> Html {
     let numbers = ["Due", "Running", "Retrying"].map(Number);
     let columns = [Text("Kind"), Text("Lane")].into_iter().chain(numbers).chain([Text("Oldest due"), Text("")]);
     html! {
@@ -24,7 +24,7 @@ pub(super) fn largest(access: &Access, lanes: &[LaneStats]) -> Markup {
 
 /// A notice for each of these lanes that a dead job has stopped, if it has the kind and the name
 /// that `which` asks for.
-pub(super) fn stops(lanes: &[LaneStats], which: &Which) -> Markup {
+pub(super) fn stops(lanes: &[LaneStats], which: &Which) -> Html {
     let is_asked_for = |it: &&LaneStats| it.lane == which.lane && (which.kind.is_empty() || it.kind == which.kind);
     html! {
         @for it in lanes.iter().filter(is_asked_for) {
@@ -38,7 +38,7 @@ pub(super) fn stops(lanes: &[LaneStats], which: &Which) -> Markup {
     }
 }
 
-fn row(access: &Access, it: &LaneStats) -> Markup {
+fn row(access: &Access, it: &LaneStats) -> Html {
     let jobs = Which { lane: it.lane.clone(), ..Which::of(&it.kind, None) };
     html! {
         tr {
@@ -64,7 +64,7 @@ fn row(access: &Access, it: &LaneStats) -> Markup {
     }
 }
 
-fn in_state(lane: &LaneStats, state: State, jobs: u64, is_exact: bool) -> Markup {
+fn in_state(lane: &LaneStats, state: State, jobs: u64, is_exact: bool) -> Html {
     let which = Which { lane: lane.lane.clone(), ..state.jobs(&lane.kind) };
     html! { @if jobs == 0 && is_exact { "0" } @else { a href=(which.link("jobs")) { (at_least(jobs, is_exact)) } } }
 }

@@ -1,7 +1,7 @@
 //! Limits of kinds and lanes, cooldowns, and the largest lanes.
 
 use axum::extract::Query;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::{Deserialize, Serialize};
 use venturi::internal::{names_nothing, of_one_lane};
 use venturi::{Cooldown, Limits, LimitsInfo, OnDead};
@@ -46,7 +46,7 @@ pub(crate) async fn show(visit: Visit, Query(asked): Query<Asked>) -> Shown {
     Ok(Page { name: "limits", title: "Limits".to_owned(), refreshes: asked.kind.is_none(), body })
 }
 
-fn list(access: &Access, all: &[LimitsInfo]) -> Markup {
+fn list(access: &Access, all: &[LimitsInfo]) -> Html {
     html! {
         @let columns = [Text("Kind"), Text("Lane"), Text("Limits"), Text("From"), Text("Since"), Text("")];
         (cards(None, columns, html! {
@@ -73,7 +73,7 @@ fn list(access: &Access, all: &[LimitsInfo]) -> Markup {
     }
 }
 
-pub(super) fn cooling(access: &Access, all: &[Cooldown]) -> Markup {
+pub(super) fn cooling(access: &Access, all: &[Cooldown]) -> Html {
     html! {
         (cards(None, [Text("Kind"), Text("Lane"), Text("Ends"), Text("")], html! {
             @for it in all {
@@ -241,7 +241,7 @@ fn current(all: &[LimitsInfo], kind: &str, lane: &str) -> Limits {
     find(all, kind, lane).map(|it| it.limits.clone()).or_else(of_kind).unwrap_or_default()
 }
 
-pub(crate) fn form(it: &Fields) -> Markup {
+pub(crate) fn form(it: &Fields) -> Html {
     html! {
         section #change {
             h2 { "Set limits" }

@@ -22,7 +22,7 @@ pub(crate) mod workers;
 
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::Priority;
 
 use crate::access::Access;
@@ -36,7 +36,7 @@ pub(crate) struct After {
 }
 
 /// A form with one button. Users who may only look don't see it.
-pub(crate) fn button(access: &Access, to: &str, fields: &[(&str, &str)], text: &str) -> Markup {
+pub(crate) fn button(access: &Access, to: &str, fields: &[(&str, &str)], text: &str) -> Html {
     html! {
         @if access.user().is_some() {
             form.button method="post" action=(to) {
@@ -49,7 +49,7 @@ pub(crate) fn button(access: &Access, to: &str, fields: &[(&str, &str)], text: &
 }
 
 /// A button behind a first click, which shows what it does.
-pub(crate) fn question(access: &Access, what: &str, explanation: &str, button: Markup) -> Markup {
+pub(crate) fn question(access: &Access, what: &str, explanation: &str, button: Html) -> Html {
     html! {
         @if access.user().is_some() {
             details.question { summary.action { (what) "…" } p { (explanation) } (button) }
@@ -58,7 +58,7 @@ pub(crate) fn question(access: &Access, what: &str, explanation: &str, button: M
 }
 
 /// The field that [`priority`] reads.
-fn priorities(chosen: &str) -> Markup {
+fn priorities(chosen: &str) -> Html {
     html! {
         label { "Priority"
             select name="priority" {
@@ -103,7 +103,7 @@ const REFUSALS: &[&str] = &[
 /// A sentence about the last change, whose name is in the address.
 ///
 /// It outlasts each refresh and reload. So it tells what has happened, and never how things stand.
-pub(crate) fn notice(done: Option<&str>) -> Markup {
+pub(crate) fn notice(done: Option<&str>) -> Html {
     let sentence = match done.unwrap_or_default() {
         "cancelled" => "The job was cancelled.",
         "requested" => "The handler of the job has been asked to end.",

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use axum::extract::Query;
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::r#async::Queue;
 use venturi::{Cooldown, Error, KindStats, LiveWorker, Throughput};
 
@@ -68,7 +68,7 @@ pub(crate) async fn runs(queue: &Queue, period: Period) -> Result<Vec<Throughput
 
 /// The badges for abandoned jobs and stopped lanes. An empty kind means all, and `folder` is the
 /// path to the pages of their queue.
-pub(super) fn blockages(it: &KindStats, kind: &str, folder: &str) -> Markup {
+pub(super) fn blockages(it: &KindStats, kind: &str, folder: &str) -> Html {
     html! {
         @if it.abandoned > 0 {
             " " a.badge.dead href={ (folder) (Which::abandoned(kind).link("jobs")) } { (number(it.abandoned)) " abandoned" }
@@ -98,7 +98,7 @@ impl Overview {
         Ok(Self { period, counts, runs: by_kind, workers, cooldowns, unserved })
     }
 
-    fn sums(&self) -> Markup {
+    fn sums(&self) -> Html {
         let last_seen = self.workers.iter().map(|worker| worker.last_seen).max();
         html! {
             dl.sums {
@@ -115,7 +115,7 @@ impl Overview {
         }
     }
 
-    fn cooldowns(&self, access: &Access) -> Markup {
+    fn cooldowns(&self, access: &Access) -> Html {
         let longest = self.cooldowns.get(..COOLDOWNS).unwrap_or(&self.cooldowns);
         html! {
             @if !longest.is_empty() { section { h2 { "Cooldowns" } (cooling(access, longest)) } }
@@ -123,7 +123,7 @@ impl Overview {
         }
     }
 
-    fn row(&self, access: &Access, kind: &str, it: &KindStats) -> Markup {
+    fn row(&self, access: &Access, kind: &str, it: &KindStats) -> Html {
         html! {
             tr {
                 th scope="row" {

@@ -4,7 +4,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use axum::extract::Query;
 use axum::http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use venturi::{
     Error, ErrorKind, JobId, JobInfo, JobStatus, RequeueOptions, RequeueOutcome, RequeuedWorkflow, Span, SpanKind,
@@ -70,7 +70,7 @@ impl Fields {
         }
     }
 
-    fn hidden(&self) -> Markup {
+    fn hidden(&self) -> Html {
         html! {
             input type="hidden" name="id" value=(self.id);
             input type="hidden" name="step" value=(self.step);
@@ -91,7 +91,7 @@ pub(crate) fn is_possible(access: &Access, job: &JobInfo) -> bool {
 }
 
 /// The form on the page of a job that has steps.
-pub(crate) fn from_step(access: &Access, job: &JobInfo, spans: &[Span]) -> Markup {
+pub(crate) fn from_step(access: &Access, job: &JobInfo, spans: &[Span]) -> Html {
     let is_step = |span: &&Span| matches!(span.kind, SpanKind::Step | SpanKind::Children) && !span.is_forgotten;
     let last = spans.iter().rfind(is_step).and_then(|span| span.name.as_deref());
     html! {
@@ -101,7 +101,7 @@ pub(crate) fn from_step(access: &Access, job: &JobInfo, spans: &[Span]) -> Marku
     }
 }
 
-fn step_form(id: JobId, typed: &Fields, example: Option<&str>) -> Markup {
+fn step_form(id: JobId, typed: &Fields, example: Option<&str>) -> Html {
     html! {
         form.filters method="get" action="repair" {
             input type="hidden" name="id" value=(id);
@@ -161,7 +161,7 @@ pub(crate) async fn show(visit: Visit, Query(mut form): Query<Fields>) -> Shown 
     Ok(Page { name: "jobs", title: format!("Run job {id} again?"), refreshes: false, body })
 }
 
-fn running_again(plan: &RequeuedWorkflow) -> Markup {
+fn running_again(plan: &RequeuedWorkflow) -> Html {
     let new = plan.forgotten_children;
     html! {
         @if new == 0 || !plan.children.is_empty() { (links(&plan.children)) @if new > 0 { ", and " } }
@@ -172,14 +172,14 @@ fn running_again(plan: &RequeuedWorkflow) -> Markup {
     }
 }
 
-fn names(names: &[String]) -> Markup {
+fn names(names: &[String]) -> Html {
     html! {
         @if names.is_empty() { "none" }
         @for (nth, name) in names.iter().enumerate() { @if nth > 0 { ", " } code { (name) } }
     }
 }
 
-fn links(jobs: &[JobId]) -> Markup {
+fn links(jobs: &[JobId]) -> Html {
     let more = jobs.len().saturating_sub(MOST_LINKS);
     html! {
         @if jobs.is_empty() { "none" }

@@ -4,7 +4,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use axum::extract::Query;
 use axum::http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::{Deserialize, Serialize};
 use venturi::{Missed, Overlap, ScheduleChange, ScheduleInfo};
 
@@ -88,7 +88,7 @@ fn removing(it: &ScheduleInfo) -> &'static str {
     }
 }
 
-pub(crate) fn form(access: &Access, it: &Fields) -> Markup {
+pub(crate) fn form(access: &Access, it: &Fields) -> Html {
     let changes = !it.is_new();
     html! {
         form.fields method="post" action="schedule" autocomplete="off" {

@@ -1,7 +1,7 @@
 //! Schedules, with their next times.
 
 use axum::extract::Query;
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::ScheduleInfo;
 
 use super::{After, button, notice};
@@ -28,7 +28,7 @@ pub(crate) async fn show(visit: Visit, Query(after): Query<After>) -> Shown {
     Ok(Page { name: "schedules", title: "Schedules".to_owned(), refreshes: true, body })
 }
 
-fn row(access: &Access, it: &ScheduleInfo) -> Markup {
+fn row(access: &Access, it: &ScheduleInfo) -> Html {
     let action = |what: &str, text: &str| button(access, "schedules", &[("name", &it.name), ("what", what)], text);
     html! {
         tr {

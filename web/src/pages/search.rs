@@ -1,7 +1,7 @@
 //! The jobs that have an ID, a key, a lane, a trace or a value.
 
 use axum::extract::Query;
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::{Cooldown, JobId, Search, SearchPage};
 
 use crate::failure::Failure;
@@ -47,7 +47,7 @@ async fn search(visit: &Visit, text: &str, after: Option<&str>) -> Result<Search
     }
 }
 
-fn results(visit: &Visit, text: &str, found: &SearchPage, cooldowns: &[Cooldown], is_continued: bool) -> Markup {
+fn results(visit: &Visit, text: &str, found: &SearchPage, cooldowns: &[Cooldown], is_continued: bool) -> Html {
     let is_empty = found.exact.is_empty() && found.jobs.is_empty();
     html! {
         @if !found.exact.is_empty() { h2 { "With exactly this ID or key" } (list(&visit.access, &found.exact, cooldowns)) }
@@ -72,7 +72,7 @@ fn results(visit: &Visit, text: &str, found: &SearchPage, cooldowns: &[Cooldown]
     }
 }
 
-fn how_to_ask(visit: &Visit) -> Markup {
+fn how_to_ask(visit: &Visit) -> Html {
     html! {
         h2 { "How to ask" }
         dl.facts {

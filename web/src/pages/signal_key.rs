@@ -3,7 +3,7 @@
 use axum::Extension;
 use axum::extract::Query;
 use axum::http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use venturi::JobId;
 use venturi::workflow::Recipient;
@@ -83,7 +83,7 @@ pub(crate) fn not_delivered(
     })
 }
 
-pub(crate) fn form(it: &Fields) -> Markup {
+pub(crate) fn form(it: &Fields) -> Html {
     html! {
         form.fields method="post" action="signal_key" autocomplete="off" {
             (token())

@@ -1,7 +1,7 @@
 //! How long the runs of each kind take, and how long their jobs wait.
 
 use axum::extract::Query;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 use venturi::internal::slowdown_since;
 use venturi::{Histogram, KindTimings, TimedRuns};
@@ -64,7 +64,7 @@ fn link(kind: Option<&str>, period: Period) -> String {
     format!("times?{}", serde_urlencoded::to_string(Vec::from_iter(fields)).unwrap_or_default())
 }
 
-fn details(kind: &str, timings: Option<&KindTimings>, period: Period) -> Markup {
+fn details(kind: &str, timings: Option<&KindTimings>, period: Period) -> Html {
     html! {
         section.timings {
             h2 { a href=(Which::of(kind, None).link("jobs")) { (kind) } }
@@ -88,7 +88,7 @@ impl Kind<'_> {
         slowdown_since(&self.hour?.whole.run_times, &self.day.whole.run_times)
     }
 
-    fn row(&self, period: Period) -> Markup {
+    fn row(&self, period: Period) -> Html {
         let timings = self.of(period);
         let time = |label: &str, of: fn(&TimedRuns) -> &Histogram, quantile: fn(&Histogram) -> Option<_>| {
             let time = timings.and_then(|it| quantile(of(&it.whole)));

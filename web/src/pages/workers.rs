@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use axum::extract::Query;
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::{LiveWorker, WorkerClaims};
 
 use super::{After, button, notice, question};
@@ -59,7 +59,7 @@ pub(crate) async fn show(visit: Visit, Query(after): Query<After>, Query(holder)
 }
 
 /// Says that the jobs of this worker are abandoned, and offers to free them.
-pub(crate) fn abandoned(access: &Access, lost: &WorkerClaims) -> Markup {
+pub(crate) fn abandoned(access: &Access, lost: &WorkerClaims) -> Html {
     let explanation = "Other workers then recover all its jobs, and each counts a failure. Make sure that its process is gone, \
                        or its handlers may go on beside the next runs.";
     let end = button(access, "workers", &[("worker", &lost.worker)], "End them now");
@@ -74,7 +74,7 @@ pub(crate) fn abandoned(access: &Access, lost: &WorkerClaims) -> Markup {
     }
 }
 
-fn without_worker(kinds: &[String]) -> Markup {
+fn without_worker(kinds: &[String]) -> Html {
     html! {
         p.failure {
             "These kinds have jobs, and no live worker runs them: "
@@ -99,12 +99,12 @@ fn join<'a>(heartbeats: &'a [LiveWorker], claims: &'a [WorkerClaims]) -> Vec<Wor
 }
 
 /// A refresh tells tables apart by their first title.
-fn table(title: &'static str, workers: &[Worker<'_>]) -> Markup {
+fn table(title: &'static str, workers: &[Worker<'_>]) -> Html {
     let columns = [title, "State", "Use of slots", "Longest run", "Lease left", "Last seen", "Kinds"].map(Text);
     html! { div.workers { (cards(None, columns, html! { @for worker in workers { (row(worker)) } })) } }
 }
 
-fn row(worker: &Worker<'_>) -> Markup {
+fn row(worker: &Worker<'_>) -> Html {
     let jobs = worker.claims.map_or(0, |it| it.claims);
     let state = match (worker.is_live, jobs) {
         (false, _) => "expired",
@@ -126,7 +126,7 @@ fn row(worker: &Worker<'_>) -> Markup {
 
 /// The server knows only claims. A batch takes one slot for many, and a job that is fetched ahead
 /// takes none. So the bar stops at its end, and the words never call jobs slots.
-fn slots(jobs: u64, slots: Option<u32>) -> Markup {
+fn slots(jobs: u64, slots: Option<u32>) -> Html {
     html! {
         @if let Some(slots) = slots.map(u64::from) {
             progress value=(jobs.min(slots)) max=(slots.max(1)) aria-label="Use of slots" {}
@@ -138,12 +138,12 @@ fn slots(jobs: u64, slots: Option<u32>) -> Markup {
     }
 }
 
-fn longest_run(claims: Option<&WorkerClaims>) -> Markup {
+fn longest_run(claims: Option<&WorkerClaims>) -> Html {
     let Some(run) = claims.and_then(|it| it.oldest_run.as_ref()) else { return none() };
     html! { (age(run.ran)) ", " a href={ "job?id=" (run.job) } title={ (run.kind) ", job " (run.job) } { (run.kind) } }
 }
 
-fn lease(claims: &WorkerClaims) -> Markup {
+fn lease(claims: &WorkerClaims) -> Html {
     html! {
         @if let Some(left) = claims.lease_left { (age(left)) } @else {
             span.badge.dead { "expired: " (number(claims.expired)) }
@@ -151,7 +151,7 @@ fn lease(claims: &WorkerClaims) -> Markup {
     }
 }
 
-fn kinds(worker: &Worker<'_>) -> Markup {
+fn kinds(worker: &Worker<'_>) -> Html {
     let running = worker.claims.map(|it| it.kinds.as_slice()).unwrap_or_default();
     let count = worker.heartbeat.map_or(running.len(), |it| it.kinds.len());
     html! {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::axis::{Activity, Axis, Stretch};
 use crate::text::length;
@@ -22,7 +22,7 @@ struct Share {
 }
 
 /// The sum for each activity, as a bar that is always to scale.
-pub(super) fn shares(axis: &Axis, is_whole: bool) -> Markup {
+pub(super) fn shares(axis: &Axis, is_whole: bool) -> Html {
     let waiting = axis.time_of(Activity::Waiting).saturating_add(axis.time_of(Activity::ChildRunning));
     let mut shares = vec![
         Share { colour: "work", word: "running", time: axis.time_of(Activity::Running) },
@@ -47,7 +47,7 @@ pub(super) fn shares(axis: &Axis, is_whole: bool) -> Markup {
 }
 
 /// Each share gets the thinnest width first, so that none hides another.
-fn stacked(shares: &[Share], total: Duration) -> Markup {
+fn stacked(shares: &[Share], total: Duration) -> Html {
     let rest = 100.0 - THINNEST * shares.len() as f64;
     let mut left = 0.0;
     let mut rects = Vec::new();
@@ -60,7 +60,7 @@ fn stacked(shares: &[Share], total: Duration) -> Markup {
 }
 
 /// The times since the beginning, above the bars.
-pub(super) fn ticks(axis: &Axis) -> Markup {
+pub(super) fn ticks(axis: &Axis) -> Html {
     let mut ticks = Vec::from([25, 50, 75, 100].map(|percent| (percent, length(axis.time_at(percent.into())))));
     if ticks.iter().any(|(_, time)| time.len() > LONGEST_TICK) {
         ticks.retain(|(percent, _)| percent % 50 == 0);
@@ -79,7 +79,7 @@ pub(super) fn ticks(axis: &Axis) -> Markup {
 }
 
 /// A wait is a line, which is dashed if the axis shortens it. Work is a bar of the class `colour`.
-pub(super) fn bar(axis: &Axis, stretch: &Stretch, colour: &'static str) -> Markup {
+pub(super) fn bar(axis: &Axis, stretch: &Stretch, colour: &'static str) -> Html {
     let left = axis.position(stretch.from);
     let right = axis.position(stretch.until);
     if stretch.is_work() || right - left < THINNEST {
@@ -89,7 +89,7 @@ pub(super) fn bar(axis: &Axis, stretch: &Stretch, colour: &'static str) -> Marku
     html! { line class=(colour) x1=(percent(left)) x2=(percent(right)) y1="50%" y2="50%" stroke-dasharray=[dashes] {} }
 }
 
-fn rect(class: &'static str, left: f64, width: f64) -> Markup {
+fn rect(class: &'static str, left: f64, width: f64) -> Html {
     let width = width.max(THINNEST);
     html! { rect class=(class) x=(percent(left.min(100.0 - width))) width=(percent(width)) height="100%" {} }
 }

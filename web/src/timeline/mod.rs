@@ -5,7 +5,7 @@ mod drawing;
 
 use std::time::SystemTime;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::internal::{ChildSpan, retried_step};
 use venturi::{JobId, JobInfo, JobStatus, JournalEvent, Span, SpanKind, Timeline};
 
@@ -26,7 +26,7 @@ const LONGEST_UNFOLDED: usize = 64;
 /// The time before the first run gets a row from so many percent of the axis.
 const NOTABLE_DELAY: f64 = 5.0;
 
-pub(crate) fn timeline(access: &Access, job: &JobInfo, past: &Timeline, is_first_page: bool) -> Markup {
+pub(crate) fn timeline(access: &Access, job: &JobInfo, past: &Timeline, is_first_page: bool) -> Html {
     let axis = Axis::new(&stretches(&past.spans, is_first_page.then_some(job.created_at)));
     html! {
         section #timeline {
@@ -94,7 +94,7 @@ fn last_run(child: &ChildSpan) -> Option<Stretch> {
     Some(Stretch { from: child.claimed_at?, until: child.until, activity: Activity::ChildRunning })
 }
 
-fn head(axis: &Axis) -> Markup {
+fn head(axis: &Axis) -> Html {
     html! {
         thead { tr {
             th scope="col" { "What" }
@@ -110,7 +110,7 @@ fn head(axis: &Axis) -> Markup {
     }
 }
 
-fn before_first_run(job: &JobInfo, spans: &[Span], axis: &Axis) -> Markup {
+fn before_first_run(job: &JobInfo, spans: &[Span], axis: &Axis) -> Html {
     let first = spans.iter().find(|span| span.run_count > 0).and_then(|span| span.began_at);
     let Some(until) = first.filter(|at| *at > job.created_at && axis.position(*at) >= NOTABLE_DELAY) else {
         return html! {};
@@ -128,7 +128,7 @@ fn before_first_run(job: &JobInfo, spans: &[Span], axis: &Axis) -> Markup {
     }
 }
 
-fn row(access: &Access, job: &JobInfo, span: &Span, axis: &Axis) -> Markup {
+fn row(access: &Access, job: &JobInfo, span: &Span, axis: &Axis) -> Html {
     html! {
         tr class=(span.kind.as_str()) {
             th scope="row" { (title(span)) }
@@ -147,7 +147,7 @@ fn row(access: &Access, job: &JobInfo, span: &Span, axis: &Axis) -> Markup {
     }
 }
 
-fn title(span: &Span) -> Markup {
+fn title(span: &Span) -> Html {
     html! {
         @if let Some(job) = span.other_job {
             a href={ "job?id=" (job) } { (span) }
@@ -176,7 +176,7 @@ fn colour(span: &Span, activity: Activity) -> &'static str {
     }
 }
 
-fn remark(access: &Access, span: &Span) -> Markup {
+fn remark(access: &Access, span: &Span) -> Html {
     // A step without a result has stored `null`.
     let result =
         span.result.as_deref().filter(|it| access.shows_payloads() && (*it != "null" || span.kind == SpanKind::Signal));
@@ -198,7 +198,7 @@ fn remark(access: &Access, span: &Span) -> Markup {
     }
 }
 
-fn children(parent: JobId, span: &Span, axis: &Axis) -> Markup {
+fn children(parent: JobId, span: &Span, axis: &Axis) -> Html {
     let more = span.child_count.saturating_sub(span.children.len() as u64);
     html! {
         @for it in &span.children { (child(it, axis)) }
@@ -213,7 +213,7 @@ fn children(parent: JobId, span: &Span, axis: &Axis) -> Markup {
 }
 
 /// A line from its enqueue, and a bar for its last run.
-fn child(child: &ChildSpan, axis: &Axis) -> Markup {
+fn child(child: &ChildSpan, axis: &Axis) -> Html {
     let life = Stretch { from: child.created_at, until: child.until, activity: Activity::Queued };
     let colour = if child.status == JobStatus::Dead { "fault" } else { "part" };
     html! {

@@ -1,13 +1,13 @@
 //! Which attempt a job is in, and when its next one is.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::{JobInfo, JobStatus, PendingState, Timeline};
 
 use super::last_error::is_step_retrying;
 use crate::text::when;
 
 /// A run that pauses begins no new attempt, so this counts failures and not runs.
-pub(super) fn attempts(job: &JobInfo, past: &Timeline) -> Markup {
+pub(super) fn attempts(job: &JobInfo, past: &Timeline) -> Html {
     let failures = job.failure_count;
     let most = past.most_attempts;
     html! {

@@ -1,6 +1,6 @@
 //! The buttons that change one job.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::{ChildCounts, JobInfo, JobStatus, PendingState, WaitsFor};
 
 use crate::access::Access;
@@ -9,7 +9,7 @@ use crate::pages::{button, question, repair};
 use crate::pending;
 use crate::seen::Seen;
 
-pub(super) fn buttons(access: &Access, job: &JobInfo, children: ChildCounts) -> Markup {
+pub(super) fn buttons(access: &Access, job: &JobInfo, children: ChildCounts) -> Html {
     let id = job.id.to_string();
     let seen = Seen::of(job).to_string();
     let action = |what: &str, text: &str| button(access, "job", &[("id", &id), ("what", what), ("seen", &seen)], text);
@@ -43,7 +43,7 @@ pub(super) fn buttons(access: &Access, job: &JobInfo, children: ChildCounts) -> 
 }
 
 /// It ends all sleeps of the job, of which a `join!` may have several.
-fn end_sleep(access: &Access, job: &JobInfo) -> Markup {
+fn end_sleep(access: &Access, job: &JobInfo) -> Html {
     let sleeps = job.waits().filter(|(what, _)| *what == WaitsFor::Sleep);
     let names = Vec::from_iter(sleeps.map(|(_, name)| format!("“{name}”"))).join(" and ");
     let (id, seen) = (job.id.to_string(), Seen::of(job).to_string());

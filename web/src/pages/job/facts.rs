@@ -1,13 +1,13 @@
 //! The fields of a job, as a list.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::{ChildCounts, JobId, JobInfo, JobStatus, PendingState};
 
 use crate::list::is_cancelled_dead;
 use crate::text::{when, when_known};
 use crate::which::Which;
 
-pub(super) fn facts(job: &JobInfo, children: ChildCounts) -> Markup {
+pub(super) fn facts(job: &JobInfo, children: ChildCounts) -> Html {
     let of_kind = Which::of(&job.kind, None);
     html! {
         dl.facts {
@@ -37,7 +37,7 @@ pub(super) fn facts(job: &JobInfo, children: ChildCounts) -> Markup {
     }
 }
 
-fn children_of(parent: JobId, children: ChildCounts) -> Markup {
+fn children_of(parent: JobId, children: ChildCounts) -> Html {
     let all = Which::children_of(parent);
     let dead = Which { status: JobStatus::Dead.to_string(), ..all.clone() };
     let retrying = Which { state: PendingState::Retrying.to_string(), ..all.clone() };

@@ -1,10 +1,10 @@
 //! The last error of a job, and the step in which it happened.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::{JobInfo, JobStatus, JournalEvent, PendingState, Span, SpanKind, Timeline, WaitsFor};
 
 /// Without an error, it has the note of the last run.
-pub(super) fn last_error(job: &JobInfo, past: &Timeline) -> Markup {
+pub(super) fn last_error(job: &JobInfo, past: &Timeline) -> Html {
     // An earlier page does not know what happened last.
     let spans = if past.next.is_none() { past.spans.as_slice() } else { &[] };
     let error = job.error().map(|error| (error, job.run_count)).or_else(|| error_before_this_run(job, spans));
@@ -35,7 +35,7 @@ fn error_before_this_run<'a>(job: &JobInfo, spans: &'a [Span]) -> Option<(&'a st
 }
 
 /// Of an error that no step has returned, the journal knows only which step was stored before it.
-fn step_of_error(job: &JobInfo, spans: &[Span], error: &str, run: u32) -> Markup {
+fn step_of_error(job: &JobInfo, spans: &[Span], error: &str, run: u32) -> Html {
     html! {
         @if let Some(span) = failed_attempt(spans, error, run) {
             ", in the step “" (span.name.as_deref().unwrap_or_default()) "”"

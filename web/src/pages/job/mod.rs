@@ -9,7 +9,7 @@ mod waits;
 
 use axum::extract::Query;
 use futures_util::future::try_join3;
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::{JobId, JobInfo, JobStatus, PendingState, Timeline, Update, WaitsFor};
 
 pub(crate) use signals::signal_form;
@@ -95,7 +95,7 @@ async fn newest_output(visit: &Visit, id: JobId) -> Result<Vec<Update<()>>, vent
 }
 
 /// The line below the title: the state, the attempt, and what comes next.
-fn summary(job: &JobInfo, past: &Timeline) -> Markup {
+fn summary(job: &JobInfo, past: &Timeline) -> Html {
     // The attempts already say when the next one is.
     let is_told = job.pending_state == Some(PendingState::Retrying)
         && job.waits_for == Some(WaitsFor::DueTime)
@@ -110,7 +110,7 @@ fn summary(job: &JobInfo, past: &Timeline) -> Markup {
     }
 }
 
-fn payload(access: &Access, job: &JobInfo) -> Markup {
+fn payload(access: &Access, job: &JobInfo) -> Html {
     html! {
         @if access.shows_payloads() {
             (json("Payload", job.payload_json()))
@@ -125,6 +125,6 @@ fn payload(access: &Access, job: &JobInfo) -> Markup {
     }
 }
 
-fn json(title: &str, json: Option<&str>) -> Markup {
+fn json(title: &str, json: Option<&str>) -> Html {
     html! { @if let Some(json) = json { section { h2 { (title) } pre tabindex="0" { code { (pretty(json)) } } } } }
 }

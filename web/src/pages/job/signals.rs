@@ -1,6 +1,6 @@
 //! The signals of a job: the forms that send one, and those that it has not read.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::value::RawValue;
 use venturi::{JobId, JobInfo, JobStatus, UnreadSignal, WaitsFor};
 
@@ -15,7 +15,7 @@ const MOST_UNREAD: usize = 20;
 const LONGEST_VALUE: usize = 80;
 
 /// A form for each signal that the job waits for.
-pub(super) fn signal_forms(access: &Access, job: &JobInfo) -> Markup {
+pub(super) fn signal_forms(access: &Access, job: &JobInfo) -> Html {
     html! {
         @for (what, name) in job.waits() {
             @if what == WaitsFor::Signal && access.user().is_some() { (signal_form(job.id, Seen::of(job), name, "")) }
@@ -23,7 +23,7 @@ pub(super) fn signal_forms(access: &Access, job: &JobInfo) -> Markup {
     }
 }
 
-pub(crate) fn signal_form(id: JobId, seen: Seen, name: &str, value: &str) -> Markup {
+pub(crate) fn signal_form(id: JobId, seen: Seen, name: &str, value: &str) -> Html {
     html! {
         form.filters method="post" action="signal" autocomplete="off" {
             (token())
@@ -36,7 +36,7 @@ pub(crate) fn signal_form(id: JobId, seen: Seen, name: &str, value: &str) -> Mar
     }
 }
 
-pub(super) fn unread_signals(access: &Access, job: &JobInfo, signals: &[UnreadSignal]) -> Markup {
+pub(super) fn unread_signals(access: &Access, job: &JobInfo, signals: &[UnreadSignal]) -> Html {
     // A run may have read them already, and a completed job never will.
     let may_set_aside = !matches!(job.status, JobStatus::Claimed | JobStatus::Completed);
     html! {
@@ -67,7 +67,7 @@ fn beginning_of(signal: &UnreadSignal) -> String {
     value.chars().take(LONGEST_VALUE).chain(more.chars()).collect()
 }
 
-fn set_aside(access: &Access, job: &JobInfo, signal: &UnreadSignal) -> Markup {
+fn set_aside(access: &Access, job: &JobInfo, signal: &UnreadSignal) -> Html {
     let (id, number) = (job.id.to_string(), signal.number.to_string());
     let fields = [("id", &*id), ("name", &signal.name), ("number", &number)];
     let explanation = "The job will never get this signal. It stays in the timeline.";

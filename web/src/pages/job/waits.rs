@@ -1,17 +1,17 @@
 //! What a pending job waits for, in words.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use venturi::{JobInfo, WaitsFor};
 
 use crate::text::when;
 
 /// What keeps the job from running. `None` means that it is not pending.
-pub(super) fn reason(job: &JobInfo) -> Option<Markup> {
+pub(super) fn reason(job: &JobInfo) -> Option<Html> {
     waits(job).or_else(|| job.waits_for.map(|what| waits_for(what, job)))
 }
 
 /// All waits of a workflow. `None` means that it has none.
-pub(crate) fn waits(job: &JobInfo) -> Option<Markup> {
+pub(crate) fn waits(job: &JobInfo) -> Option<Html> {
     let words = |what| match what {
         WaitsFor::Signal => "the signal ",
         WaitsFor::Children => "the children ",
@@ -25,7 +25,7 @@ pub(crate) fn waits(job: &JobInfo) -> Option<Markup> {
     })
 }
 
-fn waits_for(what: WaitsFor, job: &JobInfo) -> Markup {
+fn waits_for(what: WaitsFor, job: &JobInfo) -> Html {
     match what {
         WaitsFor::DueTime => {
             html! { "its time" @if let Some(due) = job.due_time() { ", " (when(due)) } }
