@@ -119,8 +119,10 @@ fn judge(stage: &Stage<'_>, job: &JobRow, answers: &Answers) -> Option<String> {
         return Some(format!("its timeline is wrong about the step that has failed: {run:?}"));
     }
     let shows = |run: &Run| {
-        // A run that has waited in the window is stored with its start, instead of its claim.
-        let latest = if history.workers[run.worker].spec.fetch_ahead > 0 { run.began } else { run.claim.at };
+        // A run that has waited in the worker is stored with its start, instead of its claim.
+        // It waits in the window, or to be alone in its last attempt, which follows a failure.
+        let may_have_waited = history.workers[run.worker].spec.fetch_ahead > 0 || run.failures > 0;
+        let latest = if may_have_waited { run.began } else { run.claim.at };
         let spans = timeline.spans.iter().filter(|it| (it.kind, it.run_count) == (SpanKind::Run, run.number));
         spans.filter_map(|it| it.began_at).any(|began| (run.claim.at..=latest).contains(&began))
     };
