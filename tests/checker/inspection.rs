@@ -120,7 +120,7 @@ fn judge(stage: &Stage<'_>, job: &JobRow, answers: &Answers) -> Option<String> {
     }
     let shows = |run: &Run| {
         // A run that has waited in the worker is stored with its start, instead of its claim.
-        // It waits in the window, or to be alone in its last attempt, which follows a failure.
+        // A run may wait if it was fetched ahead, or if it has to run alone after a failure.
         let may_have_waited = history.workers[run.worker].spec.fetch_ahead > 0 || run.failures > 0;
         let latest = if may_have_waited { run.began } else { run.claim.at };
         let spans = timeline.spans.iter().filter(|it| (it.kind, it.run_count) == (SpanKind::Run, run.number));

@@ -461,7 +461,7 @@ pub(super) const WORKLOADS: &[(&str, &str)] = &[
                 "Rest", {"Kill": 0}, "Rest"]}"#,
     ),
     (
-        "a job that was lost in its last attempt gets one more, dies if that fails, and has it in its timeline",
+        "a job that was lost in its last attempt gets one more, which its timeline shows, and dies if that fails",
         r#"{"setup": {"polls": true, "short_leases": true, "retries": {"attempts": 2, "in_a_row": true}},
             "workers": [{"kinds": [0], "slots": 1, "futures": true}],
             "actions": [{"Enqueue": {"count": 1, "program": [{"GateInRun": 2}, {"Fail": 3}]}},
