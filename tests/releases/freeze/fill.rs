@@ -5,6 +5,7 @@ mod chains;
 mod chats;
 mod coalescing;
 mod cooling;
+mod ledgers;
 mod policies;
 mod tasks;
 mod workflows;
@@ -16,6 +17,7 @@ use std::time::Duration;
 use ahead::{Import, Payout};
 use chains::{Auction, Subscription};
 use coalescing::{Refresh, refresh};
+use ledgers::{Code, Entry, Price, Text};
 use tasks::{Chore, HOUR, Hand, Held, chore};
 use venturi::blocking::{Queue, Worker, migrate};
 use venturi::{Backoff, CancellationToken, Cleanup, Database, Priority, Recipient, Submit};
@@ -78,6 +80,13 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     queue.enqueue(Payout)?;
     let payouts = worker().register::<Payout>().cron("leap-day", "0 0 29 2 *", Held).register::<Held>();
     payouts.build()?.drain_leaving(&["*"])?;
+
+    queue.enqueue_many((0..3).map(Entry))?;
+    queue.enqueue_many((0..2).map(Text))?;
+    queue.enqueue(Price(100))?;
+    queue.enqueue(Code { name: "expired".to_owned() })?;
+    let ledgers = worker().register::<Entry>().register::<Text>().register::<Price>().register::<Code>();
+    ledgers.build()?.drain_leaving(&["*"])?;
 
     // The process ends while these two fill the worker's slots.
     queue.enqueue(chore("claimed", 1_200))?;
