@@ -27,7 +27,7 @@ DECLARE
   -- Our functions that run as their owner, without the triggers. The schema may hold such functions
   -- of the application, too, and no role must get those.
   definers   CONSTANT text[] := ARRAY[
-    'advance_mark', 'awaits_new_workers', 'bounds_of_counts', 'cleanup_start', 'current_mark',
+    'advance_mark', 'bounds_of_counts', 'cleanup_start', 'current_mark',
     'done_with_children', 'earlier_run', 'end_of_erasure_step', 'follows_earlier_task',
     'forget_key_notes', 'has_due_schedules', 'has_wakes', 'is_attended', 'is_followed_in_order',
     'is_lock_wanted', 'jobs_in_waiting_lanes', 'kind_expires', 'kind_replaces', 'missing_key',

@@ -23,7 +23,7 @@ CREATE TABLE {schema}.worker (
   -- outage of the server does not lift the limits of workers that are alive.
   remove_at  timestamptz,
   -- The schedules in its code, by name: the hash of each definition, its kind and its lane.
-  -- NULL: it has not said. Workers of schema 50 and older never do.
+  -- NULL: it has not said yet.
   schedules  jsonb,
   CONSTRAINT worker_pkey PRIMARY KEY (name)
 ) WITH (fillfactor = 50);

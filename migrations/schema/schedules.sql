@@ -36,8 +36,6 @@ CREATE TABLE {schema}.schedule (
   lane         text             COLLATE "C",
   -- Jobs that may have been unfinished when one that an operator has started became `last_job`.
   earlier_jobs bigint[],
-  -- As `declared_at`. It differs if a worker of schema 50 or older has declared the row last.
-  confirmed_at timestamptz,
   -- The kinds of the worker that has declared it last. They tell its program from other services.
   declarer_kinds text[]         COLLATE "C",
   -- What operators had made of the definition before this one, so that a rollback restores it.

@@ -1,129 +1,13 @@
 -- The upgrade of the next release begins with these statements. They drop what the last upgrade has
--- left in the database for the programs of schema 50. A new schema has none of it.
+-- left in the database for the programs of schema 51. A new schema has none of it.
 --
 -- src/schema/leftovers.rs reads this file, so that the doctor takes nothing here for a foreign
 -- object. So write the types of parameters as src/schema/inventory.txt does.
 
-DROP TRIGGER IF EXISTS schedule_50 ON {schema}.schedule;
--- After a move, Citus keeps the old shards for a while, and they still have that trigger.
-DROP FUNCTION IF EXISTS {schema}.schedule_50() CASCADE;
-DROP INDEX IF EXISTS {schema}.schedule_due_50;
-DROP INDEX IF EXISTS {schema}.live_astray;
-
--- Their statements lead to these.
+-- A call that has waited for the upgrade goes on with its old body, which may call these.
 DROP FUNCTION IF EXISTS
-  {schema}.complete_jobs(text, bigint[], integer[], text, json[], double precision),
-  {schema}.complete_jobs_on_node(text, bigint[], integer[], text, json[], double precision),
-  {schema}.store_step_inside(text, bigint, integer, text, json, timestamp with time zone),
-  {schema}.store_step_inside_on_node(text, bigint, integer, text, json, timestamp with time zone),
-  {schema}.forget_links(integer),
-  {schema}.forget_links_on_node(integer),
-  {schema}.payload_within_budget(bigint),
-  {schema}.payload_within_budget_on_node(bigint),
-  {schema}.has_form_token_in_once(text),
-  {schema}.has_form_token_in_once_on_node(text),
-  {schema}.requeue_marker_in_once(text, text),
-  {schema}.requeue_marker_in_once_on_node(text, text),
-  {schema}.is_once_key(text),
-  {schema}.is_once_key_on_node(text),
-  {schema}.relay_news(bigint, boolean),
-  {schema}.relay_news_on_node(bigint, boolean),
-  {schema}.send_news(bigint[], text[], bigint[]),
-  {schema}.send_news_on_node(bigint[], text[], bigint[]),
-  {schema}.take_news(boolean),
-  {schema}.take_news_on_node(boolean),
-  {schema}.take_news_at_home(boolean),
-  {schema}.take_news_at_home_on_node(boolean);
-
--- A call that has waited for the upgrade goes on with its old body. It may be in one of these, or
--- call it.
-DROP FUNCTION IF EXISTS
-  {schema}.check_lane({schema}.named_job, bigint[], bigint, timestamp with time zone),
-  {schema}.check_lane_on_node({schema}.named_job, bigint[], bigint, timestamp with time zone),
-  {schema}.enter_lane({schema}.named_job, {schema}.named_job[], bigint),
-  {schema}.enter_lane_on_node({schema}.named_job, {schema}.named_job[], bigint),
-  {schema}.insert_task({schema}.new_task, timestamp with time zone),
-  {schema}.insert_task_on_node({schema}.new_task, timestamp with time zone),
-  {schema}.look_back_for_equal({schema}.new_task, timestamp with time zone),
-  {schema}.look_back_for_equal_on_node({schema}.new_task, timestamp with time zone),
-  {schema}.take_all_changes({schema}.claim_queue[], integer[], {schema}.held_lane[]),
-  {schema}.take_all_changes_on_node({schema}.claim_queue[], integer[], {schema}.held_lane[]),
-  {schema}.passed_over(text, text, bigint[], boolean, boolean),
-  {schema}.passed_over_on_node(text, text, bigint[], boolean, boolean),
-  {schema}.startable_jobs(text[], text[], integer, timestamp with time zone),
-  {schema}.startable_jobs_on_node(text[], text[], integer, timestamp with time zone),
-  {schema}.send_signal(bigint, text[], text, text, json, boolean),
-  {schema}.send_signal_on_node(bigint, text[], text, text, json, boolean),
-  {schema}.signal_id_in_once(text, text, text),
-  {schema}.signal_id_in_once_on_node(text, text, text),
-  {schema}.signal_id_key(text, text),
-  {schema}.signal_id_key_on_node(text, text),
-  {schema}.successor_key(bigint),
-  {schema}.successor_key_on_node(bigint);
-
--- The same for the functions of lanes that read without a mark.
-DROP FUNCTION IF EXISTS
-  {schema}.advance_cursor(
-    {schema}.claim_cursor, integer, {schema}.claim_queue[], txid_snapshot,
-    timestamp with time zone),
-  {schema}.advance_cursor_on_node(
-    {schema}.claim_cursor, integer, {schema}.claim_queue[], txid_snapshot,
-    timestamp with time zone),
-  {schema}.changed_lanes(text[], {schema}.claim_cursor),
-  {schema}.changed_lanes_on_node(text[], {schema}.claim_cursor),
-  {schema}.changes_behind(text, smallint, bigint, bigint[]),
-  {schema}.changes_behind_on_node(text, smallint, bigint, bigint[]),
-  {schema}.choose_named(bigint[], text[], integer[], integer, bigint[], text[], bigint[]),
-  {schema}.choose_named_on_node(bigint[], text[], integer[], integer, bigint[], text[], bigint[]),
-  {schema}.first_ready_jobs(text, integer, text, integer),
-  {schema}.first_ready_jobs_on_node(text, integer, text, integer),
-  {schema}.is_first_in_lane({schema}.named_job, bigint[], bigint),
-  {schema}.is_first_in_lane_on_node({schema}.named_job, bigint[], bigint),
-  {schema}.is_next_in_order(
-    {schema}.named_job, boolean, bigint, timestamp with time zone, timestamp with time zone),
-  {schema}.is_next_in_order_on_node(
-    {schema}.named_job, boolean, bigint, timestamp with time zone, timestamp with time zone),
-  {schema}.lingering_in_lane(
-    text, integer, text, text[], integer, double precision, timestamp with time zone),
-  {schema}.lingering_in_lane_on_node(
-    text, integer, text, text[], integer, double precision, timestamp with time zone),
-  {schema}.lingering_jobs(text, integer, text, integer, double precision),
-  {schema}.lingering_jobs_on_node(text, integer, text, integer, double precision),
-  {schema}.next_in_order(text[], text, boolean, timestamp with time zone),
-  {schema}.next_in_order_on_node(text[], text, boolean, timestamp with time zone),
-  {schema}.overdue_in_lane(
-    text[], text, timestamp with time zone, timestamp with time zone, integer),
-  {schema}.overdue_in_lane_on_node(
-    text[], text, timestamp with time zone, timestamp with time zone, integer),
-  {schema}.recall_passed_lanes({schema}.claim_cursor, {schema}.claim_request),
-  {schema}.recall_passed_lanes_on_node({schema}.claim_cursor, {schema}.claim_request),
-  {schema}.runs_in_lane(text[], text, timestamp with time zone),
-  {schema}.runs_in_lane_on_node(text[], text, timestamp with time zone),
-  {schema}.runs_in_own_lane(text, text, timestamp with time zone),
-  {schema}.runs_in_own_lane_on_node(text, text, timestamp with time zone),
-  {schema}.runs_in_shared_lane(text, timestamp with time zone),
-  {schema}.runs_in_shared_lane_on_node(text, timestamp with time zone),
-  {schema}.runs_under_names(text[], text, timestamp with time zone),
-  {schema}.runs_under_names_on_node(text[], text, timestamp with time zone),
-  {schema}.store_turns(
-    {schema}.lane_visit[], bigint[], bigint[], integer[], integer[], boolean,
-    timestamp with time zone),
-  {schema}.store_turns_on_node(
-    {schema}.lane_visit[], bigint[], bigint[], integer[], integer[], boolean,
-    timestamp with time zone),
-  {schema}.survey_queues({schema}.claim_request, {schema}.claim_cursor, timestamp with time zone),
-  {schema}.survey_queues_on_node(
-    {schema}.claim_request, {schema}.claim_cursor, timestamp with time zone),
-  {schema}.take_changes({schema}.claim_queue, integer),
-  {schema}.take_changes_on_node({schema}.claim_queue, integer),
-  {schema}.unlocked_visit(
-    {schema}.claim_queue, text, timestamp with time zone, timestamp with time zone),
-  {schema}.unlocked_visit_on_node(
-    {schema}.claim_queue, text, timestamp with time zone, timestamp with time zone),
-  {schema}.visit_lanes(
-    {schema}.held_lane[], text[], {schema}.claim_cursor, timestamp with time zone),
-  {schema}.visit_lanes_on_node(
-    {schema}.held_lane[], text[], {schema}.claim_cursor, timestamp with time zone);
+  {schema}.awaits_new_workers(text),
+  {schema}.awaits_new_workers_on_node(text);
 
 -- A column stays if something of the user's depends on it, such as a view with SELECT *.
 DO LANGUAGE plpgsql $venturi_columns$
@@ -134,15 +18,7 @@ BEGIN
   FOR command IN
     SELECT pg_catalog.format('ALTER TABLE %s DROP COLUMN %I', own.oid::regclass, unused.column_name)
     FROM (VALUES
-      ('kind_state', 'laneless_at'),
-      ('kind_state', 'laneless_job'),
-      ('kind_state', 'next_lane'),
-      ('lane', 'debt'),
-      ('lane', 'memory'),
-      ('lane', 'starts'),
-      ('lane', 'times'),
-      ('schedule', 'conflict_at'),
-      ('schedule', 'resume_at')) unused (table_name, column_name)
+      ('schedule', 'confirmed_at')) unused (table_name, column_name)
     JOIN pg_catalog.pg_class own
       ON own.relnamespace = home AND own.relname = unused.table_name
     JOIN pg_catalog.pg_attribute field

@@ -39,17 +39,7 @@ const TIMES: [(&str, &[&str]); 19] = [
     ("worker", &["started_at", "seen_at", "expires_at", "remove_at"]),
     (
         "schedule",
-        &[
-            "counts_from",
-            "next_at",
-            "last_at",
-            "declared_at",
-            "confirmed_at",
-            "retired_at",
-            "former_from",
-            "gap_from",
-            "skips_since",
-        ],
+        &["counts_from", "next_at", "last_at", "declared_at", "retired_at", "former_from", "gap_from", "skips_since"],
     ),
 ];
 

@@ -404,26 +404,6 @@ fn the_last_task_from_sql_wins_even_before_the_first_worker_of_its_kind() {
 }
 
 #[test]
-fn a_task_from_sql_replaces_the_pending_one_while_only_the_last_release_runs_its_kind() {
-    for site in sites::<()>() {
-        // Such a worker does not declare whether its kinds replace.
-        site.sql(
-            "INSERT INTO worker (name, version, slots, kinds, expires_at)
-             VALUES ('old', '0.1.3', 1, '{set_price}', now() + interval '1 hour');
-             INSERT INTO declaration (kind, worker, names) VALUES ('set_price', 'old', '{set_price}')",
-        );
-        let enqueue =
-            |price: u64| site.value::<i64>(&format!("SELECT enqueue('set_price', '{price}', dedup_key => 'shoe')"));
-        assert_eq!(enqueue(100), enqueue(200));
-
-        // A new worker says that the kind combines, so each task counts.
-        site.sql("UPDATE declaration SET replaces = false");
-        enqueue(300);
-        assert_eq!(site.value::<String>("SELECT string_agg(payload::text, ' ' ORDER BY id) FROM jobs"), "200 300");
-    }
-}
-
-#[test]
 fn a_job_without_the_dedup_key_that_its_type_declares_is_refused() {
     for site in sites::<()>() {
         site.queue.enqueue(SetPrice(1)).unwrap();

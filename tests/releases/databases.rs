@@ -23,6 +23,7 @@ use super::chats::Chat;
 use super::coalescing::{Refresh, refresh};
 use super::cooling::Poll;
 use super::frozen::{Frozen, file, last_release, releases, releases_of_tier};
+use super::ledgers::{Code, Entry, Price, Text};
 use super::policies::{Apology, Refund};
 use super::tasks::{Chore, HOUR, Hand, Held, chore};
 use super::workflows::{Booking, Order};
@@ -40,8 +41,8 @@ const PRIVILEGES: &str = "SELECT relname::text, holder::regrole, privilege_type
     WHERE relnamespace = 'frozen_schema'::regnamespace AND NOT has_table_privilege(grantee, c.oid, privilege_type)";
 
 /// No release reads them.
-const DROPPED_COLUMNS: &str =
-    "'{next_names,parted_at,parted_from,relatives,shared_cooldown,used_at,walked_at,held_until}'";
+const DROPPED_COLUMNS: &str = "'{next_names,parted_at,parted_from,relatives,shared_cooldown,used_at,walked_at,held_until,\
+     laneless_at,laneless_job,next_lane,conflict_at,resume_at}'";
 
 #[track_caller]
 fn assert_same(found: &BTreeSet<String>, expected: &BTreeSet<String>, version: i32) {
@@ -64,7 +65,8 @@ fn queries_of_contents(frozen: &mut Frozen) -> Vec<String> {
            CASE relname WHEN 'once' THEN 'WHERE ascii(key) > 1' END)
          FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
          WHERE relnamespace = 'frozen_schema'::regnamespace AND relkind IN ('r', 'S') AND attnum > 0
-           AND relname NOT IN ('migration', 'shared_rule') AND attname <> ALL ({DROPPED_COLUMNS}) GROUP BY c.oid"
+           AND relname NOT IN ('migration', 'shared_rule') AND attname <> ALL ({DROPPED_COLUMNS})
+           AND NOT (relname = 'lane' AND attname IN ('debt', 'memory', 'starts', 'times')) GROUP BY c.oid"
     ));
     queries.iter().map(|row| row.trim_matches(['(', '"', ')']).to_owned()).collect()
 }
@@ -195,6 +197,8 @@ fn work_with(frozen: &Frozen, is_async: bool, schedule: Option<Schedule>) -> Vec
             let worker = worker.register_blocking::<Subscription>().register_blocking::<Auction>();
             let worker =
                 worker.register_blocking::<Refresh>().register_blocking::<Import>().register_blocking::<Payout>();
+            let worker = worker.register_blocking::<Entry>().register_blocking::<Text>();
+            let worker = worker.register_blocking::<Price>().register_blocking::<Code>();
             let worker = schedule.into_iter().fold(worker, r#async::WorkerBuilder::schedule);
             block_on(worker.database(database).build().expect("a worker").drain_leaving(&["*"]))
         } else {
@@ -202,6 +206,7 @@ fn work_with(frozen: &Frozen, is_async: bool, schedule: Option<Schedule>) -> Vec
             let worker = worker.register::<Refund>().register::<Apology>().register::<Poll>().register::<Chat>();
             let worker = worker.register::<Subscription>().register::<Auction>().register::<Refresh>();
             let worker = worker.register::<Import>().register::<Payout>();
+            let worker = worker.register::<Entry>().register::<Text>().register::<Price>().register::<Code>();
             let worker = schedule.into_iter().fold(worker, blocking::WorkerBuilder::schedule);
             worker
                 .register::<Order>()
@@ -288,6 +293,7 @@ fn each_job_is_finished_once_and_none_early() {
         due.extend((version >= 42).then_some("auction: [1]"));
         due.extend((version >= 46).then_some("refresh: postponed"));
         due.extend((version >= 50).then_some("payout: reserved before true"));
+        due.extend(if version >= 51 { &["text 1", "price 200"][..] } else { &[] });
         let woken = [
             "booking 1.1",
             "booking 1.2",
@@ -302,12 +308,14 @@ fn each_job_is_finished_once_and_none_early() {
         for job in producer.jobs(JobFilter::new().kind("order").status(JobStatus::Pending)).expect("jobs").jobs {
             producer.signal(job.id, "approval", &"late").expect("a signal");
         }
-        producer.retry_all(JobFilter::new().status(JobStatus::Dead)).expect("it is requeued");
+        let retried = producer.retry_all(JobFilter::new().status(JobStatus::Dead)).expect("it is requeued");
+        assert_eq!(retried.expired, u64::from(version >= 51));
         operator.resume_kind("held").expect("it is resumed");
         frozen.schema.advance(240 * HOUR).expect("time passes");
         let last = ["Signal: charged before true, got late", "scheduled: 0 bytes, carry 0"];
         let mut requeued = vec!["held", "dead: 0 bytes, carry 0"];
         requeued.extend((version >= 31).then_some("refund"));
+        requeued.extend(if version >= 51 { &["entry 0", "entry 1", "entry 2"][..] } else { &[] });
         assert_effects(work(&frozen), version, &requeued, &last);
 
         producer.enqueue(Order::Children).expect("a new workflow");
@@ -317,7 +325,9 @@ fn each_job_is_finished_once_and_none_early() {
         let rest = frozen.rows("SELECT payload ->> 'name', status FROM frozen_schema.jobs WHERE status <> 'completed'");
         let mut given_up = Vec::from_iter((version >= 46).then_some(r#"("cancelled when dead",dead)"#));
         given_up.extend(["(cancelled,cancelled)", "(cancelling,cancelled)"]);
-        assert_eq!(Vec::from_iter(rest), given_up);
+        // The code, and the price that was replaced.
+        given_up.extend(if version >= 51 { &["(expired,dead)", "(,cancelled)"][..] } else { &[] });
+        assert_eq!(rest, BTreeSet::from_iter(given_up.into_iter().map(str::to_owned)));
         operator.cleanup(Cleanup::new().completed(HOUR)).expect("old jobs are deleted");
     }
 }

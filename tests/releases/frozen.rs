@@ -23,6 +23,9 @@ const TO_THE_PRESENT: &str = "DO $$
         WHERE relnamespace = 'frozen_schema'::regnamespace AND relkind = 'r' AND atttypid = 'timestamptz'::regtype LOOP
         EXECUTE format('UPDATE %s SET %2$I = %2$I + $1', it.attrelid, it.attname) USING age;
       END LOOP;
+      IF to_regclass('frozen_schema.rate_state') IS NOT NULL THEN
+        UPDATE frozen_schema.rate_state SET times = ARRAY(SELECT at + age FROM unnest(times) at);
+      END IF;
     END $$";
 
 /// Handles whose schemas are gone. A release needs only a handle, and a new one costs a migration.
@@ -33,7 +36,7 @@ pub(super) fn releases() -> BTreeSet<i32> {
     let folder = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/releases")).expect("the folder");
     let version = |entry: fs::DirEntry| entry.file_name().to_str()?.strip_prefix("schema_")?.parse().ok();
     let all: BTreeSet<_> = folder.flatten().filter_map(version).collect();
-    assert!([4, 10, 31, 37, 42, 46, 50].iter().all(|version| all.contains(version)), "{all:?}");
+    assert!([4, 10, 31, 37, 42, 46, 50, 51].iter().all(|version| all.contains(version)), "{all:?}");
     all
 }
 

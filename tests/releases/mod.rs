@@ -10,6 +10,7 @@ mod cooling;
 mod databases;
 mod frozen;
 mod history;
+mod ledgers;
 mod locks;
 mod old_workers;
 mod policies;

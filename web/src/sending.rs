@@ -81,7 +81,7 @@ impl Sending {
             match FormChange::newest(&self.queue, &self.key).await? {
                 Some(stored) if stored.is_held => _ = Timer::after(PAUSE_BETWEEN_POLLS).await,
                 Some(stored) => return Ok(Outcome::parse(&stored.progress)),
-                // The last release stores no outcome.
+                // Retention has deleted the token meanwhile.
                 None => return Ok(Outcome::Unknown),
             }
         }

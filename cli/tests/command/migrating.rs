@@ -78,9 +78,9 @@ fn load_release(fixture: &Fixture, dump: &str) {
 #[test]
 fn the_printed_statements_bring_an_older_schema_on() {
     let fixture = Fixture::empty("older");
-    load_release(&fixture, include_str!("../../../tests/releases/schema_50/database.sql"));
+    load_release(&fixture, include_str!("../../../tests/releases/schema_51/database.sql"));
     let version = fixture.venturi(&["migrate", "--dry-run", "--json"]).json()["version"].to_string();
-    assert_eq!(version, "50");
+    assert_eq!(version, "51");
     let rest = fixture.venturi(&["migrate", "--sql", "--from", &version]).out;
     assert_eq!(said_by_psql(&fixture, &rest), "");
     assert_eq!(fixture.venturi(&["status"]).code, 0);

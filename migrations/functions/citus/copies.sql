@@ -50,9 +50,8 @@ BEGIN
   BEGIN
     FOR part IN SELECT p.proname AS name, pg_catalog.pg_get_functiondef(p.oid) AS script FROM pg_catalog.pg_proc p
                 WHERE p.pronamespace = namespace AND p.proname = ANY (string_to_array(names, '|')) ORDER BY p.proname = 'waits_for', p.proname LOOP
-      -- `take_news` is a leftover of schema 50 (upgrades/next.sql).
       script := regexp_replace(
-        part.script, E'(?<![.])\\m(take_notifications|take_news)[(]', E'\\1_at_home(', 'g');
+        part.script, E'(?<![.])\\m(take_notifications)[(]', E'\\1_at_home(', 'g');
       script := replace(script, 'nextval(''job_id'')', 'take_id()');
       script := regexp_replace(script, 'next_id[(](''job_id''|entry_ids)[)]', 'peek_id()', 'g');
       script := regexp_replace(script, format(E'\\m(%s)(?=[.(])', names), E'\\1_on_node', 'g');

@@ -25,23 +25,6 @@ BEGIN
 END
 $venturi_kind_replaces$;
 
--- True between the upgrade and the first new worker of a kind, and after a rollback. Workers of
--- schema 50 don't declare whether a kind replaces, and would run an earlier job after a later one.
--- The next upgrade can drop this function.
-CREATE OR REPLACE FUNCTION {schema}.awaits_new_workers(kind text) RETURNS boolean
-LANGUAGE plpgsql STABLE SECURITY DEFINER
-SET search_path = pg_catalog, {schema}, pg_temp
-SET enable_seqscan = off
-AS $venturi_awaits_new_workers$
-#variable_conflict use_variable
-BEGIN
-  RETURN (
-    SELECT coalesce(bool_and(declared.replaces IS NULL), false)
-    FROM declaration declared
-    WHERE declared.kind = kind COLLATE "C");
-END
-$venturi_awaits_new_workers$;
-
 -- False for the jobs that keep rules of their own. An equal job has no older payload, the steps of
 -- a workflow belong to its task, and an ordered lane runs the earlier job first anyway.
 CREATE OR REPLACE FUNCTION {schema}.is_replaceable(

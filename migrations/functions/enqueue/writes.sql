@@ -245,10 +245,6 @@ BEGIN
   END IF;
 
   replaces := kind_replaces(task.kind);
-  IF pending.id IS NOT NULL AND replaces IS NULL THEN
-    -- Those that still run expect the default of their release, which was to replace.
-    replaces := nullif(awaits_new_workers(task.kind), false);
-  END IF;
   IF pending.id IS NOT NULL AND replaces THEN
     RETURN merge_task(task, pending, 'replace', at);
   -- Before the first worker of a kind or of its new name, both tasks stay. That worker's promotion

@@ -25,6 +25,9 @@ pub enum RetryOutcome {
     AlreadyCompleted,
     /// This other job has taken its dedup key or its unique key. Nothing was changed.
     Conflict(JobId),
+    /// The job, or a failed child that it waits for, is past its [deadline](crate::Task::EXPIRES).
+    /// Nothing was changed. To do the work after all, enqueue the task again.
+    Expired,
     /// There is no such job.
     NotFound,
     /// So many of its descendants had failed, and are pending again. The job still waits for them, or was deleted during the call.
@@ -49,6 +52,8 @@ pub struct RetriedAll {
     pub dead_parents: u64,
     /// Jobs that stay as they are, because another one has taken their dedup key or unique key.
     pub conflicts: u64,
+    /// Jobs that stay as they are, because they are past their [deadlines](crate::Task::EXPIRES).
+    pub expired: u64,
     /// Jobs whose rows other sessions held, or whose cancelled children still run. Call again for them.
     pub skipped: u64,
     /// Where to continue, if the filter's [`limit`](crate::JobFilter::limit) has ended the call. Give it to
@@ -68,6 +73,7 @@ impl RetriedAll {
             RetryOutcome::ChildrenRequeued(children) => self.children += children,
             RetryOutcome::ChildIsEnding(_) => self.skipped += 1,
             RetryOutcome::Conflict(_) => self.conflicts += 1,
+            RetryOutcome::Expired => self.expired += 1,
             RetryOutcome::NotNeeded | RetryOutcome::AlreadyCompleted | RetryOutcome::NotFound => return false,
         }
         true
@@ -83,7 +89,13 @@ pub enum RequeueOutcome {
     /// The job is pending or running. Nothing was changed.
     NotFinished,
     /// This other job has taken its dedup key or its unique key. Nothing was changed.
+    ///
+    /// The ID is 0 for a completed job with a dedup key in a kind that
+    /// [replaces](crate::Task::REPLACES), because any later task may have had that key. To do its
+    /// work again, enqueue the task again.
     Conflict(JobId),
+    /// The job is past its [deadline](crate::Task::EXPIRES). Nothing was changed.
+    Expired,
     /// There is no such job.
     NotFound,
 }
@@ -94,8 +106,11 @@ pub enum RequeueOutcome {
 pub struct RequeuedAll {
     /// Jobs that are pending again.
     pub requeued: u64,
-    /// Jobs that stay as they are, because another one has taken their key, or is their successor.
+    /// Jobs that stay as they are, because another one has or [may have](RequeueOutcome::Conflict)
+    /// taken their key, or is their successor.
     pub conflicts: u64,
+    /// Jobs that stay as they are, because they are past their [deadlines](crate::Task::EXPIRES).
+    pub expired: u64,
     /// Jobs that stay dead, because they were cancelled.
     pub cancelled: u64,
     /// Jobs whose rows other sessions held. Call again for them.
@@ -115,6 +130,8 @@ pub enum RunNowOutcome {
     AlreadyReady,
     /// The job is running. Nothing was changed.
     Running,
+    /// The job is past its [deadline](crate::Task::EXPIRES). Nothing was changed.
+    Expired,
     /// The job had ended before. Requeue it to run it again.
     AlreadyFinished,
     /// There is no such job.
@@ -127,6 +144,8 @@ pub enum RunNowOutcome {
 pub struct RunNowAll {
     /// Jobs that waited, and are ready now.
     pub ready: u64,
+    /// Jobs that stay as they are, because they are past their [deadlines](crate::Task::EXPIRES).
+    pub expired: u64,
     /// Jobs whose rows other sessions held. Call again for them.
     pub skipped: u64,
     /// Where to continue, if the filter's [`limit`](crate::JobFilter::limit) has ended the call. Give it to

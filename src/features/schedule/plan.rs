@@ -113,14 +113,12 @@ impl<'a> Planner<'a> {
         let takes_precedence = |other: &Stored| match own_row {
             None | Some(Stored { life: Life::Continued, .. }) => true,
             Some(Stored { life: Life::Retired, .. }) => other.life == Life::Active,
-            // Two versions have each stored their name at the same time. One has to give way,
-            // and a worker of an older release never does.
+            // Two versions have each stored their name at the same time. One has to give way.
             Some(row) => {
                 is_definition_of(row, new)
                     && !row.is_made_by_hand
-                    && !self.is_held_by_older_release(row)
                     && self.is_held(other)
-                    && (other.is_of_older_release || other.version.name < new.name)
+                    && other.version.name < new.name
             }
         };
         // Code that has both names means two schedules.
@@ -148,9 +146,9 @@ impl<'a> Planner<'a> {
     fn follow_row(&mut self, new: &Declaration, row: &Stored) {
         let is_own = is_definition_of(row, new);
         let is_higher = new.revision > row.revision.unwrap_or(1);
-        let is_kept = !is_higher && if is_own { self.is_held_by_older_release(row) } else { self.is_held(row) };
+        let is_kept = !is_higher && !is_own && self.is_held(row);
         let is_operators = !is_higher && row.version.declared.is_none();
-        if (is_kept && !is_own || is_operators) && !row.kinds.contains(&new.definition.kind) {
+        if (is_kept || is_operators) && !row.kinds.contains(&new.definition.kind) {
             let problem = format!(
                 "it is stored with the kind {}, so this worker's definition is not used while an operator's schedule \
                  or another worker's code has that name; unless this is a rollout, choose another name",
@@ -160,8 +158,7 @@ impl<'a> Planner<'a> {
             self.serve(row, new);
             return;
         }
-        let is_right =
-            is_own && row.life == Life::Active && !row.is_of_older_release && self.own.confirmed.contains(&new.name);
+        let is_right = is_own && row.life == Life::Active && self.own.confirmed.contains(&new.name);
         if self.is_listed && !is_kept && !is_right {
             self.plan.steps.push(store(new, row));
         }
@@ -200,11 +197,7 @@ impl<'a> Planner<'a> {
     /// Decides about a row whose name this code does not have.
     fn judge_foreign(&mut self, row: &Stored) {
         let name = &row.version.name;
-        let is_declared = self.peers.iter().any(|peer| match &peer.schedules {
-            Some(names) => names.contains_key(name),
-            // A worker may declare a schedule without having its handler.
-            None => row.is_of_older_release && (row.is_declared_lately || has_kind(&peer.kinds, row)),
-        });
+        let is_declared = self.peers.iter().any(|peer| peer.schedules.contains_key(name));
         let is_open = self.is_listed && self.rows.contains_key(&**name) && row.life == Life::Active;
         if !is_open || is_declared || row.is_made_by_hand {
             return;
@@ -220,20 +213,13 @@ impl<'a> Planner<'a> {
     fn is_held(&self, row: &Stored) -> bool {
         row.life == Life::Active
             && !self.own.abandoned.contains(&row.version.name)
-            && (self.holders(row).next().is_some() || self.is_held_by_older_release(row))
+            && self.holders(row).next().is_some()
     }
 
     /// The schedules of each version that has the stored definition.
     fn holders(&self, row: &Stored) -> impl Iterator<Item = &'a BTreeMap<String, i64>> {
-        let all = self.peers.iter().filter_map(|peer| peer.schedules.as_ref());
+        let all = self.peers.iter().map(|peer| &peer.schedules);
         all.filter(move |names| row.hash.is_some_and(|hash| names.get(&row.version.name) == Some(&hash)))
-    }
-
-    /// Workers of schema 50 and older don't say which schedules they have, so their kinds count.
-    fn is_held_by_older_release(&self, row: &Stored) -> bool {
-        row.life == Life::Active
-            && row.is_of_older_release
-            && self.peers.iter().any(|peer| peer.schedules.is_none() && has_kind(&peer.kinds, row))
     }
 }
 

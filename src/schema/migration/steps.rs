@@ -37,6 +37,7 @@ pub(crate) const MIGRATIONS: &[Migration] = &[
     step!(46, "0046_add_chains"),
     step!(50, "0050_fetch_ahead"),
     step!(51, "0051_make_defaults_safe"),
+    step!(52, "0052_simplify_claims_and_enqueues"),
 ];
 
 /// The releases that came after unreleased versions, with their commits. Only they can upgrade

@@ -1,5 +1,5 @@
 -- The names of the schedules in a lane that code would store again.  $1 lane text
--- The rows stand for programs of which no worker runs, and for workers of schema 50.
+-- The rows stand for programs of which no worker runs.
 ARRAY(
   SELECT code.name
   FROM asked, (

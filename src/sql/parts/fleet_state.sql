@@ -11,7 +11,7 @@ FROM (
   FROM {schema}.listed_workers() alive
   WHERE coalesce(alive.remove_at > now(), true)) workers, (
   SELECT sum(hashtext(concat_ws(' ', own.name, own.declared, own.revision,
-    isfinite(own.retired_at)::text, own.declared_at = own.confirmed_at, {is_overdue}))) AS digest
+    isfinite(own.retired_at)::text, {is_overdue}))) AS digest
   FROM (
     SELECT * FROM {schema}.schedule stored
     WHERE stored.declared IS NOT NULL

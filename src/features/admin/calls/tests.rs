@@ -305,7 +305,7 @@ fn only_waiting_jobs_count_as_run_now() {
             }
         },
     );
-    assert_eq!(done.unwrap(), RunNowAll { ready: 300, skipped: 300, next: None });
+    assert_eq!(done.unwrap(), RunNowAll { ready: 300, skipped: 300, ..RunNowAll::default() });
     let (done, asked) =
         run(async |queue| run_now_all(queue, JobFilter::new().status(JobStatus::Dead)).await, |it| panic!("{it:?}"));
     assert_eq!((done.unwrap(), asked), (RunNowAll::default(), 0));

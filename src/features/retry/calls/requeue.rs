@@ -32,6 +32,7 @@ pub(crate) async fn requeue_all(queue: &impl Runner, mut filter: JobFilter) -> R
         match outcome {
             RequeueOutcome::Requeued => done.requeued += 1,
             RequeueOutcome::Conflict(_) => done.conflicts += 1,
+            RequeueOutcome::Expired => done.expired += 1,
             RequeueOutcome::NotFinished | RequeueOutcome::NotFound => return false,
         }
         true

@@ -128,7 +128,11 @@ impl<Q: Runner> Retry<'_, Q> {
             answers.extend(self.bring_back(ended).await?);
         }
         if !retrying.is_empty() {
-            let outcome = |it| if it == RunNowOutcome::Ready { RetryOutcome::Ready } else { RetryOutcome::NotNeeded };
+            let outcome = |it| match it {
+                RunNowOutcome::Ready => RetryOutcome::Ready,
+                RunNowOutcome::Expired => RetryOutcome::Expired,
+                _ => RetryOutcome::NotNeeded,
+            };
             let ready = self.waits.change(self.queue, self.touch(&retrying), RunNow::end_backoff).await?;
             answers.extend(ready.into_iter().map(|(id, answer)| (id, answer.map(outcome))));
         }
@@ -183,6 +187,7 @@ impl<Q: Runner> Retry<'_, Q> {
             let outcome = |requeued: RequeueOutcome| match requeued {
                 RequeueOutcome::Requeued => families.get(&id).copied().unwrap_or(alone),
                 RequeueOutcome::Conflict(other) => RetryOutcome::Conflict(other),
+                RequeueOutcome::Expired => RetryOutcome::Expired,
                 RequeueOutcome::NotFinished => RetryOutcome::NotNeeded,
                 RequeueOutcome::NotFound => match families.get(&id) {
                     Some(&RetryOutcome::Requeued { children: children @ 1.., .. }) => {

@@ -36,6 +36,7 @@ async fn make_ready(queue: &impl Runner, filter: JobFilter, change: fn(Touch) ->
     let tally = |outcome| {
         match outcome {
             RunNowOutcome::Ready => done.ready += 1,
+            RunNowOutcome::Expired => done.expired += 1,
             // It waits for nothing but a worker, or it has changed since it was found.
             RunNowOutcome::AlreadyReady
             | RunNowOutcome::Running

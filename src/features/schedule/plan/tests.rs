@@ -24,8 +24,6 @@ fn row(name: &str) -> Stored {
         replaced: None,
         declarer_kinds: Some(words("report mail")),
         is_made_by_hand: false,
-        is_of_older_release: false,
-        is_declared_lately: true,
         is_overdue: false,
         due_in: None,
     }
@@ -35,7 +33,7 @@ fn row(name: &str) -> Stored {
 fn planned(codes: &[&str], rows: Vec<Stored>, is_listed: bool) -> Plan {
     let peer = |names: &&str| Peer {
         kinds: words("report mail"),
-        schedules: Some(words(names).into_iter().map(|name| (name, 1)).collect()),
+        schedules: words(names).into_iter().map(|name| (name, 1)).collect(),
     };
     let names = BTreeSet::from_iter(words(codes[0]));
     let schedules = Vec::from_iter(names.iter().map(|name| declaration(name)));

@@ -9,10 +9,10 @@
 -- Locks: waits for a transaction that stores one of the names.  Index: schedule_pkey.
 INSERT INTO {schema}.schedule (
   name, kind, payload, priority, dedup_key, trace, start_within, times, zone, missed, overlap, lane,
-  revision, declared, declared_at, confirmed_at, declarer_kinds, retired_at)
+  revision, declared, declared_at, declarer_kinds, retired_at)
 SELECT given.name, given.kind, given.payload::json, given.priority, given.dedup_key, given.trace,
   given.start_within, given.times, given.zone, given.missed, given.overlap, given.lane,
-  given.revision, given.declared, now(), now(), $15::text[],
+  given.revision, given.declared, now(), $15::text[],
   CASE WHEN given.waits THEN timestamptz '-infinity' END
 FROM unnest(
   $1::text[], $2::text[], $3::text[], $4::smallint[], $5::text[], $6::text[], $7::float8[],

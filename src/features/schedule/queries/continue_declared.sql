@@ -1,7 +1,7 @@
 -- continue_declared: move schedules to the retired rows of their new names, with all they have.
 --   $1 names text[]  $2 counts_from timestamptz[]  $3 declared text[]   as they were read
 --   $4 new_names text[]
--- The row of the old name stays, or a worker of an older release would store it again.
+-- The row of the old name stays, so that a rollback finds it.
 -- Rows: one for each that was moved: name. A row that is locked or has changed is left out.
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits.  Index: schedule_pkey.
 WITH held AS MATERIALIZED (
@@ -40,7 +40,7 @@ SET kind = held.kind, payload = held.payload, priority = held.priority,
   last_at = held.last_at, last_job = held.last_job, earlier_jobs = held.earlier_jobs,
   skips_since = held.skips_since, revision = held.revision, declared = held.declared,
   replaced = held.replaced, is_made_by_hand = held.is_made_by_hand,
-  declared_at = now(), confirmed_at = now()
+  declared_at = now()
 FROM held
 WHERE own.name = ANY (ARRAY[held.new_name])
 RETURNING own.name

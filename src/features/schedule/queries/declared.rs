@@ -77,8 +77,8 @@ pub(crate) struct StoredSchedules {
 #[derive(Clone, Debug, Deserialize)]
 pub(crate) struct Peer {
     pub(crate) kinds: Vec<String>,
-    /// The hash of each definition and revision, by name. `None` means that it has not said.
-    pub(crate) schedules: Option<BTreeMap<String, i64>>,
+    /// The hash of each definition and revision, by name.
+    pub(crate) schedules: BTreeMap<String, i64>,
 }
 
 /// A row as it was read. A step has no effect if the row has changed since.
@@ -99,7 +99,6 @@ pub(crate) enum Life {
 }
 
 #[derive(Clone, Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "they are independent facts about a row")]
 pub(crate) struct Stored {
     pub(crate) version: Version,
     pub(crate) life: Life,
@@ -113,9 +112,6 @@ pub(crate) struct Stored {
     pub(crate) replaced: Option<String>,
     pub(crate) declarer_kinds: Option<Vec<String>>,
     pub(crate) is_made_by_hand: bool,
-    /// A worker of schema 50 or older has declared it last.
-    pub(crate) is_of_older_release: bool,
-    pub(crate) is_declared_lately: bool,
     /// It has waited for a worker for minutes, and is not marked as passed over yet.
     pub(crate) is_overdue: bool,
     /// The seconds until a worker has to fire it, or negative ones since. `None` means never.
@@ -168,8 +164,6 @@ fn stored(row: &Row) -> Result<Stored, ReadError> {
         replaced: get(row, "replaced")?,
         declarer_kinds: get(row, "declarer_kinds")?,
         is_made_by_hand: get(row, "is_made_by_hand")?,
-        is_of_older_release: get(row, "is_of_older_release")?,
-        is_declared_lately: get(row, "is_declared_lately")?,
         is_overdue: get(row, "is_overdue")?,
         due_in: wait(row, "due_in")?,
     })

@@ -6,8 +6,6 @@
 --   kinds text[]              all names of its kind
 --   hash bigint               as in announce_schedules.sql
 --   is_retired_by_code bool   false: it runs under another name. NULL: it is not retired
---   is_of_older_release bool  a worker of schema 50 or older has declared it last
---   is_declared_lately bool   such a worker may still run, because it does that each day
 --   is_overdue bool           it has waited for minutes, and is not marked as passed over
 --   due_in float8             seconds until it is due (NULL: it is paused, or has a problem)
 -- It is one statement, so that no row is newer than the list of the workers.
@@ -19,9 +17,8 @@ peers AS MATERIALIZED (
   SELECT coalesce(jsonb_agg(code), '[]')::text AS peers
   FROM (
     SELECT DISTINCT alive.kinds,
-      CASE WHEN alive.schedules IS NOT NULL THEN (
-        SELECT coalesce(jsonb_object_agg(own.key, own.value -> 'hash'), '{}')
-        FROM jsonb_each(alive.schedules) own) END AS schedules
+      (SELECT coalesce(jsonb_object_agg(own.key, own.value -> 'hash'), '{}')
+       FROM jsonb_each(alive.schedules) own) AS schedules
     FROM (SELECT * FROM {schema}.worker listed ORDER BY listed.name) alive
     WHERE coalesce(alive.remove_at > now(), true)) code),
 
@@ -41,9 +38,6 @@ SELECT state.*, CASE WHEN wanted.name IS NULL THEN peers.peers END AS peers,
     ARRAY[own.kind]) AS kinds,
   hashtextextended(own.declared, own.revision) AS hash,
   isfinite(own.retired_at) AS is_retired_by_code,
-  own.declared IS NOT NULL AND own.declared_at IS DISTINCT FROM own.confirmed_at
-    AS is_of_older_release,
-  coalesce(own.declared_at > now() - interval '2 days', false) AS is_declared_lately,
   {is_overdue} AS is_overdue,
   CASE WHEN own.paused_at IS NULL AND own.problem IS NULL THEN
     extract(epoch FROM coalesce(own.next_at, own.counts_from))::float8

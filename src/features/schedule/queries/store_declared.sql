@@ -29,7 +29,7 @@ SET kind = held.kind, payload = held.payload::json, priority = held.priority,
   dedup_key = held.dedup_key, trace = held.trace, start_within = held.start_within,
   times = held.times, zone = held.zone, missed = held.missed, overlap = held.overlap,
   lane = held.lane, revision = held.revision, declared = held.declared, replaced = held.replaced,
-  is_made_by_hand = held.is_made_by_hand, declared_at = now(), confirmed_at = now(),
+  is_made_by_hand = held.is_made_by_hand, declared_at = now(),
   declarer_kinds = $15::text[], retired_at = NULL
 FROM held
 WHERE own.name = ANY (ARRAY[held.name])

@@ -288,6 +288,7 @@ fn requeue_sort(answer: &Touched<RequeueOutcome>) -> &'static str {
         Touched::Outcome(RequeueOutcome::NotFinished, _) => "requeued, not finished",
         Touched::Outcome(RequeueOutcome::NotFound, _) => "requeued, not there",
         Touched::Outcome(RequeueOutcome::Conflict(_), _) => "requeued, conflict",
+        Touched::Outcome(RequeueOutcome::Expired, _) => "requeued, expired",
         Touched::Busy => "requeued, busy",
         Touched::OtherStatus => "requeued, not touched",
         Touched::MayGoOn => panic!("only a cancellation lets a parent go on"),

@@ -59,7 +59,7 @@ impl Server {
     fn peers(&self) -> Vec<Peer> {
         let peer = |(name, kinds): (&String, &BTreeSet<String>)| Peer {
             kinds: kinds.iter().cloned().collect(),
-            schedules: self.announced.get(name).cloned(),
+            schedules: self.announced.get(name).cloned().unwrap_or_default(),
         };
         self.workers.iter().map(peer).collect()
     }
@@ -112,8 +112,6 @@ impl Server {
                 replaced: None,
                 declarer_kinds: row.declarer_kinds.clone(),
                 is_made_by_hand: false,
-                is_of_older_release: false,
-                is_declared_lately: true,
                 is_overdue: false,
                 due_in: due_at.map(|at| at.as_secs_f64() - self.now.as_secs_f64()),
             }
