@@ -54,6 +54,7 @@ pub enum ErrorKind {
     Overloaded,
     /// This run no longer has the job. Its lease expired, and another worker may have taken the job. A step also
     /// returns this when its run has to give the job up: after a timeout or a cancel, or at shutdown.
+    /// So does an enqueue of the job's own kind after a cancel.
     ClaimLost,
     /// This run has already completed its job, in the transaction of an earlier `complete_in`.
     AlreadyCompleted,

@@ -138,6 +138,7 @@ fn run(queue: &Queue, id: i64, consent: &Consent, json: bool) -> Result<Answer, 
             became(id, "already_ready", "it was already ready; `venturi jobs show` says what it waits for", json)
         }
         RunNowOutcome::Running => became(id, "running", "it is already running", json),
+        RunNowOutcome::Expired => Err(retries::expired(id)),
         RunNowOutcome::AlreadyFinished => {
             Err(Failure::Failed(format!("{}; if it has failed, use `venturi jobs retry {id}`", has_ended(id))))
         }
@@ -219,9 +220,10 @@ fn run_all(queues: &Schemas<Queue>, Target { which, consent, .. }: &Target, json
     }
     let text = "Run all jobs that fit now?";
     many::change(queues, &Question { change: BulkChange::Run, which, consent, text }, json, |queue, choice| {
-        let RunNowAll { ready, skipped, .. } = queue.run_now_all(choice.filter())?;
-        let document = json!({ "ready": ready, "skipped": skipped });
-        Ok(Done { document, text: format!("{ready} ready now, {skipped} skipped"), jobs: ready, skipped })
+        let RunNowAll { ready, expired, skipped, .. } = queue.run_now_all(choice.filter())?;
+        let document = json!({ "ready": ready, "expired": expired, "skipped": skipped });
+        let text = format!("{ready} ready now, {skipped} skipped") + &retries::line_if_any(retries::EXPIRED, expired);
+        Ok(Done { document, text, jobs: ready + expired, skipped })
     })
 }
 
@@ -231,9 +233,11 @@ fn replay_all(queues: &Schemas<Queue>, Target { which, consent, .. }: &Target, j
     }
     let text = "Replay all waiting workflows that fit?";
     many::change(queues, &Question { change: BulkChange::Replay, which, consent, text }, json, |queue, choice| {
-        let RunNowAll { ready, skipped, .. } = queue.replay_all(choice.filter())?;
-        let document = json!({ "ready": ready, "skipped": skipped });
-        Ok(Done { document, text: format!("{ready} ready for a replay, {skipped} skipped"), jobs: ready, skipped })
+        let RunNowAll { ready, expired, skipped, .. } = queue.replay_all(choice.filter())?;
+        let document = json!({ "ready": ready, "expired": expired, "skipped": skipped });
+        let text =
+            format!("{ready} ready for a replay, {skipped} skipped") + &retries::line_if_any(retries::EXPIRED, expired);
+        Ok(Done { document, text, jobs: ready + expired, skipped })
     })
 }
 

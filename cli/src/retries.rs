@@ -14,6 +14,7 @@ use crate::out::confirm;
 use crate::schemas::Schemas;
 
 const STAY_DEAD: &str = "jobs that stay dead, because they were cancelled";
+pub(crate) const EXPIRED: &str = "jobs that stay as they are, because they have expired";
 
 pub(crate) fn retry(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failure> {
     match queue.retry(JobId::from(id))? {
@@ -45,6 +46,7 @@ pub(crate) fn retry(queue: &Queue, id: i64, json: bool) -> Result<Answer, Failur
             became(id, "already_completed", "it has completed, so nothing was changed", json)
         }
         RetryOutcome::Conflict(other) => Err(conflict(other)),
+        RetryOutcome::Expired => Err(expired(id)),
         _ => Err(no_such(id)),
     }
 }
@@ -62,18 +64,30 @@ pub(crate) fn retry_all(
     }
     let text = "Retry all failed jobs that fit, with their failed children?";
     many::change(queues, &Question { change: BulkChange::Retry, which, consent, text }, json, |queue, choice| {
-        let RetriedAll { ready, requeued, children, left_behind, cancelled, dead_parents, conflicts, skipped, .. } =
-            queue.retry_all(choice.filter_for_retry())?;
+        let RetriedAll {
+            ready,
+            requeued,
+            children,
+            left_behind,
+            cancelled,
+            dead_parents,
+            conflicts,
+            expired,
+            skipped,
+            ..
+        } = queue.retry_all(choice.filter_for_retry())?;
         let document = json!({
             "ready": ready, "requeued": requeued, "children": children, "left_behind": left_behind,
-            "cancelled": cancelled, "dead_parents": dead_parents, "conflicts": conflicts, "skipped": skipped,
+            "cancelled": cancelled, "dead_parents": dead_parents, "conflicts": conflicts, "expired": expired,
+            "skipped": skipped,
         });
         let again = format!("{requeued} pending again with {children} of their children");
         let text = format!("{ready} ready now, {again}, {conflicts} in conflict, {skipped} skipped")
+            + &line_if_any(EXPIRED, expired)
             + &line_if_any(STAY_DEAD, cancelled)
             + &line_if_any("parents that stay dead until you retry them, too", dead_parents)
             + &left_behind_in_words(left_behind);
-        Ok(Done { document, text, jobs: ready + requeued + conflicts, skipped })
+        Ok(Done { document, text, jobs: ready + requeued + conflicts + expired, skipped })
     })
 }
 
@@ -120,12 +134,16 @@ pub(crate) fn requeue_all(
         "Requeue all jobs that fit?"
     };
     many::change(queues, &Question { change: BulkChange::Requeue, which, consent, text }, json, |queue, choice| {
-        let RequeuedAll { requeued, cancelled, conflicts, skipped, .. } = queue.requeue_all(choice.filter())?;
-        let document =
-            json!({ "requeued": requeued, "cancelled": cancelled, "conflicts": conflicts, "skipped": skipped });
+        let RequeuedAll { requeued, cancelled, conflicts, expired, skipped, .. } =
+            queue.requeue_all(choice.filter())?;
+        let document = json!({
+            "requeued": requeued, "cancelled": cancelled, "conflicts": conflicts, "expired": expired,
+            "skipped": skipped,
+        });
         let text = format!("{requeued} requeued, {conflicts} in conflict, {skipped} skipped")
+            + &line_if_any(EXPIRED, expired)
             + &line_if_any(STAY_DEAD, cancelled);
-        Ok(Done { document, text, jobs: requeued + conflicts, skipped })
+        Ok(Done { document, text, jobs: requeued + conflicts + expired, skipped })
     })
 }
 
@@ -134,10 +152,21 @@ pub(crate) fn check_requeued(id: i64, outcome: RequeueOutcome) -> Result<(), Fai
         RequeueOutcome::Requeued => Ok(()),
         RequeueOutcome::NotFinished => Err(Failure::Failed(format!("job {id} has not ended yet"))),
         RequeueOutcome::Conflict(other) => Err(conflict(other)),
+        RequeueOutcome::Expired => Err(expired(id)),
         _ => Err(no_such(id)),
     }
 }
 
+pub(crate) fn expired(id: i64) -> Failure {
+    Failure::Failed(format!(
+        "job {id} or a child that it waits for has expired, so nothing was changed; enqueue its task again, or cancel it"
+    ))
+}
+
 fn conflict(other: JobId) -> Failure {
+    if other.get() == 0 {
+        let why = "a later task may have had its dedup key, so nothing was changed; enqueue it again";
+        return Failure::Failed(why.to_owned());
+    }
     Failure::Failed(format!("job {other} has taken its dedup key or its unique key, or is its successor"))
 }

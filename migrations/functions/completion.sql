@@ -55,6 +55,10 @@ BEGIN
       END IF;
     END IF;
   END LOOP;
+  IF NOT check_stored_rounds(ids) THEN
+    answer := {settle.refused};
+    RETURN;
+  END IF;
 
   -- A row that was written by hand may have an ID that is in finished already. Its end goes to the journal.
   FOR twin IN
@@ -62,7 +66,7 @@ BEGIN
       DELETE FROM live job
       WHERE job.id = ANY (ids)
       RETURNING id, created_at, visible_at, run_count, failure_count, priority, claimed_by, carry,
-        is_cancelled_alone, {kept_columns},
+        is_cancelled_alone, start_by, {kept_columns},
         claimed_at + make_interval(secs => slot_wait) AS claimed_at,
         {status.completed} AS status, {event.completed} AS outcome, 0 AS failed,
         NULL::text AS failed_step,

@@ -93,6 +93,10 @@ CREATE TABLE {schema}.live (
   unreadable_since    timestamptz,
   unreadable_at       timestamptz,
   unreadable_until    timestamptz,
+  -- If it is the next round of another job: the first job of its kind in that line, and the first
+  -- one of any kind. See functions/enqueue/next_rounds.sql.
+  first_round         bigint,
+  first_cause         bigint,
   CONSTRAINT live_pkey PRIMARY KEY (id) WITH (fillfactor = 45),
   CONSTRAINT live_valid CHECK (
     priority BETWEEN 0 AND 2
@@ -202,6 +206,9 @@ CREATE TABLE {schema}.finished (
   follows             bigint,
   -- The step whose error has ended the last run.
   failed_step         text,
+  start_by            timestamptz,
+  first_round         bigint,
+  first_cause         bigint,
   CONSTRAINT finished_pkey PRIMARY KEY (id),
   CONSTRAINT finished_valid CHECK (
     priority BETWEEN 0 AND 2

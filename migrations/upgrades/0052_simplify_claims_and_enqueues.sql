@@ -157,3 +157,11 @@ BEGIN
   END LOOP;
 END
 $venturi_columns$;
+
+-- Deadlines of ended jobs, and next rounds
+
+ALTER TABLE {schema}.live ADD first_round bigint, ADD first_cause bigint;
+ALTER TABLE {schema}.finished
+  ADD start_by    timestamptz,
+  ADD first_round bigint,
+  ADD first_cause bigint;

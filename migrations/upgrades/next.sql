@@ -7,7 +7,9 @@
 -- A call that has waited for the upgrade goes on with its old body, which may call these.
 DROP FUNCTION IF EXISTS
   {schema}.awaits_new_workers(text),
-  {schema}.awaits_new_workers_on_node(text);
+  {schema}.awaits_new_workers_on_node(text),
+  {schema}.insert_next_jobs(json),
+  {schema}.insert_next_jobs_on_node(json);
 
 -- A column stays if something of the user's depends on it, such as a view with SELECT *.
 DO LANGUAGE plpgsql $venturi_columns$

@@ -258,6 +258,10 @@ impl Fault {
             FaultKind::Fatal(kind) => kind,
             FaultKind::Connection if self.is_read_only() => ErrorKind::ReadOnly,
             FaultKind::Connection | FaultKind::Transient => ErrorKind::Unavailable,
+            // A cancelled job has enqueued its next round.
+            FaultKind::Statement if self.code.as_ref().is_some_and(|code| code.code() == "VT002") => {
+                ErrorKind::ClaimLost
+            }
             FaultKind::Statement => ErrorKind::Database,
         }
     }

@@ -15,12 +15,13 @@ thread_local! {
 /// One call of a handler.
 pub(crate) struct Caller {
     jobs: Vec<JobId>,
+    kind: &'static str,
     trace: Option<String>,
 }
 
 impl Caller {
     pub(crate) fn of_job<C>(context: &Context<C>) -> Arc<Self> {
-        Arc::new(Self { jobs: vec![context.job_id()], trace: context.trace().map(str::to_owned) })
+        Arc::new(Self { jobs: vec![context.job_id()], kind: context.kind(), trace: context.trace().map(str::to_owned) })
     }
 
     /// If its jobs belong to different traces, it continues none.
@@ -28,7 +29,7 @@ impl Caller {
         let mut traces = jobs.iter().map(|job| job.context().trace());
         let shared = traces.next().flatten().filter(|first| traces.all(|other| other == Some(first)));
         let jobs = jobs.iter().map(|job| job.context().job_id()).collect();
-        Arc::new(Self { jobs, trace: shared.map(str::to_owned) })
+        Arc::new(Self { jobs, kind: T::KIND, trace: shared.map(str::to_owned) })
     }
 
     /// `call` runs the handler, or polls it once.
@@ -41,6 +42,11 @@ impl Caller {
 /// Several in a batch, and none in the threads and tasks that a handler starts.
 pub(crate) fn running_jobs() -> Vec<JobId> {
     caller().map(|it| it.jobs.clone()).unwrap_or_default()
+}
+
+/// True if a task of this kind would be the next round of a running job.
+pub(crate) fn is_running_kind(kind: &str) -> bool {
+    caller().is_some_and(|it| it.kind == kind)
 }
 
 pub(crate) fn running_trace() -> Option<String> {

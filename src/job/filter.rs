@@ -43,6 +43,8 @@ pub struct JobFilter {
     pub(crate) may_have_run: bool,
     pub(crate) newest: Option<JobId>,
     pub(crate) oldest: Option<JobId>,
+    /// Only the next rounds of the jobs below this ID, unless they are cancelled.
+    pub(crate) rounds_of: Option<i64>,
     /// Leaves out the cancelled jobs that no retry of another job brings back.
     pub(crate) may_go_on: bool,
     /// A running job fits the state in which its last run has left it.
@@ -161,7 +163,8 @@ impl JobFilter {
         self
     }
 
-    /// Only this job and older ones. Jobs that are enqueued later have higher IDs. `cancel_all` also reaches their successors.
+    /// Only this job and older ones. Jobs that are enqueued later have higher IDs. `cancel_all`
+    /// also reaches their successors and next rounds.
     pub fn up_to(mut self, newest: JobId) -> Self {
         self.newest = Some(newest);
         self

@@ -17,7 +17,7 @@ use log::Level;
 use serde_json::value::RawValue;
 
 use crate::error::{Error, ErrorKind};
-use crate::handler::current::running_jobs;
+use crate::handler::current::{is_running_kind, running_jobs};
 use crate::job::decode::{DecodeError, decode_job};
 use crate::job::enqueued::Enqueued;
 use crate::job::id::JobId;
@@ -34,7 +34,7 @@ use fold::Fold;
 /// sessions can change the pending job that often.
 const MAX_ROUNDS: u32 = 100;
 
-/// A task that has a key or coalesces, or one in the same lane.
+/// A task that [needs a check](needs_check), or one in the same lane.
 pub(super) struct KeyedTask<'a> {
     /// In its batch.
     pub(super) position: usize,
@@ -175,9 +175,16 @@ impl<'a> KeyedTask<'a> {
     }
 }
 
+/// True if the server has to check the job: for its keys, or because a cancel stops next rounds.
+/// Call it where the task is enqueued.
+pub(super) fn needs_check(job: &NewJob) -> bool {
+    job.has_key() || is_running_kind(&job.kind)
+}
+
 /// Call it where the task is enqueued. If that is a handler, its own job can't stand for the task.
 pub(super) fn first_round(job: Arc<NewJob>, stance: Option<Stance>) -> KeyedJob {
-    let skip = if job.once.is_some() { running_jobs().iter().map(|job| job.get()).collect() } else { Vec::new() };
+    let names_caller = job.once.is_some() || is_running_kind(&job.kind);
+    let skip = if names_caller { running_jobs().iter().map(|job| job.get()).collect() } else { Vec::new() };
     KeyedJob { job, stance, skip }
 }
 

@@ -15,7 +15,7 @@ use crate::job::submit::{NewJob, NewJobs, Once, checked_trace, payload_too_large
 use crate::job::task::{Priority, check_kind};
 use crate::queue::call::{KeyedRequest, KeyedResponse, Request, Response};
 use crate::queue::enqueue_tasks::{MAX_BATCH, ROW};
-use crate::queue::merging::first_round;
+use crate::queue::merging::{first_round, needs_check};
 use crate::queue::queries::keyed::{Decision, Stance};
 use crate::queue::queries::missing_key::{FindMissingKey, GivenKeys, MissingKey};
 use crate::text::check_json;
@@ -233,7 +233,7 @@ impl RawJob {
     pub(crate) fn request(self, max_payload: usize) -> Result<Request, Error> {
         let on_duplicate = self.on_duplicate;
         let job = self.into_job(max_payload)?;
-        if !job.has_key() {
+        if !needs_check(&job) {
             return Ok(Request::Enqueue(NewJobs::new(vec![job])));
         }
         let decision = match on_duplicate {
@@ -256,14 +256,14 @@ impl RawJob {
     ) -> Result<Vec<(Request, usize)>, Error> {
         let (mut requests, mut jobs) = (Vec::new(), jobs.into_iter().peekable());
         while let Some(first) = jobs.next() {
-            if first.job.has_key() {
+            if needs_check(&first.job) {
                 requests.push((first.request(max_payload)?, 1));
                 continue;
             }
             let mut bytes = first.job.size() + ROW;
             let mut batch = vec![first.into_job(max_payload)?];
             while let Some(next) = jobs.next_if(|it| {
-                !it.job.has_key() && batch.len() < MAX_BATCH && bytes + it.job.size() + ROW <= batch_bytes
+                !needs_check(&it.job) && batch.len() < MAX_BATCH && bytes + it.job.size() + ROW <= batch_bytes
             }) {
                 bytes += next.job.size() + ROW;
                 batch.push(next.into_job(max_payload)?);

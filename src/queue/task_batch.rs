@@ -13,7 +13,7 @@ use crate::job::submit::NewJobs;
 
 use super::call::{KeyedRequest, Request, Response};
 use super::keyed::MAX_KEYED;
-use super::merging::{AnyTask, KeyedTask};
+use super::merging::{AnyTask, KeyedTask, needs_check};
 
 /// The most keyed tasks whose requests are sent at once. They fill two statements, so one is ready when the other is
 /// done.
@@ -59,9 +59,9 @@ impl<'a> TaskBatch<'a> {
         let states = vec![TaskState::Open; tasks.len()];
         let (mut rows, mut row_positions, mut keyed) = (Vec::new(), Vec::new(), Vec::new());
         let lanes: BTreeSet<String> =
-            tasks.iter().filter(|(job, _)| job.has_key()).filter_map(|(job, _)| job.lane.clone()).collect();
+            tasks.iter().filter(|(job, _)| needs_check(job)).filter_map(|(job, _)| job.lane.clone()).collect();
         for (position, (job, task)) in tasks.into_iter().enumerate() {
-            if job.has_key() || job.lane.as_ref().is_some_and(|lane| lanes.contains(lane)) {
+            if needs_check(&job) || job.lane.as_ref().is_some_and(|lane| lanes.contains(lane)) {
                 keyed.push(KeyedTask::new(position, (job, task), max_payload));
             } else {
                 rows.push(job);

@@ -112,6 +112,7 @@ groups! {
         CONFLICT = 3,
         BUSY = 4,
         OTHER_STATUS = 5,
+        EXPIRED = 6,
     }
 
     /// The answers of `run_now.sql`.
@@ -123,6 +124,7 @@ groups! {
         NOT_FOUND = 4,
         BUSY = 5,
         OTHER_STATUS = 6,
+        EXPIRED = 7,
     }
 
     /// The fates of `end_declared.sql`.

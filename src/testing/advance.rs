@@ -22,7 +22,7 @@ const TIMES: [(&str, &[&str]); 19] = [
             "unreadable_until",
         ],
     ),
-    ("finished", &["created_at", "visible_at", "finished_at", "claimed_at", "cancel_requested_at"]),
+    ("finished", &["created_at", "visible_at", "finished_at", "claimed_at", "cancel_requested_at", "start_by"]),
     ("chain_link", &["stored_at", "check_at"]),
     ("journal", &["at", "claimed_at"]),
     ("output", &["at", "check_at"]),

@@ -91,9 +91,9 @@ fn neither_a_crash_nor_an_operator_makes_a_job_run_late() {
     );
     site.schema.advance(70 * MINUTE).unwrap();
     site.queue.recover_stale_after(Duration::ZERO).unwrap();
-    site.queue.retry(dead).unwrap();
+    assert_eq!(site.queue.retry(dead).unwrap(), venturi::RetryOutcome::Expired);
     assert_eq!(site.work_after(50), []);
-    [dead, crashed].into_iter().for_each(|job| site.assert_expired(job));
+    site.assert_expired(crashed);
 }
 
 #[test]

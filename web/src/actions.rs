@@ -56,6 +56,7 @@ pub(crate) async fn change_job(visit: Visit, Form(ChangeJob { id, what, seen }):
             RunNowOutcome::Ready => "ready",
             RunNowOutcome::AlreadyReady => "already_ready",
             RunNowOutcome::Running => "running",
+            RunNowOutcome::Expired => return Err(expired(id)),
             RunNowOutcome::AlreadyFinished => "ended",
             _ => return Err(gone()),
         },
@@ -70,6 +71,7 @@ pub(crate) async fn change_job(visit: Visit, Form(ChangeJob { id, what, seen }):
             RetryOutcome::Requeued { children: 0, .. } => "requeued",
             RetryOutcome::Requeued { .. } => "requeued_family",
             RetryOutcome::NotNeeded | RetryOutcome::AlreadyCompleted => "none",
+            RetryOutcome::Expired => return Err(expired(id)),
             RetryOutcome::Conflict(other) => return Err(conflict(other)),
             _ => return Err(gone()),
         },
@@ -100,12 +102,24 @@ fn requeued(id: JobId, outcome: RequeueOutcome) -> Result<&'static str, Failure>
     match outcome {
         RequeueOutcome::Requeued => Ok("requeued"),
         RequeueOutcome::NotFinished => Ok("none"),
+        RequeueOutcome::Expired => Err(expired(id)),
         RequeueOutcome::Conflict(other) => Err(conflict(other)),
         _ => Err(Failure::no_job(id)),
     }
 }
 
+fn expired(id: JobId) -> Failure {
+    let message = format!(
+        "Job {id} or a child that it waits for has expired. Nothing was changed. Enqueue its task again, or cancel it."
+    );
+    Failure::new(StatusCode::CONFLICT, message)
+}
+
 fn conflict(other: JobId) -> Failure {
+    if other.get() == 0 {
+        let message = "A later task may have had its dedup key. Nothing was changed. Enqueue it again.";
+        return Failure::new(StatusCode::CONFLICT, message.to_owned());
+    }
     let message =
         format!("Job {other} has taken its dedup key or its unique key, or is its successor. Nothing was changed.");
     Failure::new(StatusCode::CONFLICT, message)

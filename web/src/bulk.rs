@@ -62,12 +62,13 @@ pub(crate) struct Progress {
     /// The number in the question, if its count had ended.
     named: Option<u64>,
     after: Option<Cursor>,
-    // These five are about the jobs that the question has named.
+    // These six are about the jobs that the question has named.
     changed: u64,
     requested: u64,
     /// Dead jobs whose cancel is recorded.
     marked: u64,
     conflicts: u64,
+    expired: u64,
     skipped: u64,
     // These are about other jobs.
     children: u64,
@@ -102,6 +103,7 @@ impl Work for Change {
             What::Retry => {
                 let done = queue.retry_all(filter).await?;
                 it.conflicts += done.conflicts;
+                it.expired += done.expired;
                 it.children += done.children;
                 it.left_behind += done.left_behind;
                 it.cancelled_before += done.cancelled;
@@ -111,11 +113,16 @@ impl Work for Change {
             What::Requeue => {
                 let done = queue.requeue_all(filter).await?;
                 it.conflicts += done.conflicts;
+                it.expired += done.expired;
                 it.cancelled_before += done.cancelled;
                 (done.requeued, done.skipped, done.next)
             }
-            What::Run => queue.run_now_all(filter).await.map(|done| (done.ready, done.skipped, done.next))?,
-            What::Replay => queue.replay_all(filter).await.map(|done| (done.ready, done.skipped, done.next))?,
+            What::Run | What::Replay => {
+                let is_run = self.what == What::Run;
+                let done = if is_run { queue.run_now_all(filter).await? } else { queue.replay_all(filter).await? };
+                it.expired += done.expired;
+                (done.ready, done.skipped, done.next)
+            }
             What::Cancel => {
                 let done = queue.cancel_all(filter).await?;
                 it.requested += done.requested.saturating_sub(done.requested_children);
@@ -151,14 +158,14 @@ impl Change {
     /// The page of a confirmed change. If it has halted, it counts the jobs that are left.
     pub(crate) async fn show(&self, visit: &Visit, id: &str, so_far: Fitting, after: &str) -> Shown {
         let run = watch(visit, self, id).await?;
-        let Progress { newest, asked_at, conflicts, skipped, .. } = run.record.progress;
+        let Progress { newest, asked_at, conflicts, expired, skipped, .. } = run.record.progress;
         let mut left = html! {};
         if run.has_halted() {
             let found = Search { change: self, newest, asked_at, only_left: true }.count(visit, so_far, after).await?;
             left = html! {
                 p {
                     (jobs_left(found.jobs, found.is_complete()))
-                    @if conflicts + skipped > 0 { ", with those that were in conflict or skipped" } "."
+                    @if conflicts + expired + skipped > 0 { ", with those that were in conflict, expired or skipped" } "."
                 }
                 (found.rest(&fields_of(self, id)))
             };
@@ -223,6 +230,7 @@ impl Change {
             (it.requested, "asked to end"),
             (it.marked, "marked as cancelled, and still dead"),
             (it.conflicts, "in conflict with another job"),
+            (it.expired, "left as they are, because they have expired"),
             (it.skipped, skipped),
         ];
         counts.retain(|(jobs, _)| *jobs > 0);
@@ -246,7 +254,7 @@ impl Change {
 
 impl Progress {
     fn accounted(&self) -> u64 {
-        self.changed + self.requested + self.marked + self.conflicts + self.skipped
+        self.changed + self.requested + self.marked + self.conflicts + self.expired + self.skipped
     }
 
     /// The jobs that the question has named, and that no part has counted.

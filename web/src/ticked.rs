@@ -41,6 +41,7 @@ impl Became {
     }
 }
 
+const HAS_EXPIRED: Became = Unchanged("stays as it is, because it or a child has expired");
 const KEY_IS_TAKEN: Became = Unchanged("stays as it is, because another job has taken its key");
 const IS_GONE: Became = Unchanged("is gone");
 const IS_NOT_AS_SEEN: Became = Unchanged(HAS_CHANGED);
@@ -140,6 +141,7 @@ async fn retry_dead(queue: &Queue, id: JobId) -> Result<Became, Error> {
     Ok(match queue.retry_all(only(JobFilter::new().status(JobStatus::Dead), id)).await? {
         RetriedAll { requeued: 1.., children, left_behind, .. } => pending_again(children, left_behind),
         RetriedAll { conflicts: 1.., .. } => KEY_IS_TAKEN,
+        RetriedAll { expired: 1.., .. } => HAS_EXPIRED,
         RetriedAll { left_behind: 1.., .. } => Unchanged("stays dead, because its family was cancelled"),
         RetriedAll { skipped: 1.., .. } => {
             Unchanged("stays as it is, because it is locked or a cancelled child still runs")
@@ -216,6 +218,7 @@ async fn change_one(queue: &Queue, what: What, job: &JobInfo) -> Result<Became, 
             RetryOutcome::ChildIsEnding(_) => Unchanged("stays as it is, because a cancelled child still runs"),
             RetryOutcome::Requeued { children, left_behind, .. } => pending_again(children, left_behind),
             RetryOutcome::Conflict(_) => KEY_IS_TAKEN,
+            RetryOutcome::Expired => HAS_EXPIRED,
             RetryOutcome::NotFound => IS_GONE,
             _ => Unchanged("needs no retry"),
         },
@@ -226,12 +229,14 @@ async fn change_one(queue: &Queue, what: What, job: &JobInfo) -> Result<Became, 
         What::Run => match queue.run_now(id).await? {
             RunNowOutcome::Ready => Changed("is ready"),
             RunNowOutcome::AlreadyReady => Unchanged("is ready already"),
+            RunNowOutcome::Expired => HAS_EXPIRED,
             RunNowOutcome::Running => Unchanged("is running already"),
             _ => Unchanged("has already ended"),
         },
         What::Requeue => match queue.requeue(id).await? {
             RequeueOutcome::Requeued => Changed("is pending again"),
             RequeueOutcome::Conflict(_) => KEY_IS_TAKEN,
+            RequeueOutcome::Expired => HAS_EXPIRED,
             RequeueOutcome::NotFinished => Unchanged("has not ended yet"),
             _ => IS_GONE,
         },

@@ -23,13 +23,13 @@ fn changes_are_reported_as_json() {
     assert_eq!(answer(&fixture, &["jobs", "requeue", "7"]), json!({"id": 7, "outcome": "requeued"}));
     assert_eq!(answer(&fixture, &["jobs", "cancel", "7"]), json!({"id": 7, "outcome": "cancelled"}));
     let all = answer(&fixture, &["jobs", "requeue", "--all", "--status", "cancelled", "--yes"]);
-    assert_eq!(all, json!({"requeued": 1, "cancelled": 0, "conflicts": 0, "skipped": 0}));
+    assert_eq!(all, json!({"requeued": 1, "cancelled": 0, "conflicts": 0, "expired": 0, "skipped": 0}));
     let all = answer(&fixture, &["jobs", "cancel", "--all", "--yes"]);
     assert_eq!(
         all,
         json!({"cancelled": 1, "requested": 0, "cancelled_children": 0, "requested_children": 0, "dead": 0, "dead_children": 0, "skipped": 0})
     );
-    let none = json!({"requeued": 0, "cancelled": 0, "conflicts": 0, "skipped": 0});
+    let none = json!({"requeued": 0, "cancelled": 0, "conflicts": 0, "expired": 0, "skipped": 0});
     assert_eq!(answer(&fixture, &["dead", "requeue", "--yes"]), none);
     let kind = |paused, changed| json!({"kind": "mail", "paused": paused, "changed": changed});
     assert_eq!(answer(&fixture, &["kinds", "pause", "mail"]), kind(true, true));

@@ -31,7 +31,7 @@ fn a_retry_of_all_takes_children_of_other_kinds_along() {
     let done = fixture.venturi(&["jobs", "retry", "--all", "--kind", "import", "--yes", "--json"]).json();
     assert_eq!(
         done,
-        json!({ "ready": 0, "requeued": 1, "children": 1, "left_behind": 0, "cancelled": 0, "dead_parents": 0, "conflicts": 0, "skipped": 0 })
+        json!({ "ready": 0, "requeued": 1, "children": 1, "left_behind": 0, "cancelled": 0, "dead_parents": 0, "conflicts": 0, "expired": 0, "skipped": 0 })
     );
 }
 
@@ -81,4 +81,27 @@ fn a_person_is_asked_before_the_sleep_of_a_chain_ends() {
         let ready: i64 = fixture.value("SELECT count(*) FROM {schema}.live WHERE state = 0");
         assert_eq!((code(session), ready), expected);
     }
+}
+
+#[test]
+fn a_retry_past_the_deadline_changes_nothing_and_says_so() {
+    let fixture = with_dead_import();
+    fixture.run(include_str!("../../../web/tests/expiring_pages.sql"));
+    for command in [["jobs", "retry", "11"], ["jobs", "retry", "12"], ["jobs", "requeue", "12"]] {
+        let refused = fixture.venturi(&command);
+        assert!(refused.code == 1 && refused.err.contains("has expired"), "{}", refused.err);
+    }
+    let all = fixture.venturi(&["jobs", "retry", "--all", "--yes"]).out;
+    assert!(all.contains("0 pending again") && all.contains("because they have expired: 2"), "{all}");
+    assert_eq!(pending(&fixture), 0);
+}
+
+#[test]
+fn a_completed_job_whose_key_a_later_task_may_have_had_is_to_be_enqueued_again() {
+    let fixture = with_dead_import();
+    fixture.run(include_str!("../../../web/tests/expiring_pages.sql"));
+    fixture.run("UPDATE {schema}.policy SET expires = NULL, replaces = true");
+    fixture.run("UPDATE {schema}.finished SET status = 3, outcome = 3, dedup_key = 'shoe'");
+    let refused = fixture.venturi(&["jobs", "requeue", "12", "--yes"]);
+    assert!(refused.err.contains("enqueue it again") && pending(&fixture) == 0, "{}", refused.err);
 }

@@ -187,6 +187,20 @@ LANGUAGE plpgsql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_mark_newest_tasks$
 BEGIN
+  -- In an ordered lane, later tasks have not taken the key over, but may run once these have ended.
+  jobs := jobs || ARRAY(
+    SELECT later.id
+    FROM unnest(jobs) given (id)
+    CROSS JOIN LATERAL (
+      SELECT own.kind, own.dedup_key
+      FROM finished own
+      WHERE own.id = given.id
+        AND CASE WHEN own.lane > '' AND NOT starts_with(own.dedup_key, 'equal:')
+          THEN is_ordered_lane(own.kind, own.lane)
+        END
+      {hint.keep_subquery}) ended
+    CROSS JOIN LATERAL jobs_with_key(ARRAY[ended.kind], ended.dedup_key) later);
+
   INSERT INTO requeue_marker AS marker (kind, dedup_key, job_id, lane, task_at)
   SELECT DISTINCT ON (job.kind, job.dedup_key)
     job.kind, job.dedup_key, job.id, job.lane, task_time(job.id, job.created_at) AS task_at
@@ -209,6 +223,38 @@ BEGIN
   WHERE (excluded.task_at, excluded.job_id) > (marker.task_at, marker.job_id);
 END
 $venturi_mark_newest_tasks$;
+
+-- The jobs that a cancel by a dedup key has to reach, the newest first: those that are unfinished,
+-- and those that a bulk retry could bring back, or that may have handed over.
+CREATE OR REPLACE FUNCTION {schema}.jobs_to_cancel(names text[], of_key text) RETURNS bigint[]
+LANGUAGE plpgsql STABLE
+SET search_path = pg_catalog, {schema}, pg_temp
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET jit = off
+AS $venturi_jobs_to_cancel$
+DECLARE
+  ended bigint[] := ARRAY(SELECT marked.id FROM marked_jobs(names, of_key) marked);
+BEGIN
+  -- In a kind that combines, a retry takes each dead job, and not only the one of the marker.
+  IF ended <> '{}' AND kind_replaces(names[1]) IS NOT TRUE THEN
+    ended := ended || ARRAY(
+      SELECT dead.id
+      FROM finished dead, {hint.in_index_order}
+      WHERE dead.status > {status.completed}
+        AND dead.status {hint.no_index} = {status.dead}
+        AND dead.kind = ANY (names COLLATE "C")
+        AND dead.dedup_key = of_key COLLATE "C"
+        AND dead.cancel_requested_at IS NULL
+      ORDER BY dead.id);
+  END IF;
+  RETURN ARRAY(
+    SELECT other.id FROM jobs_with_key(names, of_key) other
+    UNION
+    SELECT unnest(ended)
+    ORDER BY 1 DESC);
+END
+$venturi_jobs_to_cancel$;
 
 -- `rival` has the key of a dead job, and would keep that one from coming back. Returns NULL instead
 -- if the rival is in an ordered lane that the dead job stops, because each would wait for the

@@ -14,6 +14,7 @@
 -- SQLSTATEs of our own:
 --   22023   an argument makes no sense, and the message says which and why
 --   VT001   a key was given above READ COMMITTED
+--   VT002   the task is the next round of a cancelled job (next_rounds.sql)
 -- From the server:
 --   55P03   another transaction had the key for too long (see `wait`)
 --   40P01   two transactions wanted two keys in opposite orders
@@ -216,6 +217,9 @@ BEGIN
     ignored := store_once_key(
       task, stored.id, at, used_names => CASE WHEN met.earlier_job IS NOT NULL THEN names END);
   END IF;
+
+  ignored := note_round(
+    stored.id, is_new => stored.answer = 'inserted', callers => skip, in_transaction => wait);
 
   answer := stored.answer;
   id     := stored.id;

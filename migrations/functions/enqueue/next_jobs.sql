@@ -82,14 +82,14 @@ $venturi_lost_key$;
 
 -- Stores the tasks with one statement, if they have one kind and no key. Returns false otherwise.
 -- For a newsletter to 10,000 readers, that is several times as fast as a call for each.
-CREATE OR REPLACE FUNCTION {schema}.insert_next_jobs(tasks json) RETURNS boolean
+CREATE OR REPLACE FUNCTION {schema}.insert_next_jobs(job bigint, tasks json) RETURNS boolean
 LANGUAGE plpgsql VOLATILE
 AS $venturi_insert_next_jobs$
 BEGIN
-  PERFORM insert_jobs(
+  PERFORM link_rounds(job, (insert_jobs(
     'v1;' || CASE WHEN min(kind) ~ '[,;]' THEN '*' ELSE min(kind) END, false, array_agg(kind),
     array_agg(priority::smallint), array_agg(payload), array_agg(dedup_key), array_agg(delay),
-    array_agg(due_at), array_agg(trace), array_agg(start_within), array_agg(lane))
+    array_agg(due_at), array_agg(trace), array_agg(start_within), array_agg(lane))).ids)
   FROM (SELECT (given.task).*, given.decision FROM read_next_jobs(tasks) given) task
   HAVING min(kind) = max(kind) AND bool_and(decision = 'independent' AND once_key IS NULL);
   RETURN FOUND;
@@ -111,8 +111,9 @@ DECLARE
   task    new_task;
   outcome record;
   lost    record;
+  stored  bigint[] := '{}';
 BEGIN
-  IF insert_next_jobs(tasks) THEN
+  IF insert_next_jobs(job, tasks) THEN
     RETURN true;
   END IF;
 
@@ -144,8 +145,11 @@ BEGIN
       RAISE EXCEPTION 'venturi: another transaction has locked the pending % with the key %',
         task.kind, quote_literal(task.dedup_key)
         USING ERRCODE = '55P03';
+    ELSIF outcome.answer = 'inserted' THEN
+      stored := stored || outcome.id;
     END IF;
   END LOOP;
+  PERFORM link_rounds(job, stored);
   RETURN true;
 END
 $venturi_store_next_jobs$;

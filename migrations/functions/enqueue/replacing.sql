@@ -94,16 +94,13 @@ SET jit = off
 AS $venturi_follows_earlier_task$
 #variable_conflict use_variable
 BEGIN
-  -- The order of its lane decides instead.
-  IF lane IS NOT NULL AND is_ordered_lane(kind, lane) THEN
-    RETURN false;
-  END IF;
-
   RETURN EXISTS (
     SELECT
     FROM jobs_with_key(
       CASE WHEN has_jobs THEN names ELSE array_remove(names, kind) END, dedup_key) other
-    WHERE is_replaceable(other.id, other.kind, dedup_key, other.lane, other.run_count)
+    -- Among unfinished jobs, the order of its lane decides instead.
+    WHERE (lane IS NULL OR NOT is_ordered_lane(kind, lane))
+      AND is_replaceable(other.id, other.kind, dedup_key, other.lane, other.run_count)
     UNION ALL
     SELECT FROM marked_jobs(names, dedup_key) marked
     WHERE EXISTS (
@@ -140,7 +137,7 @@ BEGIN
     DELETE FROM live own
     WHERE own.id = job
     RETURNING id, created_at, visible_at, run_count, failure_count, priority, claimed_by, carry,
-      is_cancelled_alone, {kept_columns},
+      is_cancelled_alone, start_by, {kept_columns},
       {status.cancelled} AS status, {event.cancelled} AS outcome, 0 AS failed,
       'replaced by job ' || later AS note,
       NULL::timestamptz AS claimed_at, NULL::text AS failed_step,

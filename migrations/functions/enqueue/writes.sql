@@ -34,15 +34,15 @@ RETURNS {schema}.stored_task
 LANGUAGE plpgsql VOLATILE
 AS $venturi_insert_task$
 DECLARE
-  due      CONSTANT timestamptz := greatest(
-    due_time(task, at, job => NULL, keeps => false),
-    CASE WHEN replaces_earlier THEN at + interval '1 ms' END);
+  asked    CONSTANT timestamptz := due_time(task, at, job => NULL, keeps => false);
+  due      CONSTANT timestamptz :=
+    greatest(asked, CASE WHEN replaces_earlier THEN at + interval '1 ms' END);
   is_large CONSTANT boolean := octet_length(task.payload::text) > 1024;
   job      bigint;
 BEGIN
   INSERT INTO live (
     created_at, visible_at, state, lane, kind, priority, dedup_key, payload, trace, start_by,
-    unique_key, replaces_earlier)
+    unique_key, replaces_earlier, keeps_place)
   VALUES (
     at, due,
     CASE
@@ -55,7 +55,9 @@ BEGIN
     task.trace,
     seconds_after(due, task.start_within),
     CASE WHEN task.until_ended THEN task.once_key END,
-    nullif(replaces_earlier, false))
+    nullif(replaces_earlier, false),
+    -- That millisecond must not cost it its position in an ordered lane.
+    nullif(replaces_earlier AND asked = at AND task.lane IS NOT NULL, false))
   RETURNING id INTO job;
   IF is_large THEN
     INSERT INTO payload (job_id, body) VALUES (job, task.payload);

@@ -43,13 +43,11 @@ BEGIN
       id, created_at, visible_at, finished_at,
       run_count, failure_count,
       priority, status, outcome,
-      claimed_by, carry, note,
-      kind, dedup_key, payload, trace, lane, parent, unique_key, origins, follows)
+      claimed_by, carry, note, start_by, {kept_columns})
     SELECT id, coalesce(created_at, now()), coalesce(visible_at, now()), statement_timestamp(),
       greatest(run_count, 0), greatest(least(failure_count, run_count), 0),
       greatest(least(priority, 2), 0), {status.cancelled}, {event.cancelled},
-      claimed_by, carry, 'by ' || by_user,
-      kind, dedup_key, payload, trace, lane, parent, unique_key, origins, follows
+      claimed_by, carry, 'by ' || by_user, start_by, {kept_columns}
     FROM gone
     ON CONFLICT DO NOTHING
     RETURNING id),

@@ -182,6 +182,8 @@ BEGIN
   END IF;
 
   SELECT own.run_count, own.priority, own.trace, own.unique_key, own.origins, own.follows,
+    own.dedup_key, coalesce(own.first_round, job) AS first_round,
+    coalesce(own.first_cause, job) AS first_cause,
     coalesce(nullif(own.lane, ''), next_lane) AS lane,
     age_of_successor(own.kind, own.lane, own.created_at, is_of_schedule => schedules <> '{}')
       AS created_at
@@ -193,12 +195,14 @@ BEGIN
   END IF;
 
   INSERT INTO live AS new_job (
-    state, lane, kind, priority, payload, trace, unique_key, origins, follows, created_at)
+    state, lane, kind, priority, payload, trace, unique_key, origins, follows, created_at,
+    first_round, first_cause)
   VALUES (
     CASE WHEN ending.lane IS NULL THEN {state.ready} ELSE {state.ready_in_lane} END,
     ending.lane, next_kind, ending.priority,
     CASE WHEN NOT is_large THEN next_payload END,
-    ending.trace, ending.unique_key, ending.origins, ending.follows, ending.created_at)
+    ending.trace, ending.unique_key, ending.origins, ending.follows, ending.created_at,
+    ending.first_round, ending.first_cause)
   RETURNING new_job.id INTO successor;
   PERFORM link_successor(job, successor);
   IF is_large THEN
@@ -210,6 +214,10 @@ BEGIN
 
   PERFORM pass_on_keys(job, successor, next_kind);
   PERFORM pass_on_signals(job, successor);
+  -- The successor has no dedup key, so a cancel by that key finds the chain through this job.
+  IF NOT starts_with(ending.dedup_key, 'equal:') THEN
+    PERFORM mark_newest_tasks(ARRAY[job]);
+  END IF;
 
   -- The successor adopts the children, so that its cancel reaches them.
   UPDATE live child

@@ -39,7 +39,10 @@ impl crate::r#async::Queue {
     ///
     /// Name the job by its ID, or by its key: `Recipient::key::<Checkout>(order)`. A key also
     /// cancels the jobs that had it before, if they are unfinished or dead. It stays taken for the
-    /// rest of its period.
+    /// rest of its period. A dedup key works, too, and cancels all jobs that have it.
+    ///
+    /// A cancelled job can't enqueue its next round: an enqueue of its own kind fails with
+    /// [`ErrorKind::ClaimLost`](crate::ErrorKind::ClaimLost).
     ///
     /// All descendants of the job are cancelled, too. If one is locked, that is stored, and a worker cancels it as soon as it can.
     /// If the job has [continued as a new one](crate::Context::continue_as), the call cancels the current job of its chain.
@@ -80,7 +83,8 @@ impl crate::r#async::Queue {
     /// It passes over [follow-ups](crate::FollowUp) and their children, unless the filter names a
     /// kind or a parent. So a second call leaves the refunds that the first one has caused.
     ///
-    /// It cancels the jobs that exist when it begins, newest first, and then their successors. It works in
+    /// It cancels the jobs that exist when it begins, newest first, and then the successors and
+    /// next rounds that those have enqueued meanwhile, if they match. It works in
     /// batches of 500, and each is a transaction. Rows that other sessions hold for over a second are skipped and counted.
     /// The queue's `timeout` bounds each batch, not the call.
     ///
@@ -339,7 +343,10 @@ impl crate::blocking::Queue {
     ///
     /// Name the job by its ID, or by its key: `Recipient::key::<Checkout>(order)`. A key also
     /// cancels the jobs that had it before, if they are unfinished or dead. It stays taken for the
-    /// rest of its period.
+    /// rest of its period. A dedup key works, too, and cancels all jobs that have it.
+    ///
+    /// A cancelled job can't enqueue its next round: an enqueue of its own kind fails with
+    /// [`ErrorKind::ClaimLost`](crate::ErrorKind::ClaimLost).
     ///
     /// All descendants of the job are cancelled, too. If one is locked, that is stored, and a worker cancels it as soon as it can.
     /// If the job has [continued as a new one](crate::Context::continue_as), the call cancels the current job of its chain.
@@ -380,7 +387,8 @@ impl crate::blocking::Queue {
     /// It passes over [follow-ups](crate::FollowUp) and their children, unless the filter names a
     /// kind or a parent. So a second call leaves the refunds that the first one has caused.
     ///
-    /// It cancels the jobs that exist when it begins, newest first, and then their successors. It works in
+    /// It cancels the jobs that exist when it begins, newest first, and then the successors and
+    /// next rounds that those have enqueued meanwhile, if they match. It works in
     /// batches of 500, and each is a transaction. Rows that other sessions hold for over a second are skipped and counted.
     /// The queue's `timeout` bounds each batch, not the call.
     ///

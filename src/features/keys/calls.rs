@@ -13,10 +13,10 @@ use crate::job::ended::{Attaches, Ended};
 use crate::job::id::JobId;
 use crate::queue::runner::Runner;
 
-async fn job_ids(queue: &QueueHandle, Recipient(address): Recipient, with_former: bool) -> Result<Vec<JobId>, Error> {
+async fn job_ids(queue: &QueueHandle, Recipient(address): Recipient, for_cancel: bool) -> Result<Vec<JobId>, Error> {
     match address {
         Address::Id(id) => Ok(vec![id]),
-        Address::Key(kinds, key) => queue.run(JobOfKey { key: checked_key(&kinds, key)?, kinds, with_former }).await,
+        Address::Key(kinds, key) => queue.run(JobOfKey { key: checked_key(&kinds, key)?, kinds, for_cancel }).await,
     }
 }
 
@@ -50,14 +50,14 @@ pub(super) async fn wait<T: Attaches>(
 pub(crate) async fn cancel(queue: &QueueHandle, job: Recipient) -> Result<CancelOutcome, Error> {
     let was_unfinished = |it: &CancelOutcome| matches!(it, CancelOutcome::Cancelled | CancelOutcome::Requested);
     let (mut asked, mut outcomes) = (HashSet::new(), Vec::new());
-    // A job may complete between two statements, and hand the key on to a job that it has enqueued.
+    // Between two statements, a running job may enqueue its next round, and hand the key on to it.
     let mut may_have_moved = true;
     while may_have_moved {
         may_have_moved = false;
         for id in job_ids(queue, job.clone(), true).await? {
             if asked.insert(id) {
                 let outcome = admin::calls::cancel(queue, id).await?;
-                may_have_moved |= !was_unfinished(&outcome);
+                may_have_moved |= outcome != CancelOutcome::Cancelled;
                 outcomes.push(outcome);
             }
         }

@@ -90,6 +90,10 @@ impl crate::r#async::Queue {
     /// taken its dedup key, or while another job with that key is unfinished. The result is
     /// [`RequeueOutcome::Conflict`](crate::RequeueOutcome::Conflict) then. The same goes for a [unique job](crate::Submit::once_until_ended) while another one has its key.
     ///
+    /// In such a kind, a completed job with a dedup key never comes back, because venturi can't
+    /// tell whether a later task has followed. Nor does any job come back after its
+    /// [deadline](crate::Task::EXPIRES). To do its work again, enqueue the task again.
+    ///
     /// # Errors
     /// As [`cancel`](Self::cancel). [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) also when another
     /// session held the dedup key all the time.
@@ -165,7 +169,8 @@ impl crate::r#async::Queue {
     /// Returns `false` if the job has not paused in a wait of a workflow, or is ready already.
     ///
     /// # Errors
-    /// As [`cancel`](Self::cancel).
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) when the
+    /// job is past its [deadline](crate::Task::EXPIRES).
     pub async fn replay(&self, job: impl Into<Recipient>) -> Result<bool, Error> {
         with_job(&self.handle, job.into(), false, |id| replay(&self.handle, id)).await
     }
@@ -258,6 +263,10 @@ impl crate::blocking::Queue {
     /// taken its dedup key, or while another job with that key is unfinished. The result is
     /// [`RequeueOutcome::Conflict`](crate::RequeueOutcome::Conflict) then. The same goes for a [unique job](crate::Submit::once_until_ended) while another one has its key.
     ///
+    /// In such a kind, a completed job with a dedup key never comes back, because venturi can't
+    /// tell whether a later task has followed. Nor does any job come back after its
+    /// [deadline](crate::Task::EXPIRES). To do its work again, enqueue the task again.
+    ///
     /// # Errors
     /// As [`cancel`](Self::cancel). [`ErrorKind::Unavailable`](crate::ErrorKind::Unavailable) also when another
     /// session held the dedup key all the time.
@@ -332,7 +341,8 @@ impl crate::blocking::Queue {
     /// Returns `false` if the job has not paused in a wait of a workflow, or is ready already.
     ///
     /// # Errors
-    /// As [`cancel`](Self::cancel).
+    /// As [`cancel`](Self::cancel). [`ErrorKind::Conflict`](crate::ErrorKind::Conflict) when the
+    /// job is past its [deadline](crate::Task::EXPIRES).
     pub fn replay(&self, job: impl Into<Recipient>) -> Result<bool, Error> {
         block_on(with_job(&self.handle, job.into(), false, |id| replay(&self.handle, id)))
     }

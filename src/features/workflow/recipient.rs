@@ -9,7 +9,7 @@ use crate::job::task::{Task, check_kind};
 
 /// Names a job: by its [`JobId`], or by its [unique key](Task::unique_key) or
 /// [once key](crate::Submit::once). Each method of a queue for one job takes either. A dedup key
-/// names no job.
+/// may have several jobs, so only `cancel` takes it.
 ///
 /// A key finds its job until that has completed or is deleted, even after the key's period. If a later job has taken the key, it finds that one.
 ///

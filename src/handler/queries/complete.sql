@@ -5,7 +5,7 @@
 --   $8 next_jobs json[] (what each job enqueues; NULL: nothing)
 -- Rows: one: answer, as settle has them. Unless it is 0, nothing is written.
 --   0 accepted, once the transaction is committed
---   1 refused: a claim is not its run's any more, or a job with next jobs is being cancelled
+--   1 refused: a claim is not its run's any more, or a cancelled job has next jobs or a next round
 --   4 completed: a run did it before, in this transaction or in one that was committed
 -- Locks: the rows in the order of their ids, to the end of the transaction. It waits for another lock on a row,
 --   which is a renewal of a few milliseconds. Renewals and recovery skip the rows meanwhile.

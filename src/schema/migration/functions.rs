@@ -33,6 +33,7 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/silence.sql"),
     include_str!("../../../migrations/functions/enqueue/expiry.sql"),
     include_str!("../../../migrations/functions/enqueue/next_jobs.sql"),
+    include_str!("../../../migrations/functions/enqueue/next_rounds.sql"),
     include_str!("../../../migrations/functions/completion.sql"),
     include_str!("../../../migrations/functions/schedules.sql"),
     include_str!("../../../migrations/functions/repair.sql"),

@@ -1,1 +1,2 @@
-kind, dedup_key, payload, trace, lane, parent, unique_key, origins, follows
+kind, dedup_key, payload, trace, lane, parent, unique_key, origins, follows,
+first_round, first_cause

@@ -85,7 +85,7 @@ fn read(db: &mut Db, id: i64) {
     db.ask(ReadJournal { job: id, after: 0, most: 10 });
     db.ask(follow(id, Default::default()));
     db.ask(RecentOutput { job: id, most: 10 });
-    db.ask(JobOfKey { kinds: vec!["a".into()], key: "k".into(), with_former: true });
+    db.ask(JobOfKey { kinds: vec!["a".into()], key: "k".into(), for_cancel: true });
     db.rows("SELECT * FROM {schema}.output_items");
     db.ask(WatchJobs);
     db.ask(CountJobsUpTo(10));

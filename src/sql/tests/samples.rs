@@ -46,7 +46,7 @@ pub(crate) use crate::features::output::queries::*;
 pub(crate) use crate::features::retention::queries::*;
 pub(crate) use crate::features::retry::queries::requeue::*;
 pub(crate) use crate::features::retry::queries::run_now::*;
-pub(crate) use crate::features::retry::queries::{AdoptiveParents, CancelledAlone};
+pub(crate) use crate::features::retry::queries::{AdoptiveParents, CancelledAlone, Expired};
 pub(crate) use crate::features::schedule::queries::*;
 pub(crate) use crate::features::throughput::queries::*;
 pub(crate) use crate::features::workflow::queries::push_or_start::*;
@@ -318,7 +318,6 @@ pub(crate) fn inspections() -> Vec<AnyStatement> {
         ListFailures { most: 20, older: 20, older_dead: 20 }.into(),
         FindOldestDue { kind: None, most: 5 }.into(),
         ReadPresent.into(),
-        NewestLinks { below: i64::MAX, most: 5 }.into(),
         AheadOfDescendants { parents: vec![1], ids: 0..i64::MAX, most: 5 }.into(),
         WindowEnd(Find { look: 5, ..find(JobFilter::new(), &JobStatus::ALL) }).into(),
         LookUp { id: Some(1), key: "k".into() }.into(),
@@ -358,7 +357,7 @@ fn workflows() -> Vec<AnyStatement> {
         output(ME, id, 2, &["1", "2"]).into(),
         follow(1, ItemPosition::default()).into(),
         RecentOutput { job: 1, most: 9 }.into(),
-        JobOfKey { kinds: vec!["a".into()], key: "k".into(), with_former: true }.into(),
+        JobOfKey { kinds: vec!["a".into()], key: "k".into(), for_cancel: true }.into(),
         MarkNoLane { worker: "w".into(), runs: vec![RunId { job: 1, run: 1 }] }.into(),
         FindStops(vec![1]).into(),
         StoreSteps {
@@ -415,6 +414,7 @@ fn chains() -> Vec<AnyStatement> {
         )
         .into(),
         CancelledAlone(vec![2]).into(),
+        Expired(vec![2]).into(),
         AdoptiveParents(vec![2]).into(),
         TakeUnreadReports { kinds: vec!["a"], most: 5 }.into(),
     ]

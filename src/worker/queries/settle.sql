@@ -99,7 +99,8 @@ held AS MATERIALIZED (
 gone AS (
   DELETE FROM {schema}.live j USING held h WHERE h.event <= {event.cancelled} AND j.ctid = h.tid
   RETURNING j.id, j.created_at, j.visible_at, j.run_count, j.failure_count, j.priority,
-    j.claimed_by, h.began_at AS claimed_at, j.carry, j.is_cancelled_alone, {kept_columns},
+    j.claimed_by, h.began_at AS claimed_at, j.carry, j.is_cancelled_alone, j.start_by,
+    {kept_columns},
     h.event AS status, h.event AS outcome, (h.event = {event.dead})::int AS failed,
     CASE h.event WHEN {event.dead} THEN h.carry END AS new_carry, coalesce(h.note, 'continued as job ' || h.successor) AS note, h.attachment,
     h.failed_step, h.continues),

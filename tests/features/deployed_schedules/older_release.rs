@@ -1,4 +1,4 @@
-//! The rows of schema 50 and older, which don't name the kinds of the program that has declared them.
+//! The rows of schema 50 and older, which don't name the kinds of their program.
 
 use super::*;
 

@@ -413,3 +413,18 @@ async fn a_form_that_was_sent_already_links_to_what_it_has_changed() {
         assert!(content.contains(&format!("href=\"{link}\"")), "{content}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_retry_past_the_deadline_changes_nothing_and_says_so() {
+    let fixture = Fixture::new();
+    fixture.execute(include_str!("../dead_import.sql"));
+    fixture.execute(include_str!("../expiring_pages.sql"));
+    let (_, result) = change(&fixture, "change?what=retry&kind=page", "Retry them").await;
+    says(&result, &["1 left as they are, because they have expired"]);
+
+    let page = fixture.get("ada", "job?id=12").await.text;
+    let (to, fields) = form(&page, "Retry");
+    let fields = Vec::from_iter(fields.iter().map(|(name, value)| (name.as_str(), value.as_str())));
+    says(&fixture.post("ada", &to, &fields).await.text, &["has expired. Nothing was changed."]);
+    assert_eq!(rows(&fixture, "live"), 0);
+}

@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use super::busy::BusyWaits;
 use super::scan::{LARGEST_SCATTERED_WINDOW, MAX_SEARCHES, Scan, rows};
 use crate::error::Error;
-use crate::features::admin::queries::bulk::{AheadOfDescendants, ChainLink, NewestLinks, ReadPresent, WindowEnd};
+use crate::features::admin::queries::bulk::{AheadOfDescendants, ReadPresent, WindowEnd};
 use crate::features::admin::queries::find::{Find, FoundJobs};
 use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::features::retry::queries::requeue::Requeue;
@@ -17,9 +17,8 @@ use crate::job::info::{JobInfo, JobStatus};
 use crate::queue::runner::{BATCH, Runner, or_shrink, partly_done};
 use crate::sql::Operation;
 
-/// A handover is committed this long after it has stored its row of `chain_link`, at most. Its
-/// statement times out much sooner.
-const LONGEST_HANDOVER: Duration = Duration::from_secs(60);
+/// A next round that was not yet committed when a cancel began has one of the last so many IDs.
+const IDS_IN_FLIGHT: i64 = 10_000;
 
 /// So many later jobs may join a batch, to keep the order of their lanes. Each of their keys takes one of the server's few locks.
 const MOST_ADDED: usize = 2_000;
@@ -28,8 +27,8 @@ const MOST_ADDED: usize = 2_000;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Order {
     NewestFirst,
-    /// The newest first, so that no job of an ordered lane moves up. A second pass takes the chains that have handed over
-    /// meanwhile, because their successors appear where the first pass has been.
+    /// The newest first, so that no job of an ordered lane moves up. A second pass takes the
+    /// successors and next rounds, because those appear where the first pass has been.
     ForCancel,
     /// For jobs that become ready, so that an ordered lane keeps its order.
     OldestFirst,
@@ -46,6 +45,8 @@ pub(crate) struct Bulk<'a, Q> {
     position: Option<BulkPosition>,
     /// How many rows the next search from the oldest job reads, unless the batch is larger.
     window: i32,
+    /// The jobs whose rows were busy.
+    skipped: BTreeSet<i64>,
 }
 
 /// The jobs of a batch, and the position behind them.
@@ -63,7 +64,7 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
             // A job that has failed again since then has had its retry.
             Arc::make_mut(&mut scan.filter).unchanged_since.get_or_insert(began(position));
         }
-        Ok(Self { queue, scan, order, position, window: 0 })
+        Ok(Self { queue, scan, order, position, window: 0, skipped: BTreeSet::new() })
     }
 
     /// The call leaves out the jobs that have ended since this time of the server's clock.
@@ -90,22 +91,22 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
         mut tally: impl FnMut(T) -> bool,
     ) -> Result<(u64, Option<Cursor>), Error> {
         let mut left = self.scan.filter.limit.map(|jobs| rows(jobs.max(1)));
-        let (mut batch, mut searches, mut matched, mut busy) = (BATCH, 0, 0, 0);
+        let (mut batch, mut searches, mut matched) = (BATCH, 0, 0);
         while let Some(position) = self.position {
             if left.is_some_and(|left| left <= 0 || searches >= MAX_SEARCHES) {
                 break;
             }
             searches += 1;
             let found = self.batch(position, batch.min(left.unwrap_or(batch))).await;
-            let (found, behind) = found.map_err(|error| partly_done(matched + busy, &error))?;
+            let (found, behind) = found.map_err(|error| partly_done(matched, &error))?;
             let count = rows(self.counted_ids(&found).len());
             if ids(&found).next().is_some() {
                 let output = change(found).await;
-                let Some(answers) = or_shrink(output, &mut batch, matched + busy)? else { continue };
-                for (_, answer) in answers {
+                let Some(answers) = or_shrink(output, &mut batch, matched)? else { continue };
+                for (id, answer) in answers {
                     match answer {
                         Touched::Outcome(outcome, _) => matched += u64::from(tally(outcome)),
-                        Touched::Busy => busy += 1,
+                        Touched::Busy => matched += u64::from(self.skipped.insert(id)),
                         // The job has changed since it was found, or it is only the parent of one.
                         Touched::OtherStatus | Touched::MayGoOn => {}
                     }
@@ -114,7 +115,7 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
             }
             self.position = behind;
         }
-        Ok((busy, self.position.map(Cursor::in_bulk)))
+        Ok((self.skipped.len() as u64, self.position.map(Cursor::in_bulk)))
     }
 
     /// The jobs that count for the limit. Cancelled dead ones gather among the oldest, and would use it up in each retry.
@@ -133,9 +134,10 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
             (Order::NewestFirst, _) => self.newest(position, most).await,
             (Order::ForCancel, false) => {
                 let (found, behind) = self.newest(position, most).await?;
-                Ok((found, behind.or(Some(BulkPosition { next: i64::MAX, is_second_pass: true, ..position }))))
+                let next = position.end.saturating_sub(IDS_IN_FLIGHT);
+                Ok((found, behind.or(Some(BulkPosition { next, is_second_pass: true, ..position }))))
             }
-            (Order::ForCancel, true) => self.successors(position, most).await,
+            (Order::ForCancel, true) => self.next_rounds(position, most).await,
             (Order::OldestFirst, _) => self.oldest(position, most).await,
             (Order::ForRequeue, true) => self.oldest_with_lanes(position, most).await,
             // The pass for the keys is put off until a job has one, because most calls don't need it.
@@ -209,24 +211,23 @@ impl<'a, Q: Runner> Bulk<'a, Q> {
         Ok(())
     }
 
-    /// The current jobs of the next chains that have begun before the call, and may have handed over since.
-    async fn successors(&self, position: BulkPosition, most: i32) -> Result<Batch, Error> {
-        let is_recent = |connection: &ChainLink| {
-            connection.job >= position.end
-                || began(position).duration_since(connection.stored_at).unwrap_or_default() < LONGEST_HANDOVER
+    /// The successors and next rounds of the jobs below the call's end.
+    ///
+    /// A round may complete at any moment, and the one after it has a higher ID. So this pass goes
+    /// upwards, and ends only when one statement has read all that is left, and has found none.
+    async fn next_rounds(&mut self, position: BulkPosition, most: i32) -> Result<Batch, Error> {
+        Arc::make_mut(&mut self.scan.filter).rounds_of = Some(position.end);
+        let newest = self.scan.within(position.next..i64::MAX).next(self.queue, most).await?.unwrap_or_default();
+        let (mut found, rest) = match newest.lower_bound.filter(|unread| *unread > position.next) {
+            None => (newest, None),
+            Some(end) => {
+                let (found, behind) = self.oldest(BulkPosition { end, ..position }, most).await?;
+                (found, Some(behind.map_or(end, |behind| behind.next)))
+            }
         };
-        let links = self.queue.run(NewestLinks { below: position.next, most }).await?;
-        let recent: Vec<ChainLink> = links.into_iter().take_while(is_recent).collect();
-        let last = recent.last().filter(|_| rows(recent.len()) >= most);
-        let behind = last.map(|connection| BulkPosition { next: connection.job, ..position });
-        let chains: BTreeSet<i64> =
-            recent.iter().map(|connection| connection.first).filter(|first| *first < position.end).collect();
-        if chains.is_empty() {
-            return Ok((FoundJobs::default(), behind));
-        }
-        let mut found = self.scan.among_chains(chains.into_iter().collect()).all(self.queue).await?;
-        found.jobs.retain(|job| !job.is_cancelled());
-        Ok((found, behind))
+        found.jobs.retain(|job| !self.skipped.contains(&job.id.get()));
+        let next = ids(&found).min().map(|lowest| lowest.saturating_add(1)).or(rest);
+        Ok((found, next.map(|next| BulkPosition { next, ..position })))
     }
 }
 

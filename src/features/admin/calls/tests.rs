@@ -4,7 +4,7 @@ use std::time::SystemTime;
 
 use crate::features::admin::calls::busy::WhileBusy;
 use crate::features::admin::outcomes::CancelledAll;
-use crate::features::admin::queries::bulk::{NewestLinks, Present, ReadPresent, WindowEnd};
+use crate::features::admin::queries::bulk::{Present, ReadPresent, WindowEnd};
 use crate::features::admin::queries::cancel::CancelBatch;
 use crate::features::admin::queries::find::{Find, ReadJob};
 use crate::features::retry::calls::requeue::requeue_all;
@@ -30,8 +30,8 @@ fn run<T>(
             Ok(Reply::new::<ReadPresent>(Present { at: SystemTime::UNIX_EPOCH, highest: 1_000_000 }))
         } else if let Some(WindowEnd(find)) = statement.get() {
             Ok(Reply::new::<WindowEnd>(Some(find.from.max(1) + i64::from(find.look))))
-        } else if statement.is::<NewestLinks>() {
-            Ok(Reply::new::<NewestLinks>(Vec::new()))
+        } else if statement.get::<Find>().is_some_and(|find| find.filter.rounds_of.is_some()) {
+            Ok(Reply::new::<Find>(FoundJobs::default()))
         } else {
             sent += 1;
             reply(statement)

@@ -53,35 +53,6 @@ impl Operation for WindowEnd {
     }
 }
 
-#[derive(Clone, Debug)]
-pub(crate) struct NewestLinks {
-    pub(crate) below: i64,
-    pub(crate) most: i32,
-}
-
-#[derive(Debug)]
-pub(crate) struct ChainLink {
-    pub(crate) job: i64,
-    pub(crate) first: i64,
-    pub(crate) stored_at: SystemTime,
-}
-
-impl Operation for NewestLinks {
-    type Output = Vec<ChainLink>;
-    const TEXT: Text = sql!("newest_links");
-    const DOING: &'static str = Find::DOING;
-
-    fn params(&self) -> Vec<Param<'_>> {
-        vec![param(self.below), param(self.most)]
-    }
-
-    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
-        each(rows, |row| {
-            Ok(ChainLink { job: get(row, "job_id")?, first: get(row, "first_id")?, stored_at: get(row, "stored_at")? })
-        })
-    }
-}
-
 /// The descendants of these jobs that have failed, and the dead jobs before them in ordered lanes.
 #[derive(Clone, Debug)]
 pub(crate) struct AheadOfDescendants {

@@ -113,6 +113,7 @@ impl Operation for Find {
             param(filter.may_go_on),
             param(filter.is_abandoned),
             param(filter.may_have_run),
+            param(filter.rounds_of),
         ]
     }
 

@@ -26,6 +26,8 @@
 --   $25 abandoned bool          no job fits whose worker is live. It reads all of live_running
 --   $26 may_have_run bool       despite $20, a job fits that has fitted then and has run since. But
 --                               none fits that has only become due or was claimed since then
+--   $27 rounds_of bigint        only next rounds of jobs below this id, unless they are cancelled.
+--                               With a kind, the whole line has had that kind (NULL: any job)
 -- Locks: none.  Index: live_pkey, or live_again with has_run; finished_pkey, or finished_failed when no completed jobs are wanted;
 --   payload_pkey, journal_run.  With a parent: live_children, finished_children.  With a key: once_pkey, twice for each kind.
 -- A person may have written an id into both tables. Then it is listed once, and as live if that fits.
@@ -67,6 +69,9 @@ look AS MATERIALIZED (
         AND ($6::float8 = 'Infinity' OR j.created_at < to_timestamp($6::float8))
         AND ($7::float8 = '-Infinity' OR j.finished_at >= to_timestamp($7::float8))
         AND ($8::float8 = 'Infinity' OR j.finished_at < to_timestamp($8::float8))) IS NOT TRUE THEN false
+      WHEN $27::bigint IS NOT NULL AND (j.cancel_requested_at IS NULL
+        AND CASE WHEN $3::text IS NULL THEN j.first_cause ELSE j.first_round END < $27::bigint)
+        IS NOT TRUE THEN false
       WHEN $25::bool AND {schema}.is_live_worker(j.claimed_by) THEN false
       WHEN $24::bool AND j.part > 1 AND NOT (
         SELECT f.status = {status.dead} AND f.cancel_requested_at IS NULL
@@ -113,7 +118,8 @@ look AS MATERIALIZED (
   FROM (
     SELECT l.id, 1 AS part, l.scan, CASE l.state WHEN {state.claimed} THEN {status.claimed} ELSE {status.pending} END AS status,
       l.kind, l.dedup_key, l.lane, l.claimed_by, l.claimed_at, l.created_at,
-      NULL::timestamptz AS finished_at, NULL::text AS note, l.run_count, l.failure_count, l.visible_at
+      NULL::timestamptz AS finished_at, NULL::text AS note, l.run_count, l.failure_count, l.visible_at,
+      l.first_round, l.first_cause, l.cancel_requested_at
     FROM (
       (SELECT l.*, 0 AS scan FROM {schema}.live l
        WHERE $1::smallint[] && '{{status.pending},{status.claimed}}' AND $15::bigint IS NULL
@@ -156,7 +162,8 @@ look AS MATERIALIZED (
       CROSS JOIN LATERAL (SELECT l.* FROM {schema}.live l WHERE l.id = latest.id OFFSET 0) l) l
     UNION ALL
     SELECT f.id, 2, 2, f.status, f.kind, f.dedup_key, f.lane, NULL, NULL, f.created_at,
-      f.finished_at, f.note, NULL, NULL, NULL
+      f.finished_at, f.note, NULL, NULL, NULL,
+      f.first_round, f.first_cause, f.cancel_requested_at
     FROM (
       (SELECT f.* FROM {schema}.finished f
        WHERE $1::smallint[] && '{{status.completed}}' AND $15::bigint IS NULL

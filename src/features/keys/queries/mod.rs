@@ -7,8 +7,8 @@ use crate::sql::prelude::*;
 pub(crate) struct JobOfKey {
     pub(crate) kinds: Vec<String>,
     pub(crate) key: String,
-    /// Also the earlier jobs with the key that have not completed.
-    pub(crate) with_former: bool,
+    /// Also the earlier jobs with the key that have not completed, and those with such a dedup key.
+    pub(crate) for_cancel: bool,
 }
 
 impl Operation for JobOfKey {
@@ -17,7 +17,7 @@ impl Operation for JobOfKey {
     const DOING: &'static str = "looking up a once key";
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(&self.kinds), param(&*self.key), param(self.with_former)]
+        vec![param(&self.kinds), param(&*self.key), param(self.for_cancel)]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

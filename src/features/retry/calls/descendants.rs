@@ -10,7 +10,7 @@ use crate::features::admin::calls::scan::Scan;
 use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::features::retry::outcomes::RequeueOutcome;
 use crate::features::retry::queries::requeue::Requeue;
-use crate::features::retry::queries::{AdoptiveParents, CancelledAlone};
+use crate::features::retry::queries::{AdoptiveParents, CancelledAlone, Expired};
 use crate::handler::queries::steps::ReadSteps;
 use crate::handler::steps::children::Range;
 use crate::handler::steps::record::{ChildrenStep, Record};
@@ -27,8 +27,10 @@ pub(super) struct Descendants {
     returning: Vec<Returning>,
     /// Dead ones whose parents have gone on without them.
     pub(super) passed: Vec<JobId>,
-    /// Those that somebody has cancelled without their parents.
-    pub(super) cancelled_alone: Vec<JobId>,
+    /// Those that were cancelled without their parents, or have expired while none waits for them.
+    pub(super) staying: Vec<JobId>,
+    /// A parent waits for one that is past its deadline, and would only fail of it again.
+    pub(super) has_expired: bool,
     /// One that was cancelled with its parent and still runs, so that it can't come back yet.
     pub(super) ending: Option<JobId>,
 }
@@ -55,6 +57,7 @@ impl Descendants {
         while let Some((parent, generation, steps)) = parents.pop_front() {
             let all = children(queue, parent.id, &NOT_COMPLETED).await?;
             let alone = cancelled_alone(queue, &all).await?;
+            let expired = expired(queue, &all).await?;
             for (step, own) in by_step(&steps, &all) {
                 // The parent has gone on without the others: they have lost a race, or its predecessor has left them.
                 let (own, others): (Vec<&JobInfo>, Vec<&JobInfo>) =
@@ -69,7 +72,11 @@ impl Descendants {
                         found.ending = found.ending.or((was_cancelled && takes_cancelled).then_some(id));
                         continue;
                     } else if was_cancelled && (!takes_cancelled || alone.contains(&id)) {
-                        found.cancelled_alone.push(id);
+                        found.staying.push(id);
+                        continue;
+                    } else if expired.contains(&id) {
+                        found.has_expired |= step.is_some();
+                        found.staying.push(id);
                         continue;
                     } else if child.status.is_finished() {
                         found.returning.push(Returning { id, generation, was_cancelled });
@@ -145,6 +152,14 @@ pub(super) async fn cancelled_alone(queue: &impl Runner, children: &[JobInfo]) -
         return Ok(BTreeSet::new());
     }
     Ok(queue.run(CancelledAlone(ids)).await?.into_iter().collect())
+}
+
+async fn expired(queue: &impl Runner, children: &[JobInfo]) -> Result<BTreeSet<JobId>, Error> {
+    let ids = Vec::from_iter(children.iter().filter(|child| child.status.is_finished()).map(|child| child.id.get()));
+    if ids.is_empty() {
+        return Ok(BTreeSet::new());
+    }
+    Ok(queue.run(Expired(ids)).await?.into_iter().collect())
 }
 
 /// Those of these jobs whose children may come back with them.

@@ -216,8 +216,8 @@ impl BulkReach {
         let names_parent = self.filter.parent.is_some();
         if is_retried && cancelled_dead(queue, std::slice::from_ref(&job), names_parent).await?.is_empty() {
             let found = Descendants::find(queue, &job, &record(queue, id).await?, Some(self.asked_at)).await?;
-            // The retry skips a family while one of its cancelled jobs still runs.
-            returning.extend(found.returning().filter(|_| found.ending.is_none()));
+            // The retry skips a family in which a cancelled job still runs, or one has expired.
+            returning.extend(found.returning().filter(|_| found.ending.is_none() && !found.has_expired));
         }
         Ok(Some(Parent { parent: job.parent, is_cancelled: job.is_cancelled(), returning }))
     }

@@ -54,6 +54,7 @@ pub(crate) async fn retry(queue: &impl Runner, id: JobId) -> Result<RetryOutcome
 async fn retry_children(queue: &impl Runner, parent: &JobInfo) -> Result<RetryOutcome, Error> {
     let found = Descendants::find(queue, parent, &record(queue, parent.id).await?, None).await?;
     match (found.returning().len() as u64, found.ending) {
+        _ if found.has_expired => Ok(RetryOutcome::Expired),
         (0, _) => Ok(RetryOutcome::NotNeeded),
         (_, Some(child)) => Ok(RetryOutcome::ChildIsEnding(child)),
         (children, None) => found.requeue(queue).await.map(|()| RetryOutcome::ChildrenRequeued(children)),
@@ -151,8 +152,9 @@ impl<Q: Runner> Retry<'_, Q> {
                 continue;
             }
             let found = Descendants::find(self.queue, job, &record(self.queue, job.id).await?, self.decided_at).await?;
-            if let Some(child) = found.ending {
-                answers.push((job.id.get(), Touched::Outcome(RetryOutcome::ChildIsEnding(child), None)));
+            let expired = found.has_expired.then_some(RetryOutcome::Expired);
+            if let Some(refusal) = expired.or(found.ending.map(RetryOutcome::ChildIsEnding)) {
+                answers.push((job.id.get(), Touched::Outcome(refusal, None)));
                 handled.insert(job.id);
             } else if found.may_return(self.queue, self.touch(std::slice::from_ref(job))).await? {
                 families.insert(job.id.get(), self.note_family(&found));
@@ -203,15 +205,15 @@ impl<Q: Runner> Retry<'_, Q> {
 
     /// Notes which descendants are back, and returns the outcome for their ancestor.
     fn note_family(&self, found: &Descendants) -> RetryOutcome {
-        let Descendants { passed, cancelled_alone, .. } = found;
+        let Descendants { passed, staying, .. } = found;
         let left_behind = &mut self.left.lock().children;
         for child in found.returning() {
             left_behind.remove(&child);
         }
-        left_behind.extend(passed.iter().chain(cancelled_alone));
+        left_behind.extend(passed.iter().chain(staying));
         RetryOutcome::Requeued {
             children: found.returning().len() as u64,
-            left_behind: (passed.len() + cancelled_alone.len()) as u64,
+            left_behind: (passed.len() + staying.len()) as u64,
         }
     }
 

@@ -1,6 +1,6 @@
 //! Making pending jobs ready before their time.
 
-use crate::error::Error;
+use crate::error::{Error, ErrorKind};
 use crate::features::admin::calls::bulk::{Bulk, Order};
 use crate::features::admin::calls::scan::Scan;
 use crate::features::admin::calls::{change_current, meant_job, touch_one};
@@ -24,7 +24,12 @@ pub(crate) async fn run_now_all(queue: &impl Runner, filter: JobFilter) -> Resul
 pub(crate) async fn replay(queue: &impl Runner, id: JobId) -> Result<bool, Error> {
     let touch = touch_one(queue, meant_job(queue, id).await?, &[JobStatus::Pending]).await?;
     let answers = queue.run(RunNow::replay(touch)).await?;
-    Ok(answers.iter().any(|(_, answer)| matches!(answer, Touched::Outcome(RunNowOutcome::Ready, _))))
+    match answers.first() {
+        Some((_, Touched::Outcome(RunNowOutcome::Expired, _))) => {
+            Err(Error::new(ErrorKind::Conflict, format!("replaying job {id}: it has expired, so nothing was changed")))
+        }
+        answer => Ok(matches!(answer, Some((_, Touched::Outcome(RunNowOutcome::Ready, _))))),
+    }
 }
 
 pub(crate) async fn replay_all(queue: &impl Runner, filter: JobFilter) -> Result<RunNowAll, Error> {

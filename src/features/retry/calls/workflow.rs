@@ -44,6 +44,9 @@ pub(crate) async fn requeue_workflow(
     } else {
         Descendants::default()
     };
+    if found.has_expired {
+        return Ok(RequeuedWorkflow::new(RequeueOutcome::Expired));
+    }
     done.children = found.returning().collect();
     done.passed_children.clone_from(&found.passed);
     if options.is_dry_run {

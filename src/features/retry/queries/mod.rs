@@ -25,6 +25,24 @@ impl Operation for CancelledAlone {
     }
 }
 
+/// Those of these ended jobs that are past their deadlines.
+#[derive(Clone, Debug)]
+pub(crate) struct Expired(pub(crate) Vec<i64>);
+
+impl Operation for Expired {
+    type Output = Vec<JobId>;
+    const TEXT: Text = sql!("expired");
+    const DOING: &'static str = "looking up the deadlines of children";
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&self.0)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| get(row, "id"))
+    }
+}
+
 /// Those of these jobs that have taken over children from their predecessors.
 #[derive(Clone, Debug)]
 pub(crate) struct AdoptiveParents(pub(crate) Vec<i64>);

@@ -144,6 +144,7 @@ fn answers(rows: &[Row]) -> Result<Answers, ReadError> {
             code::requeue::NOT_FINISHED => Touched::Outcome(RequeueOutcome::NotFinished, None),
             code::requeue::NOT_FOUND => Touched::Outcome(RequeueOutcome::NotFound, None),
             code::requeue::CONFLICT => Touched::Outcome(RequeueOutcome::Conflict(JobId(get(row, "other")?)), None),
+            code::requeue::EXPIRED => Touched::Outcome(RequeueOutcome::Expired, None),
             code::requeue::BUSY => Touched::Busy,
             code::requeue::OTHER_STATUS => Touched::OtherStatus,
             other => return Err(ReadError::new(format!("answer {other} of requeueing"))),

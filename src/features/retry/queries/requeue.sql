@@ -13,21 +13,26 @@
 -- In a kind that replaces, and among equal jobs, only the newest task of a dedup key comes back.
 -- `requeue_marker` knows of newer ones that this statement does not meet. A retry by ID asks it
 -- only for a job that a later one replaces (enqueue/replacing.sql).
+-- It knows nothing of the tasks after a completed job, so no such job comes back in these kinds.
 -- No job that waits in the lane of a dead one keeps that from coming back. enqueue/key_rules.sql
 -- has these rules.
--- A job keeps its id, age, runs and priority. Its failures are forgiven. It keeps its carry only if it did not complete.
+-- A job keeps its id, age, runs, priority and deadline. Its failures are forgiven. It keeps its
+-- carry only if it did not complete.
 -- Rows: one per id: job, kind, due_in float8 (NULL: no delay is kept), answer
 --   0 requeued   1 not finished   2 not there
 --   3 conflict: the job `other` is pending with the same kind and dedup key, holds its unique key, is its successor, or is newer and
 --     comes back with this call. It is 0 if the job that took the key is forgotten
 --   4 busy: another transaction holds the row or its key, or has just changed it; try again later
 --   5 not touched, because of its status, its runs or its cancel
+--   6 expired: it would be due after its deadline
 -- Locks: FOR UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: finished_pkey, live_pkey, live_dedup, once_pkey, requeue_marker_pkey,
 --   journal_pkey, journal_run.
 -- Writes live, once, requeue_marker, and journal: the entry of the last run, and event 11.
 WITH asked AS MATERIALIZED (SELECT DISTINCT i.id, i.runs FROM unnest($1::bigint[], $4::int[]) i (id, runs) ORDER BY i.id),
 held AS MATERIALIZED (
-  SELECT f.id, f.kind, f.lane, f.unique_key, f.parent, f.status, f.run_count,
+  SELECT f.id, f.kind, f.lane, f.unique_key, f.parent, f.status, f.run_count, f.visible_at,
+    {schema}.deadline_of_ended(f.kind, f.start_by, f.created_at, f.visible_at, f.run_count)
+      AS deadline,
     -- In a kind that combines, each job has work of its own, so its key keeps none from a retry.
     CASE
       WHEN f.dedup_key IS NULL THEN NULL
@@ -46,15 +51,25 @@ held AS MATERIALIZED (
       AND a.id = ANY (nullif(current_setting('venturi.locked', true), '')::bigint[])
       AND NOT EXISTS (SELECT 1 FROM {schema}.live l WHERE l.id = f.id OFFSET 0)
     FOR UPDATE SKIP LOCKED) f),
+delayed AS MATERIALIZED (
+  SELECT g.id, g.visible_at AS due_at FROM held g
+  WHERE $9::bool AND g.status = {status.cancelled} AND g.visible_at > clock_timestamp() AND isfinite(g.visible_at) AND coalesce((
+    SELECT e.event = {event.paused} AND coalesce(e.waits, '[]') = '[]' FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
+    WHERE e.job_id = g.id AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT 1), true)),
 -- The other jobs that have its keys.
 keys AS MATERIALIZED (
-  SELECT h.*,
+  SELECT h.*, d.due_at,
+    (h.deadline < coalesce(d.due_at, clock_timestamp())) IS TRUE AS has_expired,
     {schema}.other_holder(h.id, h.kind, h.unique_key) AS holder,
     CASE WHEN $7::bool AND num_nonnulls(h.unique_key, h.parent) > 0
          THEN {schema}.superseded_by(h.id) END AS superseded_by,
     {schema}.pending_rival(h.kind, h.dedup_key) AS pending,
     CASE WHEN h.dedup_key IS NOT NULL
-      AND ($7::bool OR {schema}.is_replaceable(h.id, h.kind, h.dedup_key, h.lane, h.run_count))
+      AND ($7::bool OR {schema}.is_replaceable(
+        h.id, h.kind, h.dedup_key,
+        -- Its lane has kept the order only if it has stopped for this job.
+        lane => CASE WHEN {schema}.stops_lane(h.kind, h.lane, h.died_at) THEN h.lane END,
+        run_count => h.run_count))
     THEN (
       SELECT newer.job_id
       FROM (
@@ -66,7 +81,8 @@ keys AS MATERIALIZED (
       WHERE newer.job_id <> h.id AND (newer.task_at, newer.job_id) > (h.task_at, h.id)
       ORDER BY newer.task_at DESC
       LIMIT 1) END AS newer
-  FROM held h),
+  FROM held h
+  LEFT JOIN delayed d ON d.id = h.id),
 rivals AS MATERIALIZED (
   SELECT k.*, coalesce(
     -- It would hand over again, and two chains would run.
@@ -74,7 +90,9 @@ rivals AS MATERIALIZED (
     {schema}.unless_held_up(k.holder, k.kind, coalesce(k.lane, ''), k.died_at),
     {schema}.unless_held_up(k.superseded_by, k.kind, coalesce(k.lane, ''), k.died_at),
     {schema}.unless_held_up(k.pending, k.kind, coalesce(k.lane, ''), k.died_at),
-    {schema}.unless_held_up(k.newer, k.kind, coalesce(k.lane, ''), k.died_at)) AS rival
+    {schema}.unless_held_up(k.newer, k.kind, coalesce(k.lane, ''), k.died_at),
+    CASE WHEN k.status = {status.completed} AND NOT starts_with(k.dedup_key, 'equal:') THEN 0 END)
+    AS rival
   FROM keys k),
 fit AS MATERIALIZED (
   SELECT r.*, coalesce(
@@ -86,22 +104,18 @@ fit AS MATERIALIZED (
   WINDOW same_dedup_key AS (PARTITION BY r.kind, r.dedup_key, r.rival ORDER BY r.task_at DESC, r.id DESC),
     same_unique_key AS (PARTITION BY r.kind, r.unique_key, r.rival ORDER BY r.task_at DESC, r.id DESC)),
 gone AS (
-  DELETE FROM {schema}.finished f WHERE f.id = ANY (ARRAY(SELECT h.id FROM fit h WHERE h.heir = h.id AND NOT $8::bool)) RETURNING f.*),
-delayed AS MATERIALIZED (
-  SELECT g.id, g.visible_at AS due_at FROM gone g
-  WHERE $9::bool AND g.status = {status.cancelled} AND g.visible_at > clock_timestamp() AND isfinite(g.visible_at) AND coalesce((
-    SELECT e.event = {event.paused} AND coalesce(e.waits, '[]') = '[]' FROM {schema}.journal e, generate_series(1, (SELECT 1)) in_order
-    WHERE e.job_id = g.id AND e.claimed_by IS NOT NULL ORDER BY e.run_no DESC LIMIT 1), true)),
+  DELETE FROM {schema}.finished f
+  WHERE f.id = ANY (ARRAY(
+    SELECT h.id FROM fit h WHERE h.heir = h.id AND NOT h.has_expired AND NOT $8::bool))
+  RETURNING f.*),
 back AS (
   INSERT INTO {schema}.live (
     id, created_at, visible_at, state, run_count, priority, carry, {kept_columns}, start_by)
   SELECT id, created_at, coalesce(due_at, clock_timestamp()), CASE WHEN due_at IS NULL THEN {ready} ELSE {state.scheduled} END,
     run_count, priority, CASE WHEN status > {status.completed} THEN carry END, {kept_columns},
-    -- An ended job has lost its deadline. After a second run it has also lost its first due time.
-    {schema}.next_deadline(
-      kind, deadline => NULL, due => CASE WHEN run_count > 1 THEN created_at ELSE visible_at END,
-      has_begun => true)
-  FROM gone LEFT JOIN delayed USING (id)),
+    CASE WHEN due_at IS NULL THEN {schema}.deadline_from_now(kind, deadline, visible_at, run_count)
+         ELSE deadline END
+  FROM gone JOIN (SELECT h.id, h.due_at, h.deadline FROM fit h) timed USING (id)),
 keyed AS (
   INSERT INTO {schema}.once (kind, key, job_id, lane, expires_at)
   SELECT DISTINCT ON (kind.name, g.unique_key) kind.name, g.unique_key, g.id, g.lane, clock_timestamp()
@@ -155,8 +169,9 @@ noted AS (
   ORDER BY g.id, e.nth
   -- Rows that were written by hand may have an entry for the run already. It stays.
   ON CONFLICT DO NOTHING)
-SELECT a.id AS job, f.kind, extract(epoch FROM d.due_at - clock_timestamp())::float8 AS due_in,
-  CASE WHEN h.heir = h.id THEN {requeue.requeued}
+SELECT a.id AS job, f.kind, extract(epoch FROM h.due_at - clock_timestamp())::float8 AS due_in,
+  CASE WHEN h.has_expired THEN {requeue.expired}
+       WHEN h.heir = h.id THEN {requeue.requeued}
        WHEN h.heir IS NOT NULL THEN {requeue.conflict}
        WHEN (f.cancel_requested_at IS NOT NULL OR $9::bool AND f.status = {status.cancelled})
          AND a.id <> ALL ($10::bigint[]) THEN {requeue.other_status}
@@ -168,5 +183,4 @@ SELECT a.id AS job, f.kind, extract(epoch FROM d.due_at - clock_timestamp())::fl
   h.heir AS other
 FROM asked a
 LEFT JOIN fit h ON h.id = a.id
-LEFT JOIN delayed d ON d.id = a.id
 LEFT JOIN LATERAL (SELECT f.* FROM {schema}.finished f WHERE f.id = a.id OFFSET 0) f ON true

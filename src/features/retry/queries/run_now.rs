@@ -68,6 +68,7 @@ impl Operation for RunNow {
                 code::run_now::RUNNING => Touched::Outcome(RunNowOutcome::Running, None),
                 code::run_now::ALREADY_FINISHED => Touched::Outcome(RunNowOutcome::AlreadyFinished, None),
                 code::run_now::NOT_FOUND => Touched::Outcome(RunNowOutcome::NotFound, None),
+                code::run_now::EXPIRED => Touched::Outcome(RunNowOutcome::Expired, None),
                 code::run_now::BUSY => Touched::Busy,
                 code::run_now::OTHER_STATUS => Touched::OtherStatus,
                 other => return Err(ReadError::new(format!("answer {other} of making jobs ready"))),

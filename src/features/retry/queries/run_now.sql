@@ -4,21 +4,23 @@
 --   $3 replays bool       takes only jobs that have paused in a wait, and ends none of their waits
 --   $4 runs int[]         for each id: the job is left alone unless it has had so many (NULL or none: any)
 --   $5 may_touch bool     false leaves all jobs alone
--- A job keeps its age, priority, carry and failures.
+-- A job keeps its age, priority, carry and failures. Its deadline moves with its first due time.
 -- Rows: one per id: job, kind, answer
 --   0 ready now   1 ready already   2 claimed   3 finished   4 not there
 --   5 busy: another transaction holds the row, or has just changed it; try again later
---   6 left alone
+--   6 left alone   7 past its deadline
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED in the order of the ids; never waits.  Index: live_pkey, finished_pkey, journal_run.
 -- Writes journal: the end of each sleep, and of the backoff of each step.
 -- Trap: "state + 0" keeps the planner off live_scheduled.
 WITH asked AS MATERIALIZED (
   SELECT i.id, l.run_count, p.waits,
+    ({schema}.next_deadline(l.kind, l.start_by, l.visible_at, has_begun => false)
+      < clock_timestamp()) IS TRUE AS has_expired,
     $5::bool AND l.run_count = coalesce(i.runs, l.run_count) AND
     CASE WHEN $3::bool THEN coalesce(p.waits <> '[]', false)
          ELSE $2::bool OR coalesce(p.waits = '[]' OR p.waits @? '$[*].for ? (@ == "attempt")', true) END AS is_meant
   FROM (SELECT DISTINCT i.id, i.runs FROM unnest($1::bigint[], $4::int[]) i (id, runs)) i
-  LEFT JOIN LATERAL (SELECT l.run_count FROM {schema}.live l WHERE l.id = i.id OFFSET 0) l ON true
+  LEFT JOIN LATERAL (SELECT l.* FROM {schema}.live l WHERE l.id = i.id OFFSET 0) l ON true
   LEFT JOIN LATERAL (
     SELECT p.waits FROM {schema}.journal p, generate_series(1, (SELECT 1)) in_order
     WHERE p.job_id = i.id AND p.run_no BETWEEN l.run_count AND l.run_count AND p.claimed_by IS NOT NULL ORDER BY p.run_no LIMIT 1) p ON true
@@ -28,7 +30,8 @@ held AS MATERIALIZED (
   FROM asked a
   CROSS JOIN LATERAL (
     SELECT l.* FROM {schema}.live l
-    WHERE l.id = a.id AND a.is_meant AND l.run_count = a.run_count AND l.state + 0 = {state.scheduled}
+    WHERE l.id = a.id AND a.is_meant AND NOT a.has_expired
+      AND l.run_count = a.run_count AND l.state + 0 = {state.scheduled}
     FOR NO KEY UPDATE SKIP LOCKED) l
   LEFT JOIN LATERAL (
     SELECT * FROM {schema}.take_over_key(l.id)
@@ -49,7 +52,8 @@ woken AS (
   -- A job that waits for an earlier one with its dedup key only becomes due.
   SET state = CASE WHEN j.id IN (SELECT h.id FROM held h WHERE h.obstacle IS NULL) THEN {ready}
                    ELSE j.state END,
-    visible_at = least(j.visible_at, now())
+    visible_at = least(j.visible_at, now()),
+    start_by = {schema}.deadline_from_now(j.kind, j.start_by, j.visible_at, j.run_count)
   WHERE j.id = ANY (ARRAY(
     SELECT h.id FROM held h
     WHERE h.obstacle IS DISTINCT FROM h.id
@@ -59,8 +63,9 @@ SELECT a.id AS job, l.kind,
        WHEN l.state < {state.scheduled} THEN {run_now.already_ready}
        WHEN l.state = {state.claimed} THEN {run_now.running}
        WHEN l.state = {state.scheduled} THEN
-         CASE WHEN a.is_meant THEN {schema}.want_job(a.id, {run_now.busy})
-              ELSE {run_now.other_status} END
+         CASE WHEN a.is_meant IS NOT TRUE THEN {run_now.other_status}
+              WHEN a.has_expired THEN {run_now.expired}
+              ELSE {schema}.want_job(a.id, {run_now.busy}) END
        WHEN EXISTS (SELECT 1 FROM {schema}.finished f WHERE f.id = a.id OFFSET 0) THEN {run_now.already_finished}
        ELSE {run_now.not_found} END::smallint AS answer
 FROM asked a

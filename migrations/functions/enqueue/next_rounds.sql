@@ -1,0 +1,173 @@
+-- A poller enqueues its own next round, and a cancel has to stop it for good.
+--
+-- * A cancelled run stores no further job of its kind. It may still complete, with its effects and
+--   with jobs of other kinds, because its work may be done, such as a charge.
+-- * A cancel waits for a transaction that has stored a next round, and then looks for that round.
+-- * A next round names the first job of its line. So `cancel_all` tells it from the other jobs that
+--   have come since the call, or since its question.
+--
+-- The library names the jobs whose handler enqueues. SQL can't, so a call from there belongs to the
+-- jobs that its transaction completes. Either may come first, so both leave IDs in a setting.
+
+-- Lets new jobs continue the line of an earlier one, if they have its kind or its lane. Any other
+-- job is no round of it, and a filter for the one need not have matched the other.
+CREATE OR REPLACE FUNCTION {schema}.link_rounds(earlier bigint, jobs bigint[]) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_link_rounds$
+DECLARE
+  line record;
+BEGIN
+  -- The transaction of a handler has moved the job already.
+  SELECT with_declared_names(ARRAY[own.kind]) AS names, nullif(own.lane, '') AS lane,
+    coalesce(own.first_round, earlier) AS first_round,
+    coalesce(own.first_cause, earlier) AS first_cause
+  INTO line
+  FROM (
+    SELECT job.kind, job.lane, job.first_round, job.first_cause
+    FROM live job
+    WHERE job.id = earlier
+    UNION ALL
+    SELECT job.kind, job.lane, job.first_round, job.first_cause
+    FROM finished job
+    WHERE job.id = earlier
+    LIMIT 1) own;
+
+  UPDATE live job
+  SET first_round = CASE WHEN job.kind = ANY (line.names COLLATE "C") THEN line.first_round END,
+    first_cause = line.first_cause
+  WHERE job.id = ANY (jobs)
+    AND job.first_cause IS NULL
+    AND (job.kind = ANY (line.names COLLATE "C")
+      OR nullif(job.lane, '') IS NOT DISTINCT FROM line.lane);
+END
+$venturi_link_rounds$;
+
+-- Those of the callers whose next round this job may be. In a batch, its key or its lane tells.
+CREATE OR REPLACE FUNCTION {schema}.earlier_rounds(job bigint, callers bigint[])
+RETURNS TABLE (id bigint, run_count int)
+LANGUAGE sql STABLE
+AS $venturi_earlier_rounds$
+  SELECT caller.id, caller.run_count
+  FROM (
+    SELECT with_declared_names(ARRAY[own.kind]) AS names, own.unique_key, own.dedup_key, own.lane
+    FROM live own
+    WHERE own.id = job
+    {hint.keep_subquery}) round
+  CROSS JOIN unnest(callers) given (id)
+  CROSS JOIN LATERAL (
+    SELECT own.id, own.run_count, own.kind, own.unique_key, own.dedup_key, own.lane
+    FROM live own
+    WHERE own.id = given.id AND own.state {hint.no_index} = {state.claimed}
+    UNION ALL
+    SELECT own.id, own.run_count, own.kind, own.unique_key, own.dedup_key, own.lane
+    FROM finished own
+    WHERE own.id = given.id AND own.status {hint.no_index} = {status.completed}
+    LIMIT 1) caller
+  WHERE caller.kind = ANY (round.names COLLATE "C")
+  ORDER BY
+    (caller.unique_key = round.unique_key OR caller.dedup_key = round.dedup_key) IS TRUE DESC,
+    (caller.lane = round.lane) IS TRUE DESC
+  FETCH FIRST ROW WITH TIES
+$venturi_earlier_rounds$;
+
+-- Checks a job that these callers have stored. Returns the cancelled one whose next round it is.
+--   is_new   false: the task has joined the job of another call
+CREATE OR REPLACE FUNCTION {schema}.check_round(job bigint, callers bigint[], is_new boolean)
+RETURNS bigint
+LANGUAGE plpgsql VOLATILE
+AS $venturi_check_round$
+DECLARE
+  -- The server has room for only a few thousand locks.
+  most_locks CONSTANT int := 100;
+  ids        bigint[];
+  runs       int[];
+  cancelled  bigint;
+BEGIN
+  SELECT array_agg(earlier.id), array_agg(earlier.run_count) INTO ids, runs
+  FROM earlier_rounds(job, callers) earlier;
+  IF ids IS NULL THEN
+    RETURN NULL;
+  END IF;
+
+  -- Unlike a lock on the row, it holds up neither a renewal nor the handler's own statements.
+  PERFORM pg_advisory_xact_lock_shared(key_lock_id('rounds of ' || caller.id))
+  FROM unnest(ids[:most_locks]) caller (id);
+
+  -- A completed job has its cancel only in the journal.
+  SELECT caller.id INTO cancelled
+  FROM unnest(ids, runs) caller (id, run_count)
+  WHERE EXISTS (
+    SELECT FROM journal entry
+    WHERE entry.job_id = caller.id
+      AND entry.run_no {hint.no_index} = caller.run_count
+      AND entry.event {hint.no_index} = {event.cancel_requested}
+    {hint.keep_subquery})
+  LIMIT 1;
+
+  IF cancelled IS NULL AND is_new THEN
+    PERFORM link_rounds(ids[1], ARRAY[job]);
+  END IF;
+  RETURN cancelled;
+END
+$venturi_check_round$;
+
+-- store_keyed has stored a task as this job. It fails if that is the next round of a cancelled one.
+--   callers          the jobs whose handler has enqueued it, if the library knows them
+--   in_transaction   the transaction is the application's, and so may complete a job
+CREATE OR REPLACE FUNCTION {schema}.note_round(
+  job bigint, is_new boolean, callers bigint[], in_transaction boolean)
+RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_note_round$
+DECLARE
+  -- A trigger may enqueue a million jobs, and each call writes the whole setting.
+  most_noted CONSTANT int := 100;
+  noted      bigint[];
+  cancelled  bigint;
+  ignored    text;
+BEGIN
+  IF in_transaction AND coalesce(callers, '{}') = '{}' THEN
+    callers := nullif(current_setting('venturi.completed_jobs', true), '');
+    noted   := nullif(current_setting('venturi.stored_jobs', true), '');
+    ignored := set_config('venturi.stored_jobs', (job || noted[:most_noted - 1])::text, true);
+  END IF;
+
+  IF callers <> '{}' THEN
+    cancelled := check_round(job, callers, is_new);
+  END IF;
+  IF cancelled IS NOT NULL THEN
+    RAISE EXCEPTION 'venturi: job % was cancelled, so it enqueues no further job of its kind',
+      cancelled
+      USING ERRCODE = 'VT002';
+  END IF;
+END
+$venturi_note_round$;
+
+-- This transaction is about to complete these jobs. Returns false if it has stored the next round
+-- of a cancelled one.
+CREATE OR REPLACE FUNCTION {schema}.check_stored_rounds(ids bigint[]) RETURNS boolean
+LANGUAGE plpgsql VOLATILE
+AS $venturi_check_stored_rounds$
+DECLARE
+  noted   CONSTANT bigint[] := nullif(current_setting('venturi.stored_jobs', true), '');
+  job     bigint;
+  ignored text;
+BEGIN
+  FOREACH job IN ARRAY coalesce(noted, '{}') LOOP
+    IF check_round(job, ids, is_new => true) IS NOT NULL THEN
+      RETURN false;
+    END IF;
+  END LOOP;
+  ignored := set_config('venturi.completed_jobs', ids::text, true);
+  RETURN true;
+END
+$venturi_check_stored_rounds$;
+
+-- Keeps a job from storing a next round until this transaction ends. Returns false if another
+-- transaction has stored one, and is still open.
+CREATE OR REPLACE FUNCTION {schema}.hold_back_rounds(job bigint) RETURNS boolean
+LANGUAGE sql VOLATILE
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_hold_back_rounds$
+  SELECT pg_try_advisory_xact_lock(key_lock_id('rounds of ' || job))
+$venturi_hold_back_rounds$;
