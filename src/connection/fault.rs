@@ -259,7 +259,7 @@ impl Fault {
             FaultKind::Connection if self.is_read_only() => ErrorKind::ReadOnly,
             FaultKind::Connection | FaultKind::Transient => ErrorKind::Unavailable,
             // A cancelled job has enqueued its next round.
-            FaultKind::Statement if self.code.as_ref().is_some_and(|code| code.code() == "VT002") => {
+            FaultKind::Statement if self.code.as_ref().is_some_and(|code| code.code() == "VT004") => {
                 ErrorKind::ClaimLost
             }
             FaultKind::Statement => ErrorKind::Database,

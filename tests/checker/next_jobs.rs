@@ -1,5 +1,6 @@
 //! Handlers enqueue their next jobs with `context.enqueue`, and some of those expire. Meanwhile
 //! workers come and go, connections are cut, keys and rows are locked, and jobs are cancelled.
+//! Pollers enqueue themselves in each way, until a cancel by their key or by a filter.
 //!
 //! Each task names the run that has enqueued it, so the rules are about the tables in the end.
 
@@ -12,7 +13,10 @@ use postgres::{Client, NoTls};
 use serde::{Deserialize, Serialize};
 use test_support::dice::Dice;
 use venturi::blocking::CompleteIn;
-use venturi::{CancellationToken, Context, Database, JobId, Outcome, Submit, Task, TaskError, r#async, blocking};
+use venturi::{
+    CancellationToken, Context, Database, JobFilter, JobId, Outcome, Recipient, RetryOutcome, Submit, Task, TaskError,
+    r#async, blocking,
+};
 
 use super::oracle::{Breach, Check};
 use super::server::Server;
@@ -20,7 +24,7 @@ use super::stage::until;
 use super::workload::ms;
 use super::{Outcomes, lock};
 
-const ACTIONS: usize = 30;
+const ACTIONS: u64 = 36;
 const KEYS: u64 = 2;
 
 /// It has this many next legs, a sum and a code, until its depth is 0.
@@ -48,8 +52,26 @@ struct Code {
     seed: u64,
 }
 
+/// All rounds of a poller have its number as their lane, and as their key if they have one.
+#[derive(Clone, Copy, Serialize, Deserialize, Task)]
+#[task(kind = "poll", lane = self.poller, backoff = "20ms", lease = "3s")]
+struct Poll {
+    poller: u64,
+}
+
+impl Poll {
+    fn submit(self) -> Submit<'static, Self> {
+        match self.poller % 3 {
+            0 => Submit::new(self),
+            1 => Submit::new(self).once_until_ended(self.poller),
+            _ => Submit::new(self).dedup_key(self.poller),
+        }
+    }
+}
+
 struct World {
     dsn: String,
+    queue: blocking::Queue,
     /// The runs of codes whose handlers have begun.
     codes: Mutex<BTreeSet<(i64, i64)>>,
 }
@@ -95,6 +117,42 @@ fn code(task: Code, context: &Context, world: &World) -> Result<Outcome, TaskErr
     }
 }
 
+fn poll(task: Poll, context: &mut Context, world: &World) -> Result<(), TaskError> {
+    let mut dice = Dice::scrambled(context.job_id().get().unsigned_abs() + u64::from(context.run_count()));
+    thread::sleep(dice.millis(0, 50));
+    let way = dice.roll(4);
+    match way {
+        0 => context.enqueue(task.submit())?,
+        1 => _ = world.queue.enqueue(task.submit())?,
+        _ => {
+            let mut client = Client::connect(&world.dsn, NoTls)?;
+            let mut tx = client.transaction()?;
+            if way == 2 {
+                context.complete_via(&mut tx)?;
+            }
+            world.queue.enqueue_with(&mut tx, task.submit())?;
+            thread::sleep(dice.millis(0, 20));
+            if way == 3 {
+                context.complete_via(&mut tx)?;
+            }
+            tx.commit()?;
+        }
+    }
+    Ok(())
+}
+
+/// Cancels a poller, and returns the breach if one of its rounds goes on.
+fn stop_poller(queue: &blocking::Queue, client: &mut Client, poller: u64, by_key: bool) -> Outcomes<Option<Breach>> {
+    if by_key && !poller.is_multiple_of(3) {
+        queue.cancel(Recipient::key::<Poll>(poller))?;
+    } else {
+        while queue.cancel_all(JobFilter::new().kind("poll").lane(poller.to_string()))?.skipped > 0 {}
+    }
+    let rounds = "SELECT id FROM live WHERE kind = 'poll' AND lane = $1 AND cancel_requested_at IS NULL";
+    let round = client.query(rounds, &[&poller.to_string()])?.pop().map(|row| row.get::<_, i64>(0));
+    Ok(round.map(|job| Check::StaysCancelled.broken(format!("job {job} goes on after the cancel of its poller"))))
+}
+
 struct Running(CancellationToken, JoinHandle<Outcomes>);
 
 impl Running {
@@ -108,6 +166,7 @@ impl Running {
                     .concurrency(slots)
                     .register_fn(leg)
                     .register_fn(code)
+                    .register_fn(poll)
                     .register_fn(|_: Sum| {})
                     .build()?
             };
@@ -130,16 +189,19 @@ impl Running {
 
 pub(super) fn play(server: &Server, seed: u64) -> Outcomes<Vec<Breach>> {
     let (site, mut dice) = (server.site()?, Dice::new(seed));
-    let world = Arc::new(World { dsn: site.dsn(), codes: Mutex::default() });
+    let of_handlers = blocking::Queue::lazy(&Database::new(&site.dsn())?);
+    let world = Arc::new(World { dsn: site.dsn(), queue: of_handlers, codes: Mutex::default() });
     let mut client = Client::connect(&site.dsn(), NoTls)?;
     client.batch_execute("SET search_path = venturi")?;
     let queue = blocking::Queue::lazy(&Database::new(&format!("{} application_name=operator", site.dsn()))?);
 
     let mut workers = vec![Running::start(&world, &mut dice)?];
-    for _ in 0..ACTIONS {
+    let (mut pollers, mut breaches) = (Vec::new(), Vec::new());
+    for action in 0..ACTIONS {
         let leg = Leg { seed: dice.roll(1 << 40), depth: dice.pick(&[1, 2, 3]), cause: None };
-        let any_job = "SELECT id FROM jobs WHERE kind = $1 AND status = $2 ORDER BY id DESC LIMIT 1";
-        match dice.roll(12) {
+        let any_job = "SELECT id, kind = 'code' AND created_at < now() - interval '1 s' AS has_expired
+            FROM jobs WHERE kind = $1 AND status = $2 ORDER BY id DESC LIMIT 1";
+        match dice.roll(15) {
             0 if workers.len() < 3 => workers.push(Running::start(&world, &mut dice)?),
             1 if !workers.is_empty() => workers.remove(0).stop()?,
             2 => client.batch_execute(CUT)?,
@@ -152,16 +214,32 @@ pub(super) fn play(server: &Server, seed: u64) -> Outcomes<Vec<Breach>> {
             }
             6 => {
                 for job in client.query(any_job, &[&dice.pick(&["leg", "code"]), &"dead"])? {
-                    queue.retry(job.get::<_, JobId>(0))?;
+                    let outcome = queue.retry(job.get::<_, JobId>(0))?;
+                    if job.get("has_expired") && outcome != RetryOutcome::Expired {
+                        breaches.push(Check::Deadline.broken(format!("the retry of an expired job was {outcome:?}")));
+                    }
                 }
             }
             7 => client.batch_execute(&format!("SELECT enqueue('code', '{{\"seed\":{}}}')", leg.seed))?,
+            8 | 9 => {
+                queue.enqueue(Poll { poller: action }.submit())?;
+                pollers.push(action);
+            }
+            10 if !pollers.is_empty() => {
+                breaches.extend(stop_poller(&queue, &mut client, pollers.remove(0), dice.one_in(2))?);
+            }
             _ => _ = queue.enqueue(leg)?,
         }
         thread::sleep(dice.millis(0, 200));
     }
 
     workers.push(Running::start(&world, &mut dice)?);
+    for poller in pollers {
+        breaches.extend(stop_poller(&queue, &mut client, poller, dice.one_in(2))?);
+    }
+    if !breaches.is_empty() {
+        return workers.into_iter().try_for_each(Running::stop).map(|()| breaches);
+    }
     until("all jobs have ended", || Ok(client.query("SELECT FROM live LIMIT 1", &[])?.is_empty()))?;
     workers.into_iter().try_for_each(Running::stop)?;
     judge(&mut client, &world)

@@ -318,6 +318,24 @@ fn a_cancelled_job_still_completes_with_its_effects_and_with_jobs_of_other_kinds
     assert_eq!(site.going_on(), ["again", "before", "after"]);
 }
 
+#[test]
+fn a_thread_that_has_lost_its_job_enqueues_no_next_round_after_a_cancel() {
+    let site = Site::<()>::of(false);
+    let job = site.queue.enqueue(Fetch).unwrap().id;
+    let (queue, schema) = (site.queue.clone(), site.schema.name().to_owned());
+    let (answers, answer) = mpsc::channel();
+    let handler = move |_: Fetch| {
+        let recover =
+            "UPDATE live SET state = 1, visible_at = now() + '1 h', claimed_by = NULL, claim_expires_at = NULL";
+        connect(&schema).batch_execute(recover).unwrap();
+        elsewhere(|| queue.cancel(job)).unwrap();
+        answers.send(queue.enqueue(Submit::new(Fetch).delay(HOUR)).map_err(|error| error.kind())).unwrap();
+    };
+    let worker = Worker::recommended(()).database(site.schema.database()).register_fn(handler).build().unwrap();
+    let _worker = Running::start(move |stop| drop(worker.run(stop)));
+    assert_eq!(answer.recv().unwrap(), Err(ErrorKind::ClaimLost));
+}
+
 #[derive(Serialize, Deserialize, Task)]
 #[task(kind = "sync", unique = self.0, lane = self.0)]
 struct SyncAccount(u32);

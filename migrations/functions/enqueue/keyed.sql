@@ -14,7 +14,7 @@
 -- SQLSTATEs of our own:
 --   22023   an argument makes no sense, and the message says which and why
 --   VT001   a key was given above READ COMMITTED
---   VT002   the task is the next round of a cancelled job (next_rounds.sql)
+--   VT004   the task is the next round of a cancelled job (next_rounds.sql)
 -- From the server:
 --   55P03   another transaction had the key for too long (see `wait`)
 --   40P01   two transactions wanted two keys in opposite orders

@@ -61,7 +61,7 @@ AS $venturi_earlier_rounds$
     UNION ALL
     SELECT own.id, own.run_count, own.kind, own.unique_key, own.dedup_key, own.lane
     FROM finished own
-    WHERE own.id = given.id AND own.status {hint.no_index} = {status.completed}
+    WHERE own.id = given.id AND own.run_count > 0
     LIMIT 1) caller
   WHERE caller.kind = ANY (round.names COLLATE "C")
   ORDER BY
@@ -93,7 +93,8 @@ BEGIN
   PERFORM pg_advisory_xact_lock_shared(key_lock_id('rounds of ' || caller.id))
   FROM unnest(ids[:most_locks]) caller (id);
 
-  -- A completed job has its cancel only in the journal.
+  -- A completed job has its cancel only in the journal. And a thread may outlast its timeout or its
+  -- lease, so its job may have been cancelled while it was pending.
   SELECT caller.id INTO cancelled
   FROM unnest(ids, runs) caller (id, run_count)
   WHERE EXISTS (
@@ -101,6 +102,9 @@ BEGIN
     WHERE entry.job_id = caller.id
       AND entry.run_no {hint.no_index} = caller.run_count
       AND entry.event {hint.no_index} = {event.cancel_requested}
+    UNION ALL
+    SELECT FROM finished ended
+    WHERE ended.id = caller.id AND ended.status {hint.no_index} = {status.cancelled}
     {hint.keep_subquery})
   LIMIT 1;
 
@@ -138,7 +142,7 @@ BEGIN
   IF cancelled IS NOT NULL THEN
     RAISE EXCEPTION 'venturi: job % was cancelled, so it enqueues no further job of its kind',
       cancelled
-      USING ERRCODE = 'VT002';
+      USING ERRCODE = 'VT004';
   END IF;
 END
 $venturi_note_round$;
