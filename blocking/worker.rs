@@ -185,8 +185,8 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// It returns `()`, an [`Outcome`](crate::Outcome) or its task's [result](crate::Attaches),
     /// alone or in a `Result`. The error is a
     /// [`TaskError`](struct@crate::TaskError), a `Box<dyn Error>`, or any error that converts to
-    /// the former, such as anyhow's. The job is then retried, unless the error is or contains a
-    /// [permanent](crate::TaskError::permanent) one.
+    /// the former, such as anyhow's. The job is then retried, unless the error or its cause is
+    /// [permanent](crate::TaskError::permanent).
     #[must_use]
     pub fn register_fn<T: Task, Form>(mut self, handler: impl HandlerFn<T, S, Form>) -> Self {
         self.registry.add::<T>(handler.into_runner().0, Share::Any, true);

@@ -6,9 +6,9 @@ use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
 use syn::ext::IdentExt;
 use syn::meta::ParseNestedMeta;
-use syn::{Attribute, Data, DeriveInput, Expr, Fields, Ident, Lit, Result, Token, parse_quote};
+use syn::{Attribute, Data, DeriveInput, Expr, Fields, Ident, Lit, LitStr, Result, Token, parse_quote};
 
-use crate::duration;
+use crate::{duration, hygiene};
 
 /// With a mistake, the type still gets its `Debug`, so that the compiler reports only that.
 pub(crate) fn implement(input: TokenStream) -> Result<TokenStream> {
@@ -20,7 +20,6 @@ pub(crate) fn implement(input: TokenStream) -> Result<TokenStream> {
     for parameter in generics.type_params_mut() {
         parameter.bounds.push(parse_quote!(::core::fmt::Debug));
     }
-    generics.make_where_clause().predicates.push(parse_quote!(Self: ::core::fmt::Display));
     let (parameters, arguments, conditions) = generics.split_for_impl();
     Ok(quote! {
         #mistake
@@ -54,7 +53,9 @@ fn arms(name: &Ident, attributes: &[Attribute], data: &Data) -> Result<Vec<Token
 
 /// It binds each field by its name, or as `_0`, `_1` and so on, for the expressions in its options.
 fn arm(path: &TokenStream, name: &Ident, fields: &Fields, attributes: &[Attribute]) -> Result<TokenStream> {
-    let binding = |(nth, field): (usize, &syn::Field)| field.ident.clone().unwrap_or_else(|| format_ident!("_{nth}"));
+    let binding = |(nth, field): (usize, &syn::Field)| {
+        field.ident.clone().map_or_else(|| format_ident!("_{nth}"), hygiene::as_ours)
+    };
     let bindings: Vec<Ident> = fields.iter().enumerate().map(binding).collect();
     let name = name.unraw().to_string();
     let (pattern, print) = match fields {
@@ -73,12 +74,33 @@ fn arm(path: &TokenStream, name: &Ident, fields: &Fields, attributes: &[Attribut
     };
 
     let mut marks = Marks::default();
-    for attribute in attributes.iter().filter(|attribute| attribute.path().is_ident("task")) {
+    for attribute in hygiene::task_attributes(attributes, &bindings) {
         attribute.parse_nested_meta(|option| marks.read(&option))?;
     }
-    let permanent = marks.permanent.unwrap_or_else(|| quote!(false));
-    let retry_after = marks.retry_after.unwrap_or_else(|| quote!(::core::option::Option::None));
-    Ok(quote!(#pattern => ::venturi::internal::debug_variant(self, #permanent, #retry_after, || #print)))
+    let body = match (marks, bindings.as_slice()) {
+        (Marks { permanent: None, retry_after: None }, [inner]) if attributes.iter().any(is_of_wrapper) => quote! {
+            if ::venturi::internal::is_meaning_asked() {
+                ::core::fmt::Debug::fmt(#inner, venturi_formatter)
+            } else {
+                #print
+            }
+        },
+        (Marks { permanent: None, retry_after: None }, _) => print,
+        (Marks { permanent, retry_after }, _) => {
+            let permanent = permanent.unwrap_or_else(|| quote!(false));
+            let retry_after = retry_after.unwrap_or_else(|| quote!(::core::option::Option::None));
+            quote!(::venturi::internal::debug_marked(#permanent, #retry_after, || #print))
+        }
+    };
+    Ok(quote!(#pattern => #body))
+}
+
+/// With these attributes of thiserror a variant stands for its field, but has no source that leads
+/// there.
+fn is_of_wrapper(attribute: &Attribute) -> bool {
+    attribute.path().is_ident("error")
+        && (attribute.parse_args::<Ident>().is_ok_and(|word| word == "transparent")
+            || attribute.parse_args::<LitStr>().is_ok_and(|message| message.value() == "{0}"))
 }
 
 /// The options of one variant, as expressions.

@@ -13,6 +13,7 @@ use syn::{
 
 mod duration;
 mod errors;
+mod hygiene;
 mod keys;
 mod limits;
 mod retries;
@@ -43,7 +44,7 @@ pub fn derive_task_error(input: proc_macro::TokenStream) -> proc_macro::TokenStr
 fn stand_in(input: TokenStream) -> Result<TokenStream> {
     let DeriveInput { ident, generics, attrs, .. } = syn::parse2(input)?;
     let mut options = Options::default();
-    for attribute in attrs.iter().filter(|attribute| attribute.path().is_ident("task")) {
+    for attribute in hygiene::task_attributes(&attrs, &[]) {
         _ = attribute.parse_nested_meta(|option| {
             if option.path.is_ident("carry") || option.path.is_ident("result") {
                 return options.read(&option);
@@ -61,7 +62,7 @@ fn implement(input: TokenStream) -> Result<TokenStream> {
     let DeriveInput { ident, generics, attrs, data, .. } = syn::parse2(input)?;
     let has_no_fields = matches!(data, Data::Struct(data) if data.fields.is_empty());
     let mut options = Options { has_no_fields, ..Options::default() };
-    for attribute in attrs.iter().filter(|attribute| attribute.path().is_ident("task")) {
+    for attribute in hygiene::task_attributes(&attrs, &[]) {
         attribute.parse_nested_meta(|option| options.read(&option))?;
     }
     let Some(kind) = options.kind.take() else {
@@ -118,12 +119,7 @@ fn write_impl(ident: &Ident, mut generics: Generics, kind: &Expr, options: Optio
 }
 
 fn is_unit(result: &Type) -> bool {
-    match result {
-        Type::Tuple(tuple) => tuple.elems.is_empty(),
-        // A `macro_rules!` passes its arguments in invisible brackets.
-        Type::Group(group) => is_unit(&group.elem),
-        _ => false,
-    }
+    matches!(result, Type::Tuple(tuple) if tuple.elems.is_empty())
 }
 
 /// The options in `#[task(…)]`.
@@ -241,8 +237,6 @@ fn kind(kind: Expr) -> Result<Expr> {
     match &kind {
         Expr::Lit(ExprLit { lit: Lit::Str(name), .. }) => checked_kind(name.clone()).map(|_| kind),
         Expr::Lit(_) => Err(syn::Error::new_spanned(kind, "expected string literal, or a constant")),
-        // A `macro_rules!` passes its arguments in invisible brackets.
-        Expr::Group(group) => self::kind((*group.expr).clone()),
         _ => Ok(kind),
     }
 }

@@ -78,9 +78,10 @@ impl Outcome {
 /// the message of the error and of all its sources. A [`StepFailed`](crate::workflow::StepFailed) becomes permanent.
 ///
 /// `?` also turns it into an `anyhow::Error` or a `Box<dyn Error>`, and it can be a field of your own error, also with
-/// `#[from]` of thiserror. It keeps its meaning in any error that wraps it. So a handler with
-/// such an error can run steps and waits, and fail with `bail!(TaskError::permanent("…"))`. Only a
-/// copy of its text, as in `anyhow!("{error}")`, is an ordinary error.
+/// `#[from]` of thiserror. So a handler with such an error can run steps and waits, and fail with
+/// `bail!(TaskError::permanent("…"))`. It keeps its meaning as a source of another error, and in a
+/// wrapper that adds no text, such as `#[error(transparent)]`. In any other field, and as a copy of
+/// its text, it has no effect on the job.
 ///
 /// An error type of your own marks its permanent variants with `#[derive(TaskError)]`.
 ///
@@ -144,7 +145,8 @@ impl TaskError {
         self.with_delay(Some(RetryAfter { time: time.min(MAX_DELAY), is_minimum: false }))
     }
 
-    /// The time that was given to [`after`](Self::after), or the cooldown of [`too_many_requests`](crate::Context::too_many_requests).
+    /// The time that was given to [`after`](Self::after), or the wait of
+    /// [`too_many_requests`](crate::Context::too_many_requests).
     #[must_use]
     #[rustfmt::skip] // The compiler quotes the next line, with its comment, if the call has an argument.
     pub fn retry_after(&self) -> Option<Duration> { // To set the time, call `after(time)`.
@@ -291,9 +293,7 @@ impl fmt::Debug for TaskError {
 impl fmt::Debug for RunError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { source, meaning } = self;
-        let print =
-            || f.debug_struct("TaskError").field("source", source).field("permanent", &meaning.permanent).finish();
-        Meaning::report_or_print(|| meaning.clone(), print)
+        f.debug_struct("TaskError").field("source", source).field("permanent", &meaning.permanent).finish()
     }
 }
 

@@ -3,27 +3,23 @@
 use std::fmt;
 use std::time::Duration;
 
-use super::meaning::{Meaning, Variant};
+use super::meaning::Meaning;
 use crate::job::retry_after::RetryAfter;
 use crate::limits::MAX_DELAY;
 
-/// The body of `Debug` for one variant of `error`.
+/// The body of `Debug` for a variant with options.
 ///
 /// # Errors
 /// Those of `print`.
-pub fn debug_variant(
-    error: &dyn fmt::Display,
-    permanent: bool,
-    delay: Option<Duration>,
-    print: impl FnOnce() -> fmt::Result,
-) -> fmt::Result {
-    let is_marked = permanent || delay.is_some();
-    let meaning = || Meaning {
-        retry_after: delay.map(|time| RetryAfter { time: time.min(MAX_DELAY), is_minimum: false }),
-        variant: Some(Box::new(Variant { message: error.to_string(), is_marked })),
-        ..Meaning::new(permanent)
-    };
-    if is_marked { Meaning::report_or_print(meaning, print) } else { Meaning::print_or_report(meaning, print) }
+pub fn debug_marked(permanent: bool, delay: Option<Duration>, print: impl FnOnce() -> fmt::Result) -> fmt::Result {
+    let retry_after = delay.map(|time| RetryAfter { time: time.min(MAX_DELAY), is_minimum: false });
+    Meaning::report_or_print(|| Meaning { retry_after, ..Meaning::new(permanent) }, print)
+}
+
+/// While this is `true`, a variant that only wraps another error leaves its `Debug` to that error.
+#[must_use]
+pub fn is_meaning_asked() -> bool {
+    Meaning::is_asked()
 }
 
 /// The value of `retry_after`.

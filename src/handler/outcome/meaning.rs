@@ -5,12 +5,13 @@
 //! it: anyhow's box hides its outermost error, and neither `.context(error)` nor
 //! `#[error("{0}")] Job(TaskError)` makes it a source.
 //!
-//! But each such wrapper prints the error or has it as a source. So the conversion prints each cause
-//! into nothing, and a `TaskError` that is printed meanwhile reports its meaning.
+//! But each such wrapper has the error as its source, or leaves its printing to it. So the
+//! conversion prints each cause, and an error with a meaning reports that instead of its text. The
+//! report counts only if nothing else was printed, because an error that prints a word of its own
+//! is no mere wrapper, and what it holds is only a field. So the printing ends at the first word.
 //!
-//! The conversion also prints the whole error with `Debug`, which shows each field. That finds an
-//! error which no message shows, as below a context in `#[error("{0}")] Other(anyhow::Error)`. And
-//! it is how the variants of `#[derive(TaskError)]` report, because their `Display` is thiserror's.
+//! A `TaskError` reports in `Display`. A variant of `#[derive(TaskError)]` reports in `Debug`,
+//! because its `Display` is thiserror's.
 //!
 //! The report goes through a thread-local, because `Display` returns no value, and its `Formatter`
 //! takes only text. A mark in that text could be forged by any message, and can't carry the token
@@ -19,6 +20,7 @@
 use std::cell::Cell;
 use std::error::Error as StdError;
 use std::fmt::{self, Write};
+use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -37,16 +39,6 @@ pub(crate) struct Meaning {
     pub(super) token: Option<Arc<()>>,
     /// The step whose work has returned it. Of nested steps, it is the innermost one.
     pub(crate) step: Option<Arc<str>>,
-    /// It is only set while a variant of `#[derive(TaskError)]` reports.
-    pub(super) variant: Option<Box<Variant>>,
-}
-
-/// What a variant reports besides its meaning.
-#[derive(Clone, Debug)]
-pub(super) struct Variant {
-    pub(super) message: String,
-    /// Without an option it says nothing, except that a list with it is worth a retry.
-    pub(super) is_marked: bool,
 }
 
 thread_local! {
@@ -58,63 +50,42 @@ impl Meaning {
     pub(crate) fn new(permanent: bool) -> Self {
         static MADE: AtomicU64 = AtomicU64::new(0);
         let serial = MADE.fetch_add(1, Ordering::Relaxed);
-        Self { permanent, panicked: false, retry_after: None, serial, token: None, step: None, variant: None }
+        Self { permanent, panicked: false, retry_after: None, serial, token: None, step: None }
     }
 
     /// The outermost cause that has a meaning decides. Without one, the error is retryable.
     pub(super) fn of(error: &(dyn StdError + 'static)) -> Self {
-        // Without `#`, anyhow would resolve the symbols of its backtrace.
-        let held_by = |error: &dyn StdError| Self::reported_by(format_args!("{error:#?}"));
-        let printed =
-            || text::causes(error).find_map(|cause| Self::mildest(Self::reported_by(format_args!("{cause}"))));
-        let (mut variants, others): (Vec<Self>, Vec<Self>) =
-            held_by(error).into_iter().partition(|it| it.variant.is_some());
-        // A field may have an earlier error, which is not the cause. The message leaves that out.
-        if !variants.is_empty() {
-            let message = text::chain(error);
-            variants.retain(|it| it.variant.as_ref().is_some_and(|variant| message.contains(&variant.message)));
+        text::causes(error).find_map(Self::of_cause).unwrap_or_else(|| Self::new(false))
+    }
+
+    fn of_cause(cause: &(dyn StdError + 'static)) -> Option<Self> {
+        // The sources of an `io::Error` leave out the error inside it.
+        if let Some(inner) = cause.downcast_ref().and_then(io::Error::get_ref) {
+            return Self::of_cause(inner);
         }
-
-        // `Debug` lists a context beside its cause, so the messages have to say which is the outer
-        // one. But they would pass over a marked variant, and find the error inside it.
-        let variant = Self::mildest(variants);
-        let found = if others.is_empty() { variant.or_else(printed) } else { printed().or(variant) };
-        // The last cause may hide its own causes.
-        let found = found.or_else(|| Self::mildest(held_by(text::causes(error).last()?)));
-        found.map_or_else(|| Self::new(false), |meaning| Self { variant: None, ..meaning })
+        // `Debug` goes first, because a marked variant may have the message of a `TaskError` inside
+        // it. With `#`, anyhow leaves the printing to its outermost error.
+        Self::reported_by(format_args!("{cause:#?}")).or_else(|| Self::reported_by(format_args!("{cause}")))
     }
 
-    fn reported_by(printed: fmt::Arguments<'_>) -> Vec<Self> {
-        let Ok(outer) = REPORTED.try_with(|reported| reported.replace(Some(Vec::new()))) else { return Vec::new() };
-        let _outer = Restore(outer);
-        _ = Nowhere.write_fmt(printed);
-        REPORTED.take().unwrap_or_default()
+    /// `None` unless one report is all that comes of the printing.
+    fn reported_by(printed: fmt::Arguments<'_>) -> Option<Self> {
+        let _outer = Restore(REPORTED.try_with(|reported| reported.replace(Some(Vec::new()))).ok()?);
+        let mut output = NoText { was_offered_text: false };
+        _ = output.write_fmt(printed);
+        let [meaning] = <[Self; 1]>::try_from(REPORTED.take()?).ok()?;
+        (!output.was_offered_text).then_some(meaning)
     }
 
-    /// An error may list several. A retry can help if it helps one of them.
-    fn mildest(reported: Vec<Self>) -> Option<Self> {
-        let is_unmarked = |meaning: &Self| meaning.variant.as_ref().is_some_and(|variant| !variant.is_marked);
-        if reported.iter().all(is_unmarked) {
-            return None;
-        }
-        reported.into_iter().min_by_key(|meaning| (meaning.permanent, is_unmarked(meaning)))
-    }
-
-    /// The body of `Debug` for a variant without a mark. It reports only if nothing inside it does.
+    /// `true` while a conversion prints an error on this thread.
     #[cfg(feature = "derive")]
-    pub(super) fn print_or_report(meaning: impl FnOnce() -> Self, print: impl FnOnce() -> fmt::Result) -> fmt::Result {
-        let count = || {
-            let reported = REPORTED.try_with(Cell::take).ok().flatten()?;
-            let count = reported.len();
-            REPORTED.set(Some(reported));
-            Some(count)
-        };
-        let before = count();
-        print()?;
-        if before == count() { Self::report_or_print(meaning, || Ok(())) } else { Ok(()) }
+    pub(super) fn is_asked() -> bool {
+        let Some(reported) = REPORTED.try_with(Cell::take).ok().flatten() else { return false };
+        REPORTED.set(Some(reported));
+        true
     }
 
-    /// The body of `Display` and `Debug` for an error with a meaning. While a conversion asks, it
+    /// The body of `Display` or `Debug` for an error with a meaning. While a conversion asks, it
     /// prints nothing, because the errors inside would report their meanings, too.
     pub(crate) fn report_or_print(meaning: impl FnOnce() -> Self, print: impl FnOnce() -> fmt::Result) -> fmt::Result {
         let Some(mut reported) = REPORTED.try_with(Cell::take).ok().flatten() else { return print() };
@@ -134,11 +105,15 @@ impl Drop for Restore {
     }
 }
 
-struct Nowhere;
+/// Ends the printing at the first text, so that a large error costs no more than a small one.
+struct NoText {
+    was_offered_text: bool,
+}
 
-impl Write for Nowhere {
-    fn write_str(&mut self, _: &str) -> fmt::Result {
-        Ok(())
+impl Write for NoText {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        self.was_offered_text |= !text.is_empty();
+        if self.was_offered_text { Err(fmt::Error) } else { Ok(()) }
     }
 }
 
@@ -160,9 +135,7 @@ mod tests {
         Printed(TaskError),
         #[error("calling")]
         Source(#[source] TaskError),
-        #[error("{0}, and {1}")]
-        Both(TaskError, TaskError),
-        #[error("{0}")]
+        #[error(transparent)]
         Other(anyhow::Error),
     }
 
@@ -198,7 +171,7 @@ mod tests {
             (TaskError::from(Err::<(), _>(declined()).context("charging").unwrap_err()), "charging: declined"),
             (Err::<(), _>(declined()).with_context(|| 7).context("a").unwrap_err().into(), "a: 7: declined"),
             (Own::Source(declined()).into(), "calling: declined"),
-            (Own::Other(anyhow::Error::from(declined()).context("charging")).into(), "charging"),
+            (Own::Other(anyhow::Error::from(declined()).context("charging")).into(), "charging: declined"),
             (anyhow!(TaskError::retryable("busy")).context(declined()).into(), "declined: busy"),
             (None::<()>.context(declined()).unwrap_err().into(), "declined"),
             (anyhow!("status 402").context(declined()).into(), "declined: status 402"),
@@ -216,9 +189,13 @@ mod tests {
     }
 
     #[test]
-    fn an_error_that_lists_several_is_permanent_only_if_all_are() {
-        let both = |second| TaskError::from(Own::Both(TaskError::permanent("declined"), second)).is_permanent();
-        assert!(both(TaskError::permanent("gone")) && !both(TaskError::retryable("busy")));
+    fn a_step_that_has_failed_for_good_has_no_meaning_as_a_field() {
+        #[derive(Debug, thiserror::Error)]
+        #[error("the fallback has timed out, after {0}")]
+        struct Fallback(StepFailed);
+
+        let failed = StepFailed { step: "charge".into(), attempts: 3, error: "down".into() };
+        assert!(!TaskError::from(Fallback(failed)).is_permanent());
     }
 
     #[test]
