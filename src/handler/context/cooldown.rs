@@ -13,8 +13,12 @@ use crate::limits::MAX_DELAY;
 /// The unit of a `Retry-After` header. The default backoff alone would retry at once.
 const MIN_COOLDOWN: Duration = Duration::from_secs(1);
 
-/// The longest wait that a header can ask for, unless the backoff has longer delays. A wrong header must not stop a kind for years.
+/// The longest cooldown that a header can ask for, unless the backoff has longer delays. A wrong
+/// header must not stop a kind for long.
 const MAX_COOLDOWN: Duration = Duration::from_secs(3_600);
+
+/// The same for the job itself, which must not use up its attempts before a daily quota returns.
+const MAX_WAIT: Duration = Duration::from_secs(86_400);
 
 impl<C> Context<C> {
     /// Handles the HTTP status 429, or a 503 with `Retry-After`: [cools down the job's lane](Self::cool_down_lane), and returns the error for this job.
@@ -23,8 +27,10 @@ impl<C> Context<C> {
     /// header is missing, unreadable or zero, it cools down for the [base](crate::Backoff::base) of the kind's backoff. The cooldown lasts
     /// at least a second, and at most an hour or the [cap](crate::Backoff::cap) of the backoff, whichever is longer.
     ///
-    /// The error counts as an attempt. The job waits for the cooldown or for its backoff, whichever is longer. In
-    /// [`step_with`](crate::blocking::Steps::step_with), the attempt and that backoff are the step's.
+    /// The error counts as an attempt. The job waits for the time of the header or for its backoff,
+    /// whichever is longer. For the job, that time is cut only at a day or the cap of the backoff.
+    /// In [`step_with`](crate::blocking::Steps::step_with), the attempt and that backoff are the
+    /// step's.
     ///
     /// ```
     /// # use venturi::{Context, Outcome, TaskError};
@@ -43,9 +49,9 @@ impl<C> Context<C> {
         let server_time = claimed_at.checked_add(self.worker.stopwatch.elapsed()).unwrap_or(claimed_at);
         let asked = retry_after.and_then(|header| parse_header(header, server_time));
         let backoff = self.policy().backoff;
-        let longest = backoff.cap().max(MAX_COOLDOWN);
+        let longest = backoff.cap().max(MAX_WAIT);
         let time = asked.filter(|time| !time.is_zero()).unwrap_or(backoff.base()).clamp(MIN_COOLDOWN, longest);
-        self.cool_down_lane(time);
+        self.cool_down_lane(time.min(backoff.cap().max(MAX_COOLDOWN)));
 
         let remark = match (retry_after, asked) {
             (Some(header), None) => format!("; the Retry-After {header:?} is neither seconds nor an HTTP date"),

@@ -30,7 +30,7 @@ fn an_exponential_backoff_waits_each_time_and_the_handler_knows_its_last_attempt
 }
 
 #[test]
-fn a_429_waits_between_the_backoff_and_its_cap_and_cools_down_the_lane() {
+fn a_429_waits_between_the_backoff_and_a_day_and_cools_down_the_lane() {
     let date = |time| Some(httpdate::fmt_http_date(time));
     // The header, the hours of the job, and those of its lane.
     let cases = [
@@ -41,13 +41,16 @@ fn a_429_waits_between_the_backoff_and_its_cap_and_cools_down_the_lane() {
         (date(SystemTime::now() - HOUR), 2, 2),
         (None, 2, 2),
         (Some("soon".to_owned()), 2, 2),
-        (Some("1800000000".to_owned()), 9, 9),
+        (Some("1800000000".to_owned()), 24, 9),
+        (Some("86400".to_owned()), 24, 9),
+        (date(SystemTime::now() + 20 * HOUR), 20, 9),
     ];
     for site in sites() {
         let headers = cases.clone();
         site.api
             .answer(move |numbers, context| Err(context.too_many_requests(headers[numbers[0] as usize].0.as_deref())));
-        let jobs = site.queue.enqueue_many((0..8).map(|nth| Submit::new(Row::new(nth)).lane(nth.to_string()))).unwrap();
+        let jobs =
+            site.queue.enqueue_many((0..10).map(|nth| Submit::new(Row::new(nth)).lane(nth.to_string()))).unwrap();
         site.drain(Setup { backoff: Backoff::exponential(2 * HOUR, 9 * HOUR), ..Setup::single() });
         let cooldowns = site.queue.cooldowns().unwrap();
         for (nth, (header, of_job, of_lane)) in cases.iter().enumerate() {
@@ -71,7 +74,7 @@ fn a_503_with_retry_after_is_not_recorded_as_a_429() {
 }
 
 #[test]
-fn with_the_default_backoff_a_429_waits_between_a_second_and_an_hour() {
+fn with_the_default_backoff_a_429_waits_between_a_second_and_a_day() {
     for site in sites() {
         site.api.answer(|_, context| {
             assert_eq!(context.too_many_requests(Some("0")).retry_after(), Some(SECOND));
@@ -79,6 +82,8 @@ fn with_the_default_backoff_a_429_waits_between_a_second_and_an_hour() {
         });
         let id = site.enqueue([1])[0];
         site.drain(Setup { backoff: Backoff::default(), ..Setup::single() });
-        assert_eq!((site.job(id).failure_count, site.hours_until(id)), (1, 1));
+        assert_eq!((site.job(id).failure_count, site.hours_until(id)), (1, 24));
+        let cooldowns = site.queue.cooldowns().unwrap();
+        assert!(matches!(cooldowns.as_slice(), [only] if only.until <= SystemTime::now() + HOUR + HOUR / 2));
     }
 }
