@@ -17,6 +17,8 @@ use crate::driver::health::Health;
 use crate::driver::stopping::{Releases, run_until};
 use crate::driver::worker::{BlockingHandlers, Channels, WorkerMessage, start, vanished};
 use crate::error::Error;
+#[cfg(feature = "tracing")]
+use crate::events::traces::Tracing;
 use crate::handler::cancellation::CancellationToken;
 use crate::handler::middleware::{AsyncMiddleware as Middleware, BlockingMiddleware};
 use crate::handler::{AsyncBatchHandler, AsyncHandler, BlockingBatchHandler, BlockingHandler};
@@ -46,9 +48,9 @@ use super::task::JobTask;
 /// # #[task(kind = "send_email")]
 /// # struct SendEmail;
 /// # async fn send_email(_: SendEmail) {}
-/// # async fn serve() -> Result<(), venturi::Error> {
+/// # async fn serve(stop_signal: impl Future) -> Result<(), venturi::Error> {
 /// let worker = Worker::recommended(()).register_fn(send_email).spawner(tokio::spawn).build()?;
-/// worker.run_until(tokio_graceful::default_signal()).await?;
+/// worker.run_until(stop_signal).await?;
 /// # Ok(())
 /// # }
 /// ```
@@ -155,15 +157,8 @@ impl<S: Send + Sync + 'static> Worker<S> {
 
     /// As [`run`](Self::run), and the shutdown begins when `stop` is ready. Its output is ignored.
     ///
-    /// ```no_run
-    /// # async fn serve(worker: venturi::r#async::Worker) -> Result<(), venturi::Error> {
-    /// worker.run_until(tokio_graceful::default_signal()).await?;
-    /// # Ok(())
-    /// # }
-    /// ```
-    ///
     /// Any future will do, such as the one for `with_graceful_shutdown` of axum, or `cancelled_owned()` of a token of
-    /// tokio-util.
+    /// tokio-util. The [first job](crate#a-first-job) has one that waits for SIGTERM and Ctrl-C.
     ///
     /// # Errors
     /// As [`run`](Self::run).
@@ -210,8 +205,8 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// It returns `()`, an [`Outcome`](crate::Outcome) or its task's [result](crate::Attaches),
     /// alone or in a `Result`. The error is a
     /// [`TaskError`](struct@crate::TaskError), a `Box<dyn Error>`, or any error that converts to
-    /// the former, such as anyhow's. The job is then retried, unless the error is or contains a
-    /// [permanent](crate::TaskError::permanent) one.
+    /// the former, such as anyhow's. The job is then retried, unless the error or its cause is
+    /// [permanent](crate::TaskError::permanent).
     ///
     /// An async function runs as a future. Each run gets a clone of an async closure, so let it capture an `Arc` for
     /// what runs share. **A function that is not async runs on a thread**, as with
@@ -301,8 +296,18 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// Surrounds every run of a future with a layer of the application's. Default: none. See [`Middleware`].
     ///
     /// You may add several layers. The first one is the outermost.
+    ///
+    /// A handler that is not async runs on a thread, where no future can surround it. If the worker
+    /// has such a handler, [`build`](Self::build) asks for a
+    /// [`blocking_middleware`](Self::blocking_middleware) for each of these layers. Only `Tracing`
+    /// surrounds both sorts of handler by itself.
     #[must_use]
     pub fn middleware(mut self, layer: impl Middleware) -> Self {
+        #[cfg(feature = "tracing")]
+        if let Some(tracing) = as_tracing(&layer) {
+            self.config.layers.add_tracing(tracing);
+            return self;
+        }
         self.config.layers.add_async(layer);
         self
     }
@@ -310,6 +315,11 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
     /// Surrounds every run of a blocking handler with a layer. Default: none. See [`BlockingMiddleware`].
     #[must_use]
     pub fn blocking_middleware(mut self, layer: impl BlockingMiddleware) -> Self {
+        #[cfg(feature = "tracing")]
+        if let Some(tracing) = as_tracing(&layer) {
+            self.config.layers.add_tracing(tracing);
+            return self;
+        }
         self.config.layers.add_blocking(layer);
         self
     }
@@ -363,6 +373,11 @@ impl<S: Send + Sync + 'static> WorkerBuilder<S> {
             blocking,
         })
     }
+}
+
+#[cfg(feature = "tracing")]
+fn as_tracing(layer: &dyn std::any::Any) -> Option<Tracing> {
+    layer.downcast_ref().cloned()
 }
 
 /// `None` can't happen, because the engine starts only what is registered.

@@ -19,11 +19,12 @@ type OnBatchStart = dyn Fn(&Span, &BatchInfo<'_>) + Send + Sync;
 /// Creates a span for each run, and a tracing event for each [event](crate::Event). It is a middleware and an
 /// [`Observer`](crate::Observer).
 ///
-/// **Spans.** Give a clone to `middleware`. If an async worker has blocking handlers, give one to
-/// `blocking_middleware`, too. Each handler then runs in a span named `run`, with the target `venturi::run`, the level
-/// info, and the fields `kind`, `job`, `run`, `priority` and `worker`. When the handler ends, the span gets `outcome`
-/// (`completed`, `paused`, `failed`, `panicked`, `timed_out`, `aborted` or `dropped`) and `error`. Nothing is stored at
-/// this moment. The event `settled` later says how the run was stored.
+/// **Spans.** Give a clone to `middleware`. On an async worker it also surrounds the handlers that
+/// are not async. Each handler then runs in a span named `run`, with the target `venturi::run`, the
+/// level info, and the fields `kind`, `job`, `run`, `priority` and `worker`. When the handler ends,
+/// the span gets `outcome` (`completed`, `paused`, `failed`, `panicked`, `timed_out`, `aborted` or
+/// `dropped`) and `error`. Nothing is stored at this moment. The event `settled` later says how the
+/// run was stored.
 ///
 /// A span has no parent, even if the worker was started inside of a span. [`on_start`](Self::on_start) can give it one.
 /// The span of a future is entered for each poll and for its drop. The fields `otel.*`, `messaging.*` and `error.type`

@@ -1,6 +1,8 @@
 //! Middleware: layers of the application that surround each run of a worker.
 
 pub(crate) mod batches;
+#[cfg(feature = "driver")]
+pub(crate) mod coverage;
 
 use std::fmt;
 #[cfg(feature = "async")]
@@ -23,6 +25,8 @@ use crate::panic_boundary::{Contained, guarded};
 use batches::AsyncBatchNext;
 #[cfg(feature = "driver")]
 use batches::{BatchInfo, BlockingBatchNext};
+#[cfg(feature = "driver")]
+use coverage::Coverage;
 
 /// One run of a job, as middleware sees it.
 #[derive(Clone, Debug)]
@@ -102,9 +106,10 @@ impl<'a> RunInfo<'a> {
 
 /// A layer around each run of a blocking handler. Use one for tracing, tenants, error reports or limits.
 ///
-/// Give layers to the builder of a worker. A closure can be a layer, too, but sees no batches. The first layer is the outermost. A layer is
-/// called on the handler's thread, after the job was decoded and before the result is stored. If a job does not decode,
-/// no layer is called.
+/// Give layers to the builder of a worker. A closure can be a layer, too, unless the worker has a
+/// batch handler. The first layer is the outermost. A layer is called on the handler's thread,
+/// after the job was decoded and before the result is stored. If a job does not decode, no layer is
+/// called.
 ///
 /// The worker treats the layer's result like a result of the handler. So a layer may return the handler's result,
 /// replace it, or not call the handler at all. If the handler or an inner layer panics, the outer layers get an error,
@@ -140,6 +145,11 @@ pub trait BlockingMiddleware: Send + Sync + 'static {
     fn around_batch(&self, _batch: &BatchInfo<'_>, next: BlockingBatchNext<'_>) -> Result<(), TaskError> {
         next.run()
     }
+
+    #[doc(hidden)]
+    fn may_see_batches(&self) -> bool {
+        true
+    }
 }
 
 #[cfg(feature = "driver")]
@@ -149,6 +159,10 @@ where
 {
     fn around(&self, run: &RunInfo<'_>, next: BlockingNext<'_>) -> Result<Outcome, TaskError> {
         self(run, next)
+    }
+
+    fn may_see_batches(&self) -> bool {
+        false
     }
 }
 
@@ -249,7 +263,8 @@ pub trait AsyncMiddleware: Send + Sync + 'static {
     fn around(&self, run: &RunInfo<'_>, next: AsyncNext<'_>)
     -> impl Future<Output = Result<Outcome, TaskError>> + Send;
 
-    /// Surrounds one call of a batch handler, which [`around`](Self::around) does not see. The default only runs the handler.
+    /// Surrounds one call of a batch handler, which [`around`](Self::around) does not see. If a
+    /// worker has such a handler, its `build` refuses a layer without this method.
     ///
     /// # Errors
     /// The error of the whole call. The jobs that the handler has ended keep their outcomes.
@@ -258,7 +273,7 @@ pub trait AsyncMiddleware: Send + Sync + 'static {
         _batch: &BatchInfo<'_>,
         next: AsyncBatchNext<'_>,
     ) -> impl Future<Output = Result<(), TaskError>> + Send {
-        next.run()
+        coverage::without_layer(next)
     }
 }
 
@@ -354,17 +369,39 @@ struct LayerLists {
     blocking: Vec<Arc<dyn BlockingMiddleware>>,
     #[cfg(feature = "async")]
     asynchronous: Vec<Arc<dyn BoxedMiddleware>>,
+    #[cfg(feature = "driver")]
+    coverage: Coverage,
+    #[cfg(all(feature = "async", feature = "tracing"))]
+    has_tracing: bool,
 }
 
 #[cfg(feature = "driver")]
 impl Layers {
     pub(crate) fn add_blocking(&mut self, layer: impl BlockingMiddleware) {
-        Arc::make_mut(&mut self.0).blocking.push(Arc::new(Contained::new(layer)));
+        let lists = Arc::make_mut(&mut self.0);
+        lists.coverage.add_blocking(&layer);
+        lists.blocking.push(Arc::new(Contained::new(layer)));
     }
 
     #[cfg(feature = "async")]
-    pub(crate) fn add_async(&mut self, layer: impl AsyncMiddleware) {
-        Arc::make_mut(&mut self.0).asynchronous.push(Arc::new(Contained::new(layer)));
+    pub(crate) fn add_async<M: AsyncMiddleware>(&mut self, layer: M) {
+        let lists = Arc::make_mut(&mut self.0);
+        lists.coverage.add_async::<M>();
+        lists.asynchronous.push(Arc::new(Contained::new(layer)));
+    }
+
+    /// Surrounds both sorts of handler. A second one is dropped, or each run would have two spans.
+    #[cfg(all(feature = "async", feature = "tracing"))]
+    pub(crate) fn add_tracing(&mut self, layer: impl AsyncMiddleware + BlockingMiddleware + Clone) {
+        let lists = Arc::make_mut(&mut self.0);
+        if !std::mem::replace(&mut lists.has_tracing, true) {
+            lists.blocking.push(Arc::new(Contained::new(layer.clone())));
+            lists.asynchronous.push(Arc::new(Contained::new(layer)));
+        }
+    }
+
+    pub(crate) fn coverage(&self) -> &Coverage {
+        &self.0.coverage
     }
 
     /// `true` when there is a layer for blocking handlers.

@@ -361,7 +361,10 @@ pub(crate) fn assemble(
     config.limit_to_shared_slots();
     config.features.check()?;
     let kinds = kinds.rules(&config)?;
+    #[cfg(feature = "driver")]
+    kinds.iter().try_for_each(|it| config.layers.coverage().check(it.kind, it.blocking, it.batch.is_some()))?;
     let database = database.map_or_else(Database::from_env, Ok)?;
+    database.schema_name().check_chosen()?;
     database.check_tls()?;
     database.watched().check_tls()?;
     let (seed, host) = (random_seed(), whoami::hostname().unwrap_or_default());

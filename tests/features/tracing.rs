@@ -50,8 +50,12 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for Watch {
     fn on_new_span(&self, attributes: &span::Attributes<'_>, id: &span::Id, context: Context<'_, S>) {
         let mut fields = Fields::new();
         attributes.record(&mut Into(&mut fields));
-        // A formatter prints these in front of each line that the handler logs.
-        assert!(!fields.keys().any(|name| name.starts_with("messaging.")), "{fields:?}");
+        if attributes.metadata().target() == "venturi::run" && attributes.metadata().name() != "step" {
+            // A sampler sees only what a span has at its creation.
+            let names = ["system", "operation.name", "operation.type", "destination.name"];
+            let seen = names.map(|name| fields.get(&format!("messaging.{name}")).map_or("", String::as_str)).join(" ");
+            fields.insert("sampled".to_owned(), seen);
+        }
         let parent = context.span(id).and_then(|span| span.parent()).map(|span| span.name().to_owned());
         fields.extend(parent.map(|name| ("parent".to_owned(), name)));
         context.span(id).expect("it is new").extensions_mut().insert(fields);
@@ -196,6 +200,7 @@ fn check(name: &str, drain: impl FnOnce(Database, Arc<Meeting>)) {
         let field = |key: &str| span.get(key).map(String::as_str);
         assert_eq!((field("kind"), field("job"), field("run")), (Some("work"), Some(id.as_str()), Some("1")));
         assert_eq!((field("priority"), field("parent")), (Some("high"), None));
+        assert_eq!(field("sampled"), Some("venturi process process work"));
         let said = field("error").map(test_support::without_place);
         assert_eq!((field("outcome"), said.as_deref()), (Some(outcome), error), "{name}");
         assert_eq!(field("otel.status_code"), error.map(|_| "ERROR"));
@@ -240,11 +245,21 @@ fn futures_on_an_executors_threads_are_each_inside_their_own_runs_span() {
 
 #[test]
 fn blocking_handlers_of_an_async_worker_are_inside_their_runs_span() {
-    check("mixed", |database, meeting| {
-        let builder = venturi::r#async::Worker::builder(meeting).database(database).register_blocking::<Work>();
-        let worker = configured!(builder, "mixed").blocking_middleware(Tracing::new()).build().expect("a worker");
-        futures_lite::future::block_on(worker.drain()).expect("it ends");
-    });
+    type Builder = venturi::r#async::WorkerBuilder<Arc<Meeting>>;
+    type Add = fn(Builder) -> Builder;
+    let ways: [(&str, Add); 4] = [
+        ("mixed", |builder| builder.middleware(Tracing::new())),
+        ("blocking", |builder| builder.blocking_middleware(Tracing::new())),
+        ("both", |builder| builder.middleware(Tracing::new()).blocking_middleware(Tracing::new())),
+        ("reversed", |builder| builder.blocking_middleware(Tracing::new()).middleware(Tracing::new())),
+    ];
+    for (name, add_tracing) in ways {
+        check(name, |database, meeting| {
+            let builder = venturi::r#async::Worker::builder(meeting).database(database).register_blocking::<Work>();
+            let worker = add_tracing(configured!(builder, name)).build().expect("a worker");
+            futures_lite::future::block_on(worker.drain()).expect("it ends");
+        });
+    }
 }
 
 #[test]
@@ -300,6 +315,7 @@ fn a_batch_has_a_span_that_can_be_linked_to_the_traces_of_its_jobs() -> Result<(
         let span = spans.iter().find(|span| span.get("error") == Some(&error)).expect("the span of the batch");
         let fields = ["kind", "jobs", "failed_jobs", "outcome", "otel.status_code"].map(|name| span[name].as_str());
         assert_eq!(fields, ["work", "3", "1", "failed", "ERROR"]);
+        assert_eq!(span["sampled"], "venturi process process work");
     }
     Ok(())
 }

@@ -27,9 +27,8 @@ macro_rules! work_span {
     };
 }
 
-/// Creates the span of a handler, by OpenTelemetry's conventions for messaging. Its attributes get
-/// their values at the end, or each log line of the handler would begin with them. Only the name
-/// and the kind of a span have to be known when it starts.
+/// Creates the span of a handler, by OpenTelemetry's conventions for messaging. They want these
+/// attributes at its creation, because a sampler sees no later ones.
 macro_rules! consumer_span {
     ($name:literal, $kind:expr, $($fields:tt)*) => {
         work_span!(
@@ -37,10 +36,10 @@ macro_rules! consumer_span {
             $name,
             otel.name = format!("process {}", $kind).as_str(),
             otel.kind = "consumer",
-            messaging.system = Empty,
-            messaging.operation.name = Empty,
-            "messaging.operation.type" = Empty,
-            messaging.destination.name = Empty,
+            messaging.system = "venturi",
+            messaging.operation.name = "process",
+            "messaging.operation.type" = "process",
+            messaging.destination.name = $kind,
             kind = $kind,
             $($fields)*
         )
@@ -184,25 +183,13 @@ impl<'a> WorkSpan<'a> {
 
     fn record_outcome(&self, outcome: &str) {
         self.span.record("outcome", outcome);
-        self.record_attributes();
-    }
-
-    fn record_attributes(&self) {
-        let kind = match self.scope {
-            Scope::Step(_) => return,
-            Scope::Run(run) => {
-                self.span.record("messaging.message.id", display(run.job_id()));
-                run.kind()
-            }
-            Scope::Batch(batch) => {
-                self.span.record("messaging.batch.message_count", signed(batch.runs().len()));
-                batch.kind()
-            }
-        };
-        self.span.record("messaging.system", "venturi");
-        self.span.record("messaging.operation.name", "process");
-        self.span.record("messaging.operation.type", "process");
-        self.span.record("messaging.destination.name", kind);
+        // No sampler needs these. With an earlier value, each log line of the handler would have
+        // them.
+        match self.scope {
+            Scope::Step(_) => {}
+            Scope::Run(run) => _ = self.span.record("messaging.message.id", display(run.job_id())),
+            Scope::Batch(batch) => _ = self.span.record("messaging.batch.message_count", signed(batch.runs().len())),
+        }
     }
 }
 
