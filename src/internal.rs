@@ -4,6 +4,7 @@
 //! packages with a later patch of this one, so a change that breaks them raises the middle number.
 #![deny(clippy::disallowed_methods)]
 
+use crate::connection::database::Database;
 use crate::error::Error;
 use crate::features::erasure::erased::Erased;
 use crate::features::inspection::timeline::Span;
@@ -27,7 +28,7 @@ pub use crate::features::form_change::{api::FormChange, queries::StoredChange};
 pub use crate::features::inspection::child::ChildSpan;
 pub use crate::features::retry::calls::reach::{BulkChange, BulkReach, Reached};
 #[cfg(feature = "derive")]
-pub use crate::handler::outcome::marked::{AsDelay, debug_variant};
+pub use crate::handler::outcome::marked::{AsDelay, debug_marked, is_meaning_asked};
 #[cfg(feature = "derive")]
 pub use crate::job::any_name::{AnyName, Converted, Printed};
 pub use crate::job::ended::ReturnsResult;
@@ -64,6 +65,10 @@ pub fn reached_blocking(
 #[cfg(feature = "async")]
 pub async fn failures_up_to(queue: &crate::r#async::Queue, most: u32) -> Result<Failures, Error> {
     newest_failures(&queue.handle, most).await
+}
+
+pub fn check_schema_is_chosen(database: &Database) -> Result<(), Error> {
+    database.schema_name().check_chosen()
 }
 
 pub fn has_met_lock(error: &Error) -> bool {

@@ -2,11 +2,12 @@
 
 use venturi::Database;
 use venturi::blocking::Queue;
+use venturi::internal::check_schema_is_chosen;
 
 use crate::args::{Arguments, Command};
 use crate::failure::Failure;
 use crate::schemas::Schemas;
-use crate::targets::{Target, targets};
+use crate::targets::{Target, targets, times_given};
 
 /// The database of each queue.
 pub(crate) fn databases(arguments: &Arguments) -> Result<Schemas<Database>, Failure> {
@@ -49,7 +50,14 @@ fn with_schemas(
     arguments: &Arguments,
     server: impl Fn(Option<&str>) -> Result<Database, Failure>,
 ) -> Result<Schemas<Database>, Failure> {
-    let database = |target: Target<'_>| Ok((target.name, server(target.url)?.schema(&target.schema)?));
+    let database = |target: Target<'_>| {
+        let server = server(target.url)?;
+        // The default of the option chooses nothing.
+        if times_given("--schema") == 0 {
+            check_schema_is_chosen(&server)?;
+        }
+        Ok((target.name, server.schema(&target.schema)?))
+    };
     targets(arguments)?.into_iter().map(database).collect::<Result<_, Failure>>().map(Schemas::new)
 }
 

@@ -65,7 +65,7 @@ pub(crate) fn warn_of_lost_ones(arguments: &Arguments) {
     }
 }
 
-fn times_given(option: &str) -> usize {
+pub(crate) fn times_given(option: &str) -> usize {
     let with_value = format!("{option}=");
     let words = std::env::args_os().take_while(|word| word != "--");
     words.filter(|word| word == option || word.as_encoded_bytes().starts_with(with_value.as_bytes())).count()

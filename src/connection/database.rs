@@ -22,6 +22,10 @@ pub(super) mod tls_options;
 
 pub(crate) const DEFAULT_SCHEMA: &str = "venturi";
 
+/// Stands for the schema until it is chosen, if the connection string names one. Where a call can't
+/// return an error, as with `Prepared::statement`, the server then refuses this name.
+const UNCHOSEN_SCHEMA: &str = "(choose one with Database::schema)";
+
 const MIN_CONNECT_TIMEOUT: Duration = Duration::from_millis(10);
 const MAX_CONNECT_TIMEOUT: Duration = Duration::from_secs(3_600);
 
@@ -159,7 +163,8 @@ impl Database {
             }
         }
         let database = Self::of(Server::of_options(&options)?)?;
-        Ok(Self { passed_on: options.passed_on(), environment: environment.cloned(), ..database })
+        let schema = SchemaName::known(if options.names_schema { UNCHOSEN_SCHEMA } else { DEFAULT_SCHEMA });
+        Ok(Self { schema, passed_on: options.passed_on(), environment: environment.cloned(), ..database })
     }
 
     fn of(server: Server) -> Result<Self, Error> {
@@ -189,6 +194,10 @@ impl Database {
     ///
     /// A name has 1 to 63 bytes. It is always quoted, so case and special characters matter. It is also the name of the
     /// notification channel. Queues in different schemas don't share anything.
+    ///
+    /// You have to call this if the connection string has `schema` or `currentSchema` with another
+    /// value than `public` or `venturi`. Otherwise queues, workers and `migrate` fail, because they
+    /// might share the default schema with another application.
     ///
     /// # Errors
     /// [`ErrorKind::Config`](crate::ErrorKind::Config) when the name is empty, too long, has a control character, or begins with `pg_`.
@@ -391,6 +400,16 @@ impl SchemaName {
 
     pub(crate) fn known(name: &str) -> Self {
         Self { name: name.to_owned(), is_distributed: Arc::default(), has_warned: Arc::default() }
+    }
+
+    pub(crate) fn check_chosen(&self) -> Result<(), Error> {
+        if self.name != UNCHOSEN_SCHEMA {
+            return Ok(());
+        }
+        Err(refused(format!(
+            "the connection string names a schema, which does not choose that of the queue; choose it with \
+             `Database::schema` or `--schema`, where the usual one is {DEFAULT_SCHEMA:?}"
+        )))
     }
 
     pub(crate) fn as_str(&self) -> &str {

@@ -49,7 +49,8 @@ impl Connection {
 
     /// As [`open`](Self::open). For `listening`, it also finds out whether a pooler is in session mode.
     pub(crate) async fn open_for(database: &Database, listening: bool) -> Result<Self, Fault> {
-        database.check_tls().map_err(|error| Fault::of_settings(&error))?;
+        let checked = database.schema_name().check_chosen().and_then(|()| database.check_tls());
+        checked.map_err(|error| Fault::of_settings(&error))?;
         match Self::open_any(database, false, listening).await {
             Err(fault) if fault.is_read_only() && database.is_for_reading() => {
                 Self::open_any(database, true, listening).await

@@ -2,6 +2,7 @@
 
 use tokio_postgres::error::SqlState;
 
+use crate::connection::fault::Fault;
 use crate::error::{Error, ErrorKind};
 use crate::job::enqueued::Enqueued;
 use crate::job::submit::Submit;
@@ -141,6 +142,7 @@ impl<C: Client> Borrowed<C> {
 
     async fn results(&mut self, operation: &dyn AnyOperation) -> Result<Vec<Vec<Row>>, ClientError> {
         let Self { client, texts } = self;
+        texts.schema.check_chosen().map_err(|error| Fault::of_settings(&error))?;
         if texts.is_distributed().is_none() {
             let found = rows(client, Statement::typed(texts, IS_DISTRIBUTED, Vec::new())).await?;
             texts.learn_distribution(found.first().map(|row| get(row, "is_distributed")).transpose()?);

@@ -318,6 +318,7 @@ impl Database {
 
     fn script_body(&self, from: i32) -> Result<String, Error> {
         let schema = self.schema_name();
+        schema.check_chosen()?;
         if from == 0 {
             return Ok(script_body(from, steps_after(from, schema), schema));
         }

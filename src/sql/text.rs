@@ -162,7 +162,7 @@ impl fmt::Debug for Text {
 #[derive(Clone, Debug)]
 pub(crate) struct Texts {
     rendered: Arc<Rendered>,
-    pub(super) schema: SchemaName,
+    pub(crate) schema: SchemaName,
 }
 
 #[derive(Debug, Default)]

@@ -1,5 +1,8 @@
 //! Works on several schemas at once.
 
+use std::net::TcpListener;
+use std::process::Command;
+
 use serde_json::json;
 
 use super::fixture::Fixture;
@@ -15,6 +18,27 @@ fn north_and_south() -> (Fixture, Fixture, Fixture) {
 fn together(fixtures: &[&Fixture]) -> Fixture {
     let names: Vec<&str> = fixtures.iter().map(|fixture| fixture.schema.as_str()).collect();
     Fixture { url: Fixture::empty("all").url.clone(), schema: names.join(",") }
+}
+
+#[test]
+fn a_url_that_names_a_schema_needs_the_option() {
+    let fixture = Fixture::new();
+    let separator = if fixture.url.contains('?') { '&' } else { '?' };
+    for option in ["schema=staging", "currentSchema=staging"] {
+        let url = format!("{}{separator}{option}", fixture.url);
+        assert_eq!(fixture.venturi_at(&url, &["jobs", "list"]).code, 0);
+        // With this address, a dashboard that starts all the same fails instead of serving for
+        // ever.
+        let taken = TcpListener::bind("127.0.0.1:0").expect("a port");
+        let address = taken.local_addr().expect("its address").to_string();
+        for arguments in [&["jobs", "list"][..], &["migrate", "--dry-run"], &["doctor"], &["ui", "--listen", &address]]
+        {
+            let mut command = Command::new(env!("CARGO_BIN_EXE_venturi"));
+            let ended = command.env("DATABASE_URL", &url).args(arguments).output().expect("the binary runs");
+            let error = String::from_utf8_lossy(&ended.stderr);
+            assert!(!ended.status.success() && error.contains("names a schema"), "{arguments:?}: {error}");
+        }
+    }
 }
 
 #[test]

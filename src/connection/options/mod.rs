@@ -15,6 +15,7 @@ use crate::error::Error;
 
 use self::names::Meaning;
 use self::syntax::Pair;
+use super::database::DEFAULT_SCHEMA;
 use super::refused;
 
 /// The values of `sslmode` that rule out plain text.
@@ -28,6 +29,8 @@ pub(super) struct Options {
     values: BTreeMap<&'static str, (Vec<u8>, Origin)>,
     /// The host or the database may be a part of the password.
     pub(super) is_ambiguous: bool,
+    /// The application has a schema of its own, so the default schema may be another application's.
+    pub(super) names_schema: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,6 +65,10 @@ impl Options {
                 let before = self.bytes("options").unwrap_or_default();
                 ("options", [before, format!(" -c {setting}={value}").as_bytes()].concat())
             }
+            Meaning::Schema => {
+                self.names_schema = !["", "public", DEFAULT_SCHEMA].iter().any(|usual| usual.as_bytes() == value);
+                return Ok(());
+            }
             Meaning::Ignored => return Ok(()),
             Meaning::Unsupported(advice) => {
                 return Err(refused(format!("{origin} has the option {name:?}, which is not supported; {advice}")));
@@ -74,6 +81,7 @@ impl Options {
 
     /// Takes the options that this one lacks. An empty value is no gap, as in libpq.
     pub(super) fn fill(&mut self, from: &Self) {
+        self.names_schema |= from.names_schema;
         for (name, value) in &from.values {
             self.values.entry(name).or_insert_with(|| value.clone());
         }

@@ -56,7 +56,7 @@ const ALIASES: [(&str, &str); 11] = [
 ];
 
 /// These change neither where a connection leads nor how safe it is.
-const IGNORED: [&str; 32] = [
+const IGNORED: [&str; 30] = [
     // libpq
     "client_encoding",
     "gssdelegation",
@@ -72,7 +72,6 @@ const IGNORED: [&str; 32] = [
     "max_idle_connection_lifetime",
     "pgbouncer",
     "pool_timeout",
-    "schema",
     "socket_timeout",
     "statement_cache_size",
     "supa",
@@ -81,7 +80,6 @@ const IGNORED: [&str; 32] = [
     "assumeMinServerVersion",
     "autosave",
     "binaryTransfer",
-    "currentSchema",
     "defaultRowFetchSize",
     "loadBalanceHosts",
     "loginTimeout",
@@ -114,6 +112,8 @@ pub(super) enum Meaning<'a> {
     TlsSwitch,
     /// `options[name]` of sqlx sets one setting of the server.
     Setting(&'a str),
+    /// `schema` of Prisma, and `currentSchema` of JDBC.
+    Schema,
     Ignored,
     Unsupported(&'static str),
     Unknown,
@@ -129,6 +129,8 @@ pub(super) fn meaning(name: &str) -> Meaning<'_> {
         Meaning::Setting(setting)
     } else if name == "ssl" || name == "requiressl" {
         Meaning::TlsSwitch
+    } else if name == "schema" || name == "currentSchema" {
+        Meaning::Schema
     } else if IGNORED.contains(&name) {
         Meaning::Ignored
     } else {

@@ -113,7 +113,8 @@ fn strings_of_other_clients(it: &mut Bench) {
         format!("{URL}?sslmode=verify-full&sslrootcert=file%3A+{{home}}/ca.pem"),
         format!("{URL}?schema=public&connection_limit=5&pool_timeout=2&pgbouncer=true"),
         format!("{URL}?sslmode=require&sslaccept=accept_invalid_certs"),
-        "jdbc:postgresql://127.0.0.1:{a}/venturi?user=ada&password=sesame&currentSchema=x&ApplicationName=y".to_owned(),
+        "jdbc:postgresql://127.0.0.1:{a}/venturi?user=ada&password=sesame&currentSchema=public&ApplicationName=y"
+            .to_owned(),
         format!("\"{URL}?sslmode=prefer\""),
         format!("{URL}?sslmode=prefer\r\n"),
     ] {
