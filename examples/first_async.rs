@@ -23,6 +23,18 @@ async fn main() -> anyhow::Result<()> {
     Queue::connect(&database).await?.enqueue(SendEmail { to: "ada@example.org".into() }).await?;
 
     let worker = Worker::recommended(()).register_fn(send_email).spawner(tokio::spawn).build()?;
-    worker.run_until(tokio_graceful::default_signal()).await?; // SIGTERM or Ctrl-C
+    worker.run_until(stop_signal()?).await?;
     Ok(())
+}
+
+/// Waits for Ctrl-C, or for the SIGTERM of a deployment.
+fn stop_signal() -> std::io::Result<impl Future<Output = ()>> {
+    use tokio::signal;
+    #[cfg(unix)]
+    let mut terminate = signal::unix::signal(signal::unix::SignalKind::terminate())?;
+    #[cfg(windows)]
+    let mut terminate = signal::windows::ctrl_shutdown()?;
+    Ok(async move {
+        tokio::select! { _ = terminate.recv() => {}, _ = signal::ctrl_c() => {} }
+    })
 }

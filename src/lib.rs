@@ -30,8 +30,20 @@
 //!     Queue::connect(&database).await?.enqueue(SendEmail { to: "ada@example.org".into() }).await?;
 //!
 //!     let worker = Worker::recommended(()).register_fn(send_email).spawner(tokio::spawn).build()?;
-//!     worker.run_until(tokio_graceful::default_signal()).await?;
+//!     worker.run_until(stop_signal()?).await?;
 //!     Ok(())
+//! }
+//!
+//! /// Waits for Ctrl-C, or for the SIGTERM of a deployment.
+//! fn stop_signal() -> std::io::Result<impl Future<Output = ()>> {
+//!     use tokio::signal;
+//!     #[cfg(unix)]
+//!     let mut terminate = signal::unix::signal(signal::unix::SignalKind::terminate())?;
+//!     #[cfg(windows)]
+//!     let mut terminate = signal::windows::ctrl_shutdown()?;
+//!     Ok(async move {
+//!         tokio::select! { _ = terminate.recv() => {}, _ = signal::ctrl_c() => {} }
+//!     })
 //! }
 //! ```
 //!
@@ -429,8 +441,13 @@ pub use venturi_queue_derive::Task;
 /// on. A struct takes the options itself.
 ///
 /// They hold in a handler's result and in a step's, also if the error is wrapped in an
-/// `anyhow::Error` or in another error. venturi finds it there by printing that error, so the macro
-/// writes `Debug`.
+/// `anyhow::Error` or is a source of another error. Of several marks the outermost wins, and
+/// `permanent = false` is a mark, too. A variant without a mark that is `#[error(transparent)]` or
+/// `#[error("{0}")]` has the mark of the error inside it, so give such a wrapper this derive, too.
+///
+/// An error in any other field has no effect, and neither has one that is given to anyhow's
+/// `context`, which takes only its message. venturi finds the marks by printing the error, so the
+/// macro writes `Debug`.
 #[cfg(feature = "derive")]
 #[cfg_attr(docsrs, doc(cfg(feature = "derive")))]
 #[doc(inline)]

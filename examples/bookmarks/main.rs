@@ -94,7 +94,19 @@ async fn main() -> anyhow::Result<()> {
         .concurrency(32) // they mostly wait
         .spawner(tokio::spawn)
         .build()?;
-    let report = worker.run_until(tokio_graceful::default_signal()).await?;
+    let report = worker.run_until(stop_signal()?).await?;
     println!("{} runs settled", report.settled);
     Ok(())
+}
+
+/// Waits for Ctrl-C, or for the SIGTERM of a deployment.
+fn stop_signal() -> std::io::Result<impl Future<Output = ()>> {
+    use tokio::signal;
+    #[cfg(unix)]
+    let mut terminate = signal::unix::signal(signal::unix::SignalKind::terminate())?;
+    #[cfg(windows)]
+    let mut terminate = signal::windows::ctrl_shutdown()?;
+    Ok(async move {
+        tokio::select! { _ = terminate.recv() => {}, _ = signal::ctrl_c() => {} }
+    })
 }

@@ -18,7 +18,6 @@ use axum::Router;
 use axum::extract::OriginalUri;
 use axum::http::request::Parts;
 use tokio::net::TcpListener;
-use tokio_graceful::default_signal;
 use venturi::r#async::WorkerBuilder;
 use venturi::r#async::prelude::*;
 use venturi_web::Access;
@@ -50,19 +49,27 @@ async fn main() -> Result<(), Box<dyn Error>> {
     println!("The shop is open until Ctrl-C. Its dashboard is at http://{}/{secret}/", listener.local_addr()?);
     let pages = venturi_web::router(queue.clone(), move |request| access(request, &secret));
     let dashboard = axum::serve(listener, Router::new().nest_service("/{secret}", pages));
-    let workers = async {
-        tokio::try_join!(
-            first.run_until(default_signal()),
-            second.run_until(default_signal()),
-            warehouse.run_until(default_signal())
-        )
-    };
+    let (first, second) = (first.run_until(stop_signal()?), second.run_until(stop_signal()?));
+    let warehouse = warehouse.run_until(stop_signal()?);
+    let workers = async { tokio::try_join!(first, second, warehouse) };
     tokio::select! {
         stopped = workers => drop(stopped?),
         served = dashboard.into_future() => served?,
         () = customers::come_and_go(&queue) => {}
     }
     Ok(())
+}
+
+/// Waits for Ctrl-C, or for the SIGTERM of a deployment.
+fn stop_signal() -> std::io::Result<impl Future<Output = ()>> {
+    use tokio::signal;
+    #[cfg(unix)]
+    let mut terminate = signal::unix::signal(signal::unix::SignalKind::terminate())?;
+    #[cfg(windows)]
+    let mut terminate = signal::windows::ctrl_shutdown()?;
+    Ok(async move {
+        tokio::select! { _ = terminate.recv() => {}, _ = signal::ctrl_c() => {} }
+    })
 }
 
 fn worker(database: &Database, name: &str, slots: usize) -> WorkerBuilder {
