@@ -15,6 +15,7 @@ pub(crate) mod tasks;
 pub(crate) mod tour;
 pub(crate) mod worker;
 
+pub(crate) mod dropped_requests;
 mod enqueueing;
 mod enums;
 mod errors;

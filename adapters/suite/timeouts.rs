@@ -5,13 +5,15 @@ use std::time::Duration;
 
 use test_support::wait::until;
 use tokio::sync::Notify;
-use venturi::{Context, JobStatus, TaskError};
+use tokio::task::block_in_place;
+use venturi::enqueue::Enqueued;
+use venturi::{Context, Error, JobId, JobStatus, TaskError};
 
 use super::stage::{Stage, block_on};
 use super::tasks::{Order, effect};
 use super::worker::Worker;
 use crate::client::{self, Session};
-use crate::front;
+use crate::front::{self, Queue, wait};
 use crate::pool::{FIRST_STATEMENT, UsualPool};
 
 /// On a busy machine, other runs than the hanging one may exceed it, too. They only add retries.
@@ -48,6 +50,15 @@ fn with_server_timeouts_a_run_whose_statement_hangs_after_its_completion_is_retr
 pub(crate) trait Pool: Clone + Send + Sync + 'static {
     async fn open(url: &str) -> Self;
 
+    async fn with_one_connection(url: &str) -> Self;
+
+    /// A transaction of the application, with a query. That of a thread can't be dropped, so it
+    /// panics.
+    async fn request(&self);
+
+    /// Enqueues in the shortest way that the client has, without a transaction.
+    async fn enqueue_alone(&self, order: Order) -> Result<Enqueued, Error>;
+
     /// Takes a connection, and commits [`Work::run`] as the example of the adapter would.
     fn commit(&self, work: &Work, context: &mut Context<()>) -> impl Future<Output = Result<(), TaskError>> + Send;
 }
@@ -55,6 +66,7 @@ pub(crate) trait Pool: Clone + Send + Sync + 'static {
 pub(crate) enum Call {
     Step,
     Completion,
+    Signal(Box<Queue>, JobId),
 }
 
 #[derive(PartialEq)]
@@ -73,12 +85,22 @@ pub(crate) struct Work {
 }
 
 impl Work {
+    /// No run hangs in it.
+    pub(crate) fn prompt(call: Call) -> Self {
+        let hanging_run = OnceLock::from(0);
+        Self { call, hang: Hang::InHandler, first_statement: None, hanging_run, release: Notify::new() }
+    }
+
     pub(crate) async fn run(&self, tx: &mut Session<'_>, context: &mut Context<()>) -> Result<(), TaskError> {
         if let Some(sql) = self.first_statement {
             client::execute(tx, sql).await?;
         }
         let change = effect("change", context);
-        match self.call {
+        match &self.call {
+            Call::Signal(queue, job) => {
+                let name = format!("of job {}", context.job_id());
+                return Ok(block_in_place(|| wait(queue.signal_with(tx, *job, &name, &1))).map(drop)?);
+            }
             Call::Step => front::step(context, tx, &change).await?,
             Call::Completion => {
                 client::execute(tx, &change).await?;

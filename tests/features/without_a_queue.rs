@@ -66,6 +66,24 @@ fn the_futures_can_be_spawned() {
     assert_eq!(jobs(&schema), 3);
 }
 
+/// The pools of tokio-postgres lend a client as it has come back.
+#[test]
+fn a_job_is_stored_after_a_request_was_dropped_in_its_begin() {
+    let schema = SpareSchema::new();
+    let (path, url) = (format!("SET search_path = {}", schema.name()), cluster::shared_url().unwrap());
+    // With one thread, the connection can't answer before the request is dropped.
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+    runtime.block_on(async {
+        let (mut client, connection) = tokio_postgres::connect(&url, NoTls).await.unwrap();
+        tokio::spawn(connection);
+        client.batch_execute(&path).await.unwrap();
+        assert!(futures_lite::future::poll_once(client.transaction()).await.is_none());
+        r#async::enqueue_with(&mut client, &Greet).await.unwrap();
+        client.transaction().await.unwrap().rollback().await.unwrap();
+    });
+    assert_eq!(jobs(&schema), 1);
+}
+
 #[test]
 fn the_default_schema_needs_no_search_path_and_is_named_if_it_is_missing() {
     let server = cluster::Cluster::start().unwrap();

@@ -7,8 +7,8 @@ use venturi::internal::into_pool_error;
 use venturi::session::{ClientError, Rows, Statement};
 use venturi::{Error, Submit, Task};
 
-use crate::Sqlx;
 use crate::session::{fetch, stays_prepared, with_sqlstate};
+use crate::{POOL_ENDS_TRANSACTIONS, Sqlx};
 
 /// Adds `tx.enqueue(task)` to the transactions, connections and pools of sqlx.
 pub trait Enqueue {
@@ -54,10 +54,11 @@ impl Session for Committing<'_> {
 }
 
 async fn commit(connection: &mut PgConnection, statement: &Statement<'_>) -> Result<Rows, sqlx::Error> {
-    if stays_prepared(connection, statement) {
+    if POOL_ENDS_TRANSACTIONS && stays_prepared(connection, statement) {
         return fetch(connection, statement).await;
     }
     // Without a transaction, a pooler might send the parts of this statement to different sessions.
+    // The commit also ends a transaction that the pool has left open.
     let mut tx = connection.begin().await?;
     let rows = fetch(&mut tx, statement).await?;
     tx.commit().await.map(|()| rows)

@@ -69,6 +69,10 @@ pub use database::database;
 pub use enqueue::Enqueue;
 pub use session::Sqlx;
 
+/// Since 0.9.1, a request that is dropped during `begin` is rolled back. So a statement on a
+/// connection from the pool commits by itself.
+const POOL_ENDS_TRANSACTIONS: bool = true;
+
 /// The SQL of venturi holds no input but the quoted name of the schema.
 fn trusted(sql: &str) -> sqlx::AssertSqlSafe<&str> {
     sqlx::AssertSqlSafe(sql)

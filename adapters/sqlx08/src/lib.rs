@@ -52,6 +52,10 @@
 //! }
 //! ```
 //!
+//! Prefer `pool.enqueue` or a transaction to a bare connection from `pool.acquire()`. After a request that was dropped
+//! during `begin`, sqlx 0.8 lends that connection inside a transaction which nobody commits. That affects your own
+//! statements, too, and sqlx 0.9.1 has the fix.
+//!
 //! # Behind PgBouncer
 //!
 //! venturi keeps a statement prepared only on a connection on which you have prepared one. A call
@@ -70,6 +74,10 @@ mod session;
 pub use database::database;
 pub use enqueue::Enqueue;
 pub use session::Sqlx;
+
+/// If a request is dropped during `begin`, this version of sqlx lends its connection again inside
+/// that transaction. The next rollback would then undo a statement that seemed to be committed.
+const POOL_ENDS_TRANSACTIONS: bool = false;
 
 /// This version of sqlx takes any text as SQL.
 fn trusted(sql: &str) -> &str {

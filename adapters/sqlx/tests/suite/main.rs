@@ -19,3 +19,6 @@ mod unprepared;
 
 use sqlx::AssertSqlSafe as trusted;
 use venturi_queue_sqlx::{Enqueue, Sqlx, database};
+
+/// The round trips that `pool.enqueue` spends on a transaction of its own.
+const POOL_TRANSACTION: usize = 0;

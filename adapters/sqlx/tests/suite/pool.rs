@@ -5,13 +5,14 @@ use sqlx::postgres::PgPoolOptions;
 use test_support::cluster::{PASSWORD, USER};
 use test_support::proxy::Proxy;
 use test_support::wait::until;
-use venturi::{Context, ErrorKind, TaskError};
+use venturi::enqueue::Enqueued;
+use venturi::{Context, Error, ErrorKind, TaskError};
 
 use crate::suite::round_trips::round_trips;
 use crate::suite::stage::{SERVER, Stage, block_on, fresh_database};
 use crate::suite::tasks::Order;
 use crate::suite::timeouts::{Pool, Work};
-use crate::{Enqueue, Sqlx};
+use crate::{Enqueue, POOL_TRANSACTION, Sqlx};
 
 /// sqlx rolls back a transaction that is dropped.
 pub(crate) const FIRST_STATEMENT: Option<&str> = None;
@@ -19,6 +20,20 @@ pub(crate) const FIRST_STATEMENT: Option<&str> = None;
 impl Pool for UsualPool {
     async fn open(url: &str) -> Self {
         Self::connect(url).await.unwrap()
+    }
+
+    async fn with_one_connection(url: &str) -> Self {
+        PgPoolOptions::new().max_connections(1).connect(url).await.unwrap()
+    }
+
+    async fn request(&self) {
+        let mut tx = self.begin().await.unwrap();
+        sqlx::query("SELECT $1").bind(1).execute(&mut *tx).await.unwrap();
+        tx.commit().await.unwrap();
+    }
+
+    async fn enqueue_alone(&self, order: Order) -> Result<Enqueued, Error> {
+        self.enqueue(order).await
     }
 
     async fn commit(&self, work: &Work, context: &mut Context<()>) -> Result<(), TaskError> {
@@ -29,7 +44,7 @@ impl Pool for UsualPool {
 }
 
 #[test]
-fn a_pool_takes_the_round_trips_of_a_plain_query() {
+fn a_pool_takes_the_round_trips_of_a_plain_query_and_of_a_transaction_if_it_needs_one() {
     let (name, proxy) = (fresh_database(), Proxy::before_port("127.0.0.1", SERVER.port()).unwrap());
     let url = format!("postgres://{USER}:{PASSWORD}@127.0.0.1:{}/{name}", proxy.port());
     let pool = block_on(PgPoolOptions::new().max_connections(1).connect(&url)).unwrap();
@@ -42,7 +57,7 @@ fn a_pool_takes_the_round_trips_of_a_plain_query() {
         [(); 3].map(|()| round_trips(&proxy.wire(0), until_idle).1)[2]
     };
     let plain = count(&|| _ = block_on(sqlx::query("SELECT $1").bind(1).execute(&pool)).unwrap());
-    assert_eq!(count(&|| _ = block_on(pool.enqueue(Order::plain())).unwrap()), plain);
+    assert_eq!(count(&|| _ = block_on(pool.enqueue(Order::plain())).unwrap()), plain + POOL_TRANSACTION);
 }
 
 #[test]

@@ -7,6 +7,7 @@ mod client;
 mod database;
 #[path = "../../../suite/futures.rs"]
 mod front;
+mod left_open;
 #[path = "../../../suite/migrations.rs"]
 mod migrations;
 mod mood;
@@ -24,3 +25,6 @@ mod unprepared;
 use std::convert::identity as trusted;
 
 use venturi_queue_sqlx08::{Enqueue, Sqlx, database};
+
+/// The round trips that `pool.enqueue` spends on a transaction of its own.
+const POOL_TRANSACTION: usize = 2;
