@@ -6,14 +6,18 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::task::Poll;
 
+use test_support::proxy::Proxy;
 use test_support::wait::until;
 use venturi::{JobStatus, Submit};
 
-use super::stage::{HOUR, Stage, block_on};
+use super::stage::{HOUR, SERVER, Stage, block_on};
 use super::tasks::Order;
 use super::timeouts::{Call, Pool, Work};
 use super::worker::{Returned, Worker};
 use crate::pool::UsualPool;
+
+/// Each message then takes some milliseconds.
+const BYTES_PER_SECOND: u64 = 5_000;
 
 #[test]
 fn after_a_dropped_request_a_job_without_a_transaction_is_stored() {
@@ -57,16 +61,22 @@ pub(crate) fn assert_transactions_are_stored<P: Pool>() {
 
 /// Drops a request at its first wait, then one at its second wait, and so on until one ends.
 fn after_each_drop<P: Pool>(stage: &Stage, check: impl Fn(&P)) {
-    let pool = block_on(P::with_one_connection(&stage.url));
+    let proxy = Proxy::before_port("127.0.0.1", SERVER.port()).unwrap();
+    let url = stage.url.replace(&format!(":{}/", SERVER.port()), &format!(":{}/", proxy.port()));
+    let pool = block_on(P::with_one_connection(&url));
     for waits in 1.. {
+        // A reply that is there at once would spare the request its wait.
+        proxy.slow_down(BYTES_PER_SECOND);
         // sqlx closes the connection after some drops, and a new one has no prepared statement yet.
         block_on(pool.request());
         let has_ended = block_on(drop_at(waits, pool.request()));
+        proxy.slow_down(0);
         check(&pool);
         if has_ended {
             break;
         }
     }
+    assert!(proxy.connections() > 0);
 }
 
 /// Returns `true` if the request has ended before it had to wait that often.

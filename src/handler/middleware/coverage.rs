@@ -63,8 +63,9 @@ impl Coverage {
     }
 }
 
-/// The default of `around_batch`.
+/// The default of `around_batch`. The closure gives its future a type that no layer can return.
 #[cfg(feature = "async")]
-pub(super) async fn without_layer(next: AsyncBatchNext<'_>) -> Result<(), TaskError> {
-    next.run().await
+pub(super) fn without_layer(next: AsyncBatchNext<'_>) -> impl Future<Output = Result<(), TaskError>> + Send {
+    let mut inner = Box::pin(next.run());
+    std::future::poll_fn(move |cx| inner.as_mut().poll(cx))
 }
