@@ -52,9 +52,9 @@
 //! }
 //! ```
 //!
-//! Prefer `pool.enqueue` or a transaction to a bare connection from `pool.acquire()`. After a request that was dropped
-//! during `begin`, sqlx 0.8 lends that connection inside a transaction which nobody commits. That affects your own
-//! statements, too, and sqlx 0.9.1 has the fix.
+//! Prefer `pool.enqueue` or a transaction to a bare connection from `pool.acquire()`. After a
+//! request that was dropped during `begin`, sqlx 0.8 lends that connection inside a transaction
+//! which nobody commits. That affects your own statements, too, and sqlx 0.9.1 has the fix.
 //!
 //! # Behind PgBouncer
 //!
