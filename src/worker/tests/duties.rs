@@ -1,4 +1,4 @@
-//! A duty that fails or waits for a lock delays only itself.
+//! A duty that fails, waits for a lock or always has work delays only itself.
 
 use std::time::Duration;
 
@@ -113,6 +113,85 @@ fn a_lock_is_reported_only_if_it_lasts() {
         world.nodes[1].events(|event| matches!(event, Event::StatementFailed { statement: "declare", .. })) > 0
     });
     assert_eq!(reports, [false, true]);
+}
+
+fn health(world: &World, node: usize) -> String {
+    world.nodes[node].engine.as_ref().unwrap().status().to_string()
+}
+
+#[test]
+fn a_duty_that_has_failed_for_a_minute_shows_in_the_health_and_the_log() {
+    let others = ["advance_mark", "peers", "relay"];
+    for blocked in DUTIES.concat().into_iter().chain(others) {
+        for obstacle in [Obstacle::Lock, Obstacle::Error] {
+            let (mut world, case) = (busy(blocked, obstacle), format!("{obstacle:?} in {blocked}"));
+            world.run_until(S(59));
+            assert_eq!(health(&world, 1), "working", "{case}");
+            work(&mut world);
+            work(&mut world);
+            // The worker stores the problem in a schedule whose job the server rejects.
+            let is_reported = |it: &Event| matches!(it, Event::StatementFailed { .. } | Event::ScheduleProblem { .. });
+            assert!(world.nodes[1].events(is_reported) > 0, "{case}");
+            assert_eq!(health(&world, 1), "failing", "{case}");
+
+            world.obstacle = None;
+            work(&mut world);
+            assert_eq!(health(&world, 1), "working", "{case}");
+        }
+    }
+}
+
+#[test]
+fn claims_that_fail_for_a_minute_show_in_the_health_although_polls_work() {
+    let mut world = World::new(1);
+    world.obstacle = Some(("claim", Obstacle::Error));
+    world.add(config(4), vec![kind("a")]);
+    world.run_until(S(70));
+    assert_eq!(health(&world, 0), "failing");
+}
+
+#[test]
+fn single_failures_do_not_show_in_the_health() {
+    let mut world = World::new(1);
+    world.behave(|_, _| Behaviour::stuck());
+    world.obstacle = Some(("checkpoint", Obstacle::Error));
+    world.enqueue_many("a", 1);
+    world.add(config(2), vec![kind("a")]);
+    for _ in 0..4 {
+        world.run_until(world.time + S(100));
+        assert_eq!(health(&world, 0), "working");
+        checkpoint(&mut world);
+    }
+    assert_eq!(world.nodes[0].sent("checkpoint"), 4);
+}
+
+fn checkpoint(world: &mut World) {
+    let request = HandlerRequest::Checkpoint { carry: json("7"), sender: answer_channel().0 };
+    world.tell(0, Input::Asked(RunId { job: 1, run: 1 }, request));
+}
+
+#[test]
+fn a_duty_that_always_has_work_keeps_no_other_from_its_connection() {
+    let causes: [(&str, fn(&mut World)); 3] = [
+        ("checkpoint", checkpoint),
+        ("promote", |world| _ = world.enqueue("b", Priority::Low, Duration::from_micros(1))),
+        ("cancellations", |world| world.broadcast(&crate::sql::notification::encode_cancelled(&[1]))),
+    ];
+    for (statement, cause) in causes {
+        let mut world = World::new(1);
+        world.behave(|_, run| if run.job == 1 { Behaviour::stuck() } else { Behaviour::takes(ms(1)) });
+        world.enqueue_many("a", 1);
+        world.add(fires(vec![schedule("s", "* * * * * *", Missed::Skip)]), vec![kind("a"), kind("b")]);
+        world.run_until(ms(1_500));
+        world.slow_statement = Some((statement, ms(10)));
+        let before = world.server.finished.len();
+        for _ in 0..1_000 {
+            cause(&mut world);
+            world.run_until(world.time + ms(5));
+        }
+        let of_schedule = world.server.finished.values().filter(|(row, _)| row.kind == "a").count();
+        assert_eq!(of_schedule - before, 5, "beside {statement}");
+    }
 }
 
 #[test]

@@ -2,6 +2,8 @@
 
 use super::contract::S;
 use super::world::{Behaviour, Obstacle, World, config, kind, ms};
+use crate::events::observer::Event;
+use crate::job::limits::Limits;
 use crate::worker::Input;
 use crate::worker::kinds::KindRule;
 use crate::worker::settings::Config;
@@ -59,6 +61,23 @@ fn after_a_long_outage_a_worker_declares_before_it_claims() {
     world.enqueue_many("a", 1);
     assert!(world.run_while(S(300), |world| world.server.claims.is_empty()));
     assert_eq!(world.server.workers.len(), 1);
+}
+
+#[test]
+fn a_kind_whose_declaration_is_lost_waits_for_the_next_one_and_holds_up_no_other() {
+    let mut world = World::new(1);
+    world.add(config(4), vec![KindRule { limits: Limits::none().in_all(1), ..kind("a") }, kind("b")]);
+    world.run_until(S(1));
+    world.server.workers.clear();
+    world.obstacle = Some(("declare", Obstacle::Lock));
+    world.enqueue_many("a", 3);
+    world.enqueue_many("b", 3);
+    world.run_until(S(10));
+    assert!(world.server.live.values().map(|row| (row.kind, row.run_count)).eq([("a", 0); 3]));
+
+    world.obstacle = None;
+    assert!(world.run_while(S(16), |world| !world.all_finished()));
+    assert_eq!(world.nodes[0].events(|it| matches!(it, Event::Unclaimable { .. })), 0);
 }
 
 #[test]

@@ -47,7 +47,7 @@ fn old_workers_rest_during_a_rollout_and_the_first_new_one_runs_the_jobs_at_once
         let mut world = old_fleet(seed);
         world.run_until(S(60));
         let tries = world.entries("retried");
-        assert!((140..=280).contains(&tries), "each worker tries each job about once: {tries}");
+        assert_eq!(tries, 140, "each worker tries each job once");
         world.run_until(S(3_500));
         assert_eq!((world.entries("retried"), new_jobs_left(&world)), (tries, 20));
 
@@ -55,6 +55,29 @@ fn old_workers_rest_during_a_rollout_and_the_first_new_one_runs_the_jobs_at_once
         world.run_until(S(3_505));
         assert_eq!(world.entries("completed"), 20, "seed {seed}");
     }
+}
+
+#[test]
+fn thousands_of_jobs_cost_each_worker_one_try_and_keep_none_from_its_other_jobs() {
+    let mut world = World::new(1);
+    world.latency = ms(2);
+    world.behave(|_, _| Behaviour::takes(ms(100)));
+    world.cannot_decode = |node, job| node < 3 && job <= 3_000;
+    for _ in 0..3 {
+        add_worker(&mut world);
+    }
+    world.enqueue_many("a", 3_000);
+    world.run_until(S(60));
+    assert_eq!(world.entries("retried"), 9_000);
+
+    add_worker(&mut world);
+    world.run_until(S(61));
+    let readable = world.enqueue("a", Priority::Normal, Duration::ZERO);
+    world.run_until(S(62));
+    assert!(world.server.finished.contains_key(&readable));
+    // Its 16 slots need 19 seconds.
+    world.run_until(S(85));
+    assert_eq!((world.entries("retried"), world.entries("completed")), (9_000, 3_001));
 }
 
 #[test]

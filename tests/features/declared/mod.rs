@@ -4,6 +4,7 @@
 
 mod deaths;
 mod families;
+mod lost;
 mod missing_lanes;
 mod overrides;
 

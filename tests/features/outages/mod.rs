@@ -5,6 +5,7 @@
 mod crashes;
 mod duplicates;
 mod failed_calls;
+mod failing_duty;
 mod layers;
 mod lingering;
 mod recipes;

@@ -9,7 +9,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use test_support::wait::until;
 use venturi::{
-    Batch, BatchJob, CancellationToken, Context, Database, JobId, JobStatus, Submit, Task, TaskError, r#async, blocking,
+    Batch, BatchJob, CancellationToken, Context, Database, Effect, JobId, JobStatus, Submit, Task, TaskError, r#async, blocking,
 };
 
 use super::{DAY, HOUR, Running};
@@ -236,6 +236,132 @@ fn each_old_worker_tries_a_job_and_then_leaves_it_to_a_worker_that_starts_later(
     });
 }
 
+/// Three old workers try so many jobs, and then a new one starts. Nobody may try a job twice.
+fn each_tries_once<T: Task>(site: &Site, jobs: i64, job: impl Fn(i64) -> Submit<'static, T>) {
+    let _old = [old; 3].map(|program| start(site, program));
+    site.queue.enqueue_many((0..jobs).map(job)).unwrap();
+    let tries = |workers: i64| {
+        until("each worker has tried each job", || {
+            let runs: i64 = site.value("SELECT sum(run_count)::int8 FROM jobs WHERE status <> 'claimed'");
+            runs >= workers * jobs
+        });
+        assert_eq!(site.value::<i64>("SELECT max(run_count)::int8 FROM jobs"), workers);
+    };
+    tries(3);
+    let _new = start(site, new);
+    tries(4);
+    wait_until_all_have_completed(site);
+}
+
+#[test]
+fn each_worker_tries_each_of_thousands_of_jobs_once() {
+    on_both(|site: &Site| each_tries_once(site, 3_000, |_| Submit::new(Mail(New::LoginCode))));
+}
+
+#[test]
+fn each_worker_tries_each_of_thousands_of_jobs_in_lanes_once() {
+    let job = |nth| Submit::new(Mail(New::LoginCode)).lane(format!("customer {}", nth % 100));
+    on_both(|site: &Site| each_tries_once(site, 2_000, job));
+}
+
+#[test]
+fn each_worker_tries_each_job_of_a_full_lane_once() {
+    on_both(|site: &Site| each_tries_once(site, 200, |_| Submit::new(NewSingle(New::LoginCode))));
+}
+
+#[test]
+fn each_worker_tries_each_job_of_a_batch_once() {
+    on_both(|site: &Site| each_tries_once(site, 1_200, |_| Submit::new(Bulk(New::LoginCode))));
+}
+
+#[test]
+fn a_ready_job_waits_for_a_worker_that_has_not_tried_it_as_long_as_there_is_one() {
+    on_both(|site: &Site| {
+        let _old = start(site, old);
+        let unreadable = || Submit::new(Mail(New::LoginCode)).delay(DAY);
+        site.queue.enqueue_many([unreadable(), unreadable().lane("acme")]).unwrap();
+        // The old worker tried them a while ago, and a busy one has made them ready.
+        site.sql(
+            "UPDATE live SET state = CASE WHEN lane IS NULL THEN 0 ELSE -1 END, visible_at = now(),
+               unreadable_since = now(), unreadable_until = now() + interval '1 hour',
+               unreadable_by = ARRAY(SELECT name FROM worker);
+             INSERT INTO worker (name, version, kinds, slots, expires_at)
+             VALUES ('busy', '1', '{mail}', 1, now() + interval '1 hour')",
+        );
+        let readable = |count| site.queue.enqueue_many((0..count).map(|_| Mail(New::Welcome))).unwrap();
+        readable(100);
+        site.queue.enqueue(Submit::new(Mail(New::Welcome)).lane("acme")).unwrap();
+        until("the jobs behind them have run", || site.lock().len() == 101);
+        let tries = || site.value::<i64>("SELECT sum(run_count) FROM live WHERE unreadable_by IS NOT NULL");
+        assert_eq!(tries(), 0);
+
+        site.sql("DELETE FROM worker WHERE name = 'busy'");
+        readable(100);
+        until("the old worker has put them off again", || tries() == 2);
+    });
+}
+
+fn call_with_unique_key(site: &Site, task: impl Task) -> Effect {
+    site.queue.enqueue(Submit::new(task).once_until_ended("ada")).unwrap().effect
+}
+
+#[test]
+fn the_job_keeps_its_unique_key_during_a_deployment_and_loses_it_after_five_minutes() {
+    on_both(|site: &Site| {
+        call_with_unique_key(site, Mail(New::LoginCode));
+        // The time in which no worker has tried it does not count.
+        site.schema.advance(HOUR).unwrap();
+        drain(site, old);
+        site.schema.advance(HOUR / 20).unwrap();
+        drain(site, old);
+        assert_eq!(call_with_unique_key(site, Mail(New::Welcome)), Effect::Repeated);
+
+        site.schema.advance(HOUR / 20).unwrap();
+        drain(site, old);
+        assert_eq!(call_with_unique_key(site, Mail(New::Welcome)), Effect::Inserted);
+        drain(site, old);
+        assert_eq!(take_handled(site), ["Welcome"]);
+
+        // Its end does not free the key of a later job.
+        site.queue.enqueue(Submit::new(Mail(New::Welcome)).once_until_ended("ada").delay(DAY)).unwrap();
+        drain(site, new);
+        assert_eq!(take_handled(site), ["LoginCode"]);
+        assert_eq!(call_with_unique_key(site, Mail(New::Welcome)), Effect::Repeated);
+    });
+}
+
+#[test]
+fn the_job_has_its_unique_key_again_once_a_worker_can_read_it() {
+    let site = Site::of(false);
+    call_with_unique_key(&site, Mail(New::LoginCode));
+    drain(&site, old);
+    site.schema.advance(HOUR / 2).unwrap();
+
+    let (queue, handled) = (site.queue.clone(), Arc::clone(&site));
+    let calls_and_fails = move |_: Mail<New>| {
+        let call = queue.enqueue(Submit::new(Mail(New::Welcome)).once_until_ended("ada"));
+        note(&handled, &call.map(|it| it.effect).ok());
+        Err::<(), _>(TaskError::from("502"))
+    };
+    let worker = blocking::Worker::recommended(()).database(site.schema.database());
+    let worker = worker.backoff(venturi::Backoff::exponential(HOUR, HOUR)).register_fn(calls_and_fails);
+    worker.build().unwrap().drain().unwrap();
+    assert_eq!(take_handled(&site), ["Some(Repeated)"]);
+    assert_eq!(call_with_unique_key(&site, Mail(New::Welcome)), Effect::Repeated);
+}
+
+#[test]
+fn a_workflow_that_waits_for_another_signal_than_an_unreadable_one_keeps_its_unique_key() {
+    on_both(|site: &Site| {
+        let job = site.queue.enqueue(Submit::new(Flow).once_until_ended("ada")).unwrap().id;
+        drain(site, old);
+        site.queue.signal(job, "go", &New::LoginCode).unwrap();
+        drain(site, old);
+        site.schema.advance(DAY).unwrap();
+        assert_eq!(call_with_unique_key(site, Flow), Effect::Repeated);
+    });
+}
+
 #[test]
 fn a_job_with_one_attempt_outlasts_a_rollback_over_a_weekend() {
     on_both(|site: &Site| {
@@ -350,6 +476,7 @@ fn under_a_rate_in_all_a_worker_that_has_tried_the_job_leaves_it_to_one_that_has
         // The old worker tried it a while ago, and a busy one has made it ready.
         site.sql(
             "UPDATE live SET state = 0, visible_at = now(), unreadable_since = now(),
+               unreadable_until = now() + interval '1 hour',
                unreadable_by = ARRAY(SELECT name FROM worker);
              INSERT INTO worker (name, version, kinds, slots, expires_at)
              VALUES ('busy', '1', '{paced}', 1, now() + interval '1 hour')",
