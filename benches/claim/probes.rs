@@ -98,6 +98,7 @@ fn claim_params(kinds: &[String], want: i32) -> Params {
         Box::new(true),
         Box::new(passes_busy),
         Box::new(is_ahead),
+        Box::new(Vec::<String>::new()),
     ]
 }
 

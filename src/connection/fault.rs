@@ -25,6 +25,9 @@ pub(crate) enum FaultKind {
     Fatal(ErrorKind),
 }
 
+/// The SQLSTATE of a claim which finds that the database has lost what its worker has declared.
+pub(crate) const UNDECLARED: &str = "VT003";
+
 /// The effect that a failed statement may have had.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum OutcomeKnown {
@@ -194,6 +197,10 @@ impl Fault {
         self.code == Some(SqlState::LOCK_NOT_AVAILABLE)
     }
 
+    pub(crate) fn is_undeclared(&self) -> bool {
+        self.code.as_ref().is_some_and(|code| code.code() == UNDECLARED)
+    }
+
     /// `true` when the statement names a schema, table, column or function that is not there.
     pub(crate) fn misses_object(&self) -> bool {
         self.code.as_ref().is_some_and(|code| matches!(code.code(), "3F000" | "42P01" | "42703" | "42883"))
@@ -328,6 +335,7 @@ pub(crate) fn kind_of(code: &SqlState) -> FaultKind {
         "26000" | "42P05" => return FaultKind::Connection,
         // Citus has moved the schema to another node.
         "VT002" => return FaultKind::Connection,
+        UNDECLARED => return FaultKind::Transient,
         // A person or `statement_timeout` has cancelled it.
         "57014" | "55P03" | "55006" => return FaultKind::Transient,
         _ => {}

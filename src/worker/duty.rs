@@ -2,6 +2,9 @@
 //!
 //! A duty that fails delays only itself, because each has its own backoff. A duty that meets a lock gives the connection back
 //! after a moment, and tries again later. One whose scans are slow moves to the second connection.
+//!
+//! A duty that always has work delays only itself, too. When it has used its [`SHARE`] of a
+//! connection, it waits until each other duty has used its own or has nothing to send.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,6 +13,7 @@ use std::time::{Duration, Instant};
 use super::ConnectionId;
 use super::connections::{EndedStatement, Sent};
 use super::context::WorkerContext;
+use super::failures::FailureStreaks;
 use super::notice::Notice;
 use super::timer::Timer;
 use crate::connection::fault::{Fault, FaultKind};
@@ -23,8 +27,9 @@ use crate::sql::session::LockWait;
 use crate::sql::statement::{AnyStatement, Reply};
 use crate::time::sooner;
 
-/// Short waits for locks fail in ordinary use. They are reported when they have failed this often in a row.
-const SILENT_LOCK_TIMEOUTS: u32 = 6;
+/// How long a duty may use a connection before the less urgent ones get it. It is enough for
+/// several ordinary statements, so it seldom changes their order.
+const SHARE: Duration = Duration::from_millis(20);
 
 /// After a scan that has taken this long, the next one leaves the work connection to the claims.
 const SLOW_SCAN: Duration = Duration::from_secs(2);
@@ -63,6 +68,12 @@ pub(crate) trait Duty: Sized + 'static {
         connection == Self::CONNECTION
     }
 
+    /// True if later duties must not overtake its next statement, even if it has used its
+    /// [`SHARE`]. There must be an end to such statements.
+    fn keeps_its_place(&self, _: &WorkerContext) -> bool {
+        false
+    }
+
     /// True if a graceful shutdown has to wait for it.
     fn delays_stop(&self, _: &WorkerContext) -> bool {
         false
@@ -78,6 +89,7 @@ pub(crate) trait Duty: Sized + 'static {
 pub(crate) type Replied<'a, O> = Result<<O as Operation>::Output, &'a Fault>;
 
 /// When a duty tries again after a failure.
+#[derive(Clone, Copy)]
 pub(crate) enum Resend {
     /// The duty is not asked for statements during a wait that grows with each failure. `?` on a fault gives this.
     WithBackoff,
@@ -104,6 +116,8 @@ type Then<D> = Box<dyn FnOnce(&mut D, &WorkerContext, Result<Reply, &Fault>) -> 
 pub(crate) struct Call<D> {
     statement: AnyStatement,
     name: &'static str,
+    /// The name under which its failures count. Only a success with that name ends them.
+    counts_as: &'static str,
     then: Then<D>,
     delays_stop: bool,
 }
@@ -119,12 +133,16 @@ impl<D> Call<D> {
             Ok(Ok(output)) => then(duty, cx, &operation, Ok(output)),
             Ok(Err(ref fault)) | Err(&ref fault) => then(duty, cx, &operation, Err(fault)),
         });
-        Self { statement, name: O::TEXT.name, then, delays_stop: false }
+        Self { statement, name: O::TEXT.name, counts_as: O::TEXT.name, then, delays_stop: false }
     }
 
     /// Its name in events, if that is not the name of its SQL.
     pub(crate) fn named(self, name: &'static str) -> Self {
         Self { name, ..self }
+    }
+
+    pub(crate) fn counting_as(self, counts_as: &'static str) -> Self {
+        Self { counts_as, ..self }
     }
 
     /// A graceful shutdown waits for its reply.
@@ -136,21 +154,23 @@ impl<D> Call<D> {
 /// A duty with its statements in flight and its backoff.
 pub(crate) struct Scheduled<D> {
     pub(super) duty: D,
-    in_flight: BTreeMap<ConnectionId, Call<D>>,
+    /// With the times at which they were sent.
+    in_flight: BTreeMap<ConnectionId, (Call<D>, Instant)>,
     retry: Option<Retry>,
     backoff: Timer,
-    lock_timeouts: u32,
+    failures: FailureStreaks,
     /// How often in a row its statement has lost the connection.
     losses: u32,
-    sent_at: Option<Instant>,
+    /// For how long it has used each connection since the shares began anew.
+    used: [Duration; 3],
     /// It is set while its scans are slow, and runs while they wait for the second connection.
     moves: Timer,
 }
 
 impl<D: Duty> Scheduled<D> {
     pub(crate) fn new(duty: D) -> Box<Self> {
-        let (in_flight, backoff, moves) = Default::default();
-        Box::new(Self { duty, in_flight, retry: None, backoff, lock_timeouts: 0, losses: 0, sent_at: None, moves })
+        let (in_flight, backoff, failures, used, moves) = Default::default();
+        Box::new(Self { duty, in_flight, retry: None, backoff, failures, losses: 0, used, moves })
     }
 
     fn may_send(&self, cx: &WorkerContext, connection: ConnectionId) -> bool {
@@ -171,11 +191,33 @@ impl<D: Duty> Scheduled<D> {
         wait
     }
 
-    fn rejected(&mut self, cx: &WorkerContext, statement: &'static str, fault: &Fault, resend: Resend) {
-        let retry_in = if let Resend::In(wait) = resend { wait } else { self.back_off(cx) };
-        let is_short = D::LOCK_WAIT == LockWait::Short && fault.is_lock_timeout();
-        self.lock_timeouts = self.lock_timeouts.saturating_add(is_short.into());
-        if !is_short || self.lock_timeouts > SILENT_LOCK_TIMEOUTS {
+    /// `resend` is `None` if the connection is lost, or if the duty has dealt with the fault.
+    fn failed(
+        &mut self,
+        cx: &WorkerContext,
+        statement: &'static str,
+        counts_as: &'static str,
+        fault: &Fault,
+        resend: Option<Resend>,
+    ) {
+        let retry_in = match resend {
+            Some(Resend::In(wait)) => wait,
+            Some(Resend::WithBackoff) => self.back_off(cx),
+            None => {
+                self.losses = self.losses.saturating_add(1);
+                Duration::ZERO
+            }
+        };
+        let streak = self.failures.failed(cx, counts_as, retry_in);
+        let is_reported = match resend {
+            // The event of a lost connection does not say that one statement always causes it.
+            None => streak.is_lasting,
+            Some(_) if D::LOCK_WAIT == LockWait::Short && fault.is_lock_timeout() => {
+                streak.exceeds_ordinary_lock_timeouts()
+            }
+            Some(_) => true,
+        };
+        if is_reported {
             cx.out.observe(Event::StatementFailed { statement, error: fault.message.clone(), retry_in });
         }
     }
@@ -185,6 +227,10 @@ impl<D: Duty> Scheduled<D> {
 pub(crate) trait AnyDuty {
     /// `nth` is its index among the duties.
     fn send(&mut self, cx: &WorkerContext, connection: ConnectionId, nth: usize) -> Option<(AnyStatement, Sent)>;
+    /// Returns true if it had used all of the last one.
+    fn renew_share(&mut self, connection: ConnectionId) -> bool;
+    /// True if one of its statements has been failing for a minute.
+    fn is_failing(&self, cx: &WorkerContext) -> bool;
     fn wants_second(&self, cx: &WorkerContext) -> bool;
     fn on_end(&mut self, cx: &WorkerContext, ended: EndedStatement);
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice);
@@ -197,14 +243,22 @@ pub(crate) trait AnyDuty {
 
 impl<D: Duty> AnyDuty for Scheduled<D> {
     fn send(&mut self, cx: &WorkerContext, connection: ConnectionId, nth: usize) -> Option<(AnyStatement, Sent)> {
-        if self.backs_off(cx.now) || !self.may_send(cx, connection) {
+        let gives_way = connection.pick(self.used) >= SHARE && !self.duty.keeps_its_place(cx);
+        if gives_way || self.backs_off(cx.now) || !self.may_send(cx, connection) {
             return None;
         }
         let call = self.duty.next(cx, connection)?;
         let sent = (call.statement.clone(), Sent { duty: nth, name: call.name, lock_wait: D::LOCK_WAIT });
-        self.in_flight.insert(connection, call);
-        self.sent_at = Some(cx.now);
+        self.in_flight.insert(connection, (call, cx.now));
         Some(sent)
+    }
+
+    fn renew_share(&mut self, connection: ConnectionId) -> bool {
+        std::mem::take(connection.pick(self.used.each_mut())) >= SHARE
+    }
+
+    fn is_failing(&self, cx: &WorkerContext) -> bool {
+        self.failures.lasting_until(cx).is_some()
     }
 
     fn wants_second(&self, cx: &WorkerContext) -> bool {
@@ -212,29 +266,35 @@ impl<D: Duty> AnyDuty for Scheduled<D> {
     }
 
     fn on_end(&mut self, cx: &WorkerContext, EndedStatement { connection, reply, .. }: EndedStatement) {
-        let Some(Call { name, then, .. }) = self.in_flight.remove(&connection) else { return };
+        let Some((Call { name, counts_as, then, .. }, sent_at)) = self.in_flight.remove(&connection) else { return };
+        let took = cx.since(sent_at);
+        *connection.pick(self.used.each_mut()) += took;
         // The time until a connection is lost says nothing about the statement.
         if D::SCANS && cx.connections.is_up(connection) {
-            let was_slow = self.sent_at.is_some_and(|at| cx.since(at) >= SLOW_SCAN);
-            self.moves.set(was_slow.then(|| cx.after(WAIT_FOR_SECOND)));
+            self.moves.set((took >= SLOW_SCAN).then(|| cx.after(WAIT_FOR_SECOND)));
         }
-        if reply.as_ref().is_err_and(|fault| fault.kind == FaultKind::Fatal(ErrorKind::SchemaMissing)) {
+        if reply.as_ref().is_err_and(|it| it.kind == FaultKind::Fatal(ErrorKind::SchemaMissing) || it.is_undeclared()) {
             cx.out.notice(Notice::TableMissing);
         }
         match reply {
             Ok(reply) => {
-                (self.retry, self.lock_timeouts, self.losses) = (None, 0, 0);
+                (self.retry, self.losses) = (None, 0);
+                self.failures.succeeded(counts_as);
                 _ = then(&mut self.duty, cx, Ok(reply));
             }
-            Err(fault) => match then(&mut self.duty, cx, Err(&fault)) {
-                // A lost connection has its own event and its own backoff.
-                Err(resend) if cx.connections.is_up(connection) => self.rejected(cx, name, &fault, resend),
-                _ => self.losses = self.losses.saturating_add(1),
-            },
+            Err(fault) => {
+                // A lost connection has its own backoff.
+                let resend = then(&mut self.duty, cx, Err(&fault)).err().filter(|_| cx.connections.is_up(connection));
+                self.failed(cx, name, counts_as, &fault, resend);
+            }
         }
     }
 
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
+        // The first statements on a new connection depend on their order.
+        if let Notice::Connected(connection) = notice {
+            self.renew_share(*connection);
+        }
         if matches!(notice, Notice::Connected(connection) if *connection == D::CONNECTION) {
             self.backoff.stop();
             // It may be the cause, so the others go first.
@@ -254,11 +314,14 @@ impl<D: Duty> AnyDuty for Scheduled<D> {
     }
 
     fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        sooner(self.duty.deadline(cx), cx.soonest([self.backoff, self.moves]))
+        sooner(
+            self.duty.deadline(cx),
+            cx.soonest([self.backoff, self.moves, Timer::at(self.failures.lasting_until(cx))]),
+        )
     }
 
     fn delays_stop(&self, cx: &WorkerContext) -> bool {
-        self.duty.delays_stop(cx) || self.in_flight.values().any(|call| call.delays_stop)
+        self.duty.delays_stop(cx) || self.in_flight.values().any(|(call, _)| call.delays_stop)
     }
 
     fn may_find_jobs(&self, cx: &WorkerContext) -> bool {

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use super::bookkeeping::Bookkeeping;
-use super::connections::EndedStatement;
+use super::connections::{EndedStatement, Sent};
 use super::context::WorkerContext;
 use super::duty::{AnyDuty, Duties, Scheduled};
 use super::exchange::Exchanger;
@@ -19,6 +19,7 @@ use super::runs::{
 use super::status::HealthStatus;
 use super::{ConnectionId, Input, Output, Rules};
 use crate::connection::fault::Fault;
+use crate::sql::statement::AnyStatement;
 
 /// A worker that wakes up this much too late was suspended. On a busy machine it is seldom that late.
 const SUSPENDED: Duration = Duration::from_secs(1);
@@ -57,6 +58,20 @@ impl AllDuties {
     fn iter(&mut self) -> impl Iterator<Item = &mut (dyn AnyDuty + 'static)> {
         let exchanger: &mut dyn AnyDuty = &mut *self.exchanger;
         self.others.iter_mut().map(Box::as_mut).chain([exchanger])
+    }
+
+    /// The statement of the most urgent among the first `admitted` duties that has a share left.
+    fn send(&mut self, cx: &WorkerContext, connection: ConnectionId, admitted: usize) -> Option<(AnyStatement, Sent)> {
+        self.iter().take(admitted).enumerate().find_map(|(nth, duty)| duty.send(cx, connection, nth))
+    }
+
+    /// Returns true if a duty had used all of its last share.
+    fn renew_shares(&mut self, connection: ConnectionId) -> bool {
+        self.iter().fold(false, |was_used, duty| duty.renew_share(connection) | was_used)
+    }
+
+    fn is_any_failing(&self, cx: &WorkerContext) -> bool {
+        self.others.iter().any(|duty| duty.is_failing(cx)) || self.exchanger.is_failing(cx)
     }
 }
 
@@ -151,8 +166,10 @@ impl Engine {
         match self.admission {
             _ if !self.cx.is_running() => HealthStatus::Stopping,
             Admission::Closed => HealthStatus::Starting,
-            Admission::Open if !self.cx.connections.has_outage() => HealthStatus::Working,
-            Admission::Open | Admission::Suspended => HealthStatus::Disconnected,
+            Admission::Suspended => HealthStatus::Disconnected,
+            Admission::Open if self.cx.connections.has_outage() => HealthStatus::Disconnected,
+            Admission::Open if self.duties.is_any_failing(&self.cx) => HealthStatus::Failing,
+            Admission::Open => HealthStatus::Working,
         }
     }
 
@@ -242,8 +259,11 @@ impl Engine {
                 Admission::Suspended if cx.is_running() => 2,
                 Admission::Suspended | Admission::Open => usize::MAX,
             };
-            let duties = self.duties.iter().take(admitted);
-            if let Some((statement, sent)) = duties.enumerate().find_map(|(nth, duty)| duty.send(cx, connection, nth)) {
+            let mut next = self.duties.send(cx, connection, admitted);
+            if next.is_none() && self.duties.renew_shares(connection) {
+                next = self.duties.send(cx, connection, admitted);
+            }
+            if let Some((statement, sent)) = next {
                 cx.connections.execute(cx.now, connection, statement, sent);
             }
             self.route();

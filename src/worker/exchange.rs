@@ -203,11 +203,13 @@ impl Exchanger {
             return None;
         }
         self.is_exchanging |= connection == ConnectionId::Work;
+        // Results may be stored while each claim fails, and the other way round.
+        let counts_as = claim.as_ref().map_or("settle", |_| "claim");
         let (exchange, sent_at) = (SettleAndClaim { settle, claim }, cx.now);
         let call = Call::new(exchange, move |it: &mut Self, cx, sent, reply| {
             it.exchanged(cx, connection, sent_at, sent, reply)
         });
-        Some(call.named("exchange").delaying_stop())
+        Some(call.named("exchange").counting_as(counts_as).delaying_stop())
     }
 
     fn exchanged(

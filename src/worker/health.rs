@@ -61,6 +61,11 @@ impl Duty for SchemaCheck {
         cx.soonest([self.version_due, self.rest])
     }
 
+    /// No claim may come between the check of the version and that of the setup.
+    fn keeps_its_place(&self, _: &WorkerContext) -> bool {
+        true
+    }
+
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match notice {
             Notice::Connected(ConnectionId::Work) => {

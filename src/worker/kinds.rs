@@ -58,11 +58,14 @@ impl KindRule {
 
     /// No job may start before the server knows these rules.
     pub(crate) fn needs_declaration(&self) -> bool {
-        !self.limits.is_none()
-            || self.attempts.is_some()
-            || self.follow_up.is_some()
-            || self.expires.is_some()
-            || !self.formerly.is_empty()
+        self.declares().contains(&true)
+    }
+
+    /// Whether it has limits, a policy that others must obey, and former names. Each is stored in a
+    /// table of its own.
+    pub(crate) fn declares(&self) -> [bool; 3] {
+        let has_end = self.attempts.is_some() || self.follow_up.is_some() || self.expires.is_some();
+        [!self.limits.is_none(), has_end || self.replaces || self.is_unique, !self.formerly.is_empty()]
     }
 
     /// The limits of its batches, if they linger.

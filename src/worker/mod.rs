@@ -13,6 +13,7 @@ pub(crate) mod drain;
 pub(crate) mod duty;
 pub(crate) mod engine;
 mod exchange;
+mod failures;
 pub(crate) mod health;
 pub(crate) mod kinds;
 mod lease;

@@ -30,7 +30,7 @@ pub(crate) enum Notice {
     Outage(Outage),
     /// The worker may have missed something, so all hints are void.
     Rescan,
-    /// A statement has missed a table, or the whole schema.
+    /// A statement has missed a table, the whole schema, or what this worker has declared.
     TableMissing,
 
     /// The payload of a notification.
@@ -69,6 +69,8 @@ pub(crate) enum Notice {
     Joining,
     /// The limits and the policy that this kind has in the code are stored.
     Declared(usize),
+    /// They may be lost, and will be stored again.
+    Undeclared(usize),
     /// The kinds with cooldowns that the server does not know yet. They must not be claimed.
     Cooling(BTreeSet<usize>),
     Claimed {

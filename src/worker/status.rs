@@ -11,6 +11,10 @@ pub enum HealthStatus {
     Starting,
     /// It runs jobs, or waits for them.
     Working,
+    /// One of its own statements has been failing for a minute, so a part of its work stands still,
+    /// such as retries or schedules. Its log names the statement and the error. It goes on with all
+    /// other work and keeps trying, so a restart would not help.
+    Failing,
     /// It has lost the database, or waits for a repair or a migration that its log names.
     /// It tries again by itself, so a restart would not help.
     Disconnected,
@@ -31,7 +35,7 @@ impl HealthStatus {
         !matches!(self, Self::Stuck | Self::Stopped)
     }
 
-    /// For a readiness probe. `true` means that it can run jobs.
+    /// For a readiness probe. `true` means that it can do all its work.
     #[must_use]
     pub fn is_ready(self) -> bool {
         self == Self::Working

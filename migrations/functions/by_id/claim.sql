@@ -16,9 +16,10 @@ AS $venturi_named_jobs$
     CASE WHEN job.state = {state.ready_in_lane} THEN job.lane END,
     job.created_at, job.visible_at,
     (own.needs = {needs.limits}) IS TRUE,  -- is_limited
-    -- needs_search: only a search knows about suspected poison jobs, former names and the cooldown
-    -- of a kind, and that a late job needs no start.
+    -- needs_search: only a search knows about suspected poison jobs, unreadable jobs, former names
+    -- and the cooldown of a kind, and that a late job needs no start.
     (job.losses >= {losses.of_suspect}
+      OR job.visible_at = job.unreadable_since
       OR own.names IS NOT NULL AND (own.needs = {needs.limits} OR job.lane > '')
       OR own.needs = {needs.limits} AND (
         own.cools_until > now()

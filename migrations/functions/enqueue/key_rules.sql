@@ -18,7 +18,18 @@ BEGIN
       AND (holder.start_by < CASE holder.state
         WHEN {state.claimed} THEN holder.claimed_at
         ELSE greatest(holder.visible_at, clock_timestamp())
-      END) IS NOT TRUE);
+      END) IS NOT TRUE
+      -- Nor would one that no worker can read. In a deployment, a new worker comes sooner.
+      AND (holder.unreadable_since < now() - interval '5 min'
+        AND holder.visible_at IN (holder.unreadable_since, holder.unreadable_until)
+        -- The worker that has it now may be able to read it.
+        AND holder.state {hint.no_index} <> {state.claimed}
+        -- A workflow that has only passed over an unreadable signal still waits for the next one.
+        AND NOT EXISTS (
+          SELECT FROM journal run
+          WHERE run.job_id = holder.id AND run.run_no = holder.run_count
+            AND run.claimed_by IS NOT NULL AND run.event = {event.paused}
+          {hint.keep_subquery})) IS NOT TRUE);
 END
 $venturi_holds_key$;
 

@@ -107,6 +107,15 @@ BEGIN
       kind_starts = rule.kind_starts, kind_period = rule.kind_period,
       kind_burst = rule.kind_burst, kind_windows = rule.kind_windows,
       changed_at = now();
+    -- The trigger marks only the kinds whose rows were written, but the marks alone may be lost.
+    IF EXISTS (
+      SELECT FROM unnest(all_names) known (name)
+      WHERE NOT EXISTS (
+        SELECT FROM kind_state own
+        WHERE own.kind = known.name AND own.needs >= {needs.limits} {hint.keep_subquery}))
+    THEN
+      PERFORM mark_limited(all_names);
+    END IF;
   END IF;
 END
 $venturi_store_strictest_limits$;

@@ -325,7 +325,7 @@ BEGIN
     FROM ready_ranges(NULL, queue.kind, queue.priority, since => queue.first_job) span
     CROSS JOIN LATERAL (
       {scan_span job}
-      SELECT job.id, job.ctid, job.losses
+      SELECT job.id, job.ctid, job.losses, job.unreadable_by
       FROM live job
       WHERE job.state = {state.ready}
         AND job.kind = queue.kind
@@ -340,8 +340,10 @@ BEGIN
       FOR NO KEY UPDATE SKIP LOCKED
       {end_scan}) job
     LIMIT claim.want) oldest
-  -- All or nothing. Only the general claim knows when a suspected poison job may start.
-  HAVING count(*) = claim.want AND max(oldest.losses) < {losses.of_suspect};
+  -- All or nothing. Only the general claim knows when a suspected poison job may start, and who may
+  -- try an unreadable one.
+  HAVING count(*) = claim.want AND max(oldest.losses) < {losses.of_suspect}
+    AND count(oldest.unreadable_by) = 0;
 
   IF ids IS NOT NULL THEN
     PERFORM list_runs(queue.kind, ids);

@@ -137,7 +137,9 @@ BEGIN
               -- It has to stop the lane even while the worker skips it.
               WHEN source.reader = ANY (ready.unreadable_by) THEN true
               ELSE ready.id <> ALL (claim.skip)
-                AND NOT would_waste_start(ready.kind, ready.unreadable_by)
+                AND NOT leaves_to_others(
+                  current_setting('venturi.reader', true),
+                  ready.kind, ready.unreadable_by, ready.unreadable_until)
             END
             AND (claim.suspect OR ready.losses < {losses.of_suspect})
             -- If an enqueue holds the job, note that a claim wants it (enqueue/wanted.sql).
@@ -162,7 +164,9 @@ BEGIN
             AND coalesce(ready.lane, '') = ''
             AND ready.id <> ALL (claim.skip)
             AND ((ready.visible_at = ready.unreadable_since) IS NOT TRUE
-              OR NOT would_waste_start(ready.kind, ready.unreadable_by))
+              OR NOT leaves_to_others(
+                current_setting('venturi.reader', true),
+                ready.kind, ready.unreadable_by, ready.unreadable_until))
             AND (claim.suspect OR ready.losses < {losses.of_suspect})
             AND (ready.xmax = 0
               OR NOT may_be_held(ready.id, ready.dedup_key)

@@ -172,6 +172,10 @@ BEGIN
           AND {in_span}
           AND coalesce(job.lane, '') = ''
           AND job.id <> ALL (claim.skip)
+          AND ((job.visible_at = job.unreadable_since) IS NOT TRUE
+            OR NOT leaves_to_others(
+              current_setting('venturi.reader', true),
+              job.kind, job.unreadable_by, job.unreadable_until))
           AND (claim.suspect OR job.losses < {losses.of_suspect})
         ORDER BY job.created_at, job.id
         LIMIT 1

@@ -1,36 +1,38 @@
--- Jobs that some workers can't read, in lanes and under limits.
+-- Jobs that some workers can't read.
 --
--- An old worker fails to decode a job, and a new one makes it ready in order to try it. But a lane
--- with a backlog is always full, and the worker that frees a permit takes the next job itself. So
--- the old worker would get the job again and again. Under a rate, each try would also use a start,
--- and the jobs behind it would get none. Three rules prevent that:
+-- An old worker fails to decode a job, and a new one makes it ready in order to try it. Any claim
+-- could get it then, and seven old workers would mostly beat one new one. Three rules prevent that:
 --
---   * A worker that has tried a job stops at it, until the lane has been due for 2 s (offer_jobs).
---     The lane keeps its turn, so the other workers hear of it, and one of them takes the job. The
---     wait has an end because they may all be busy or gone. The fast paths give up at such a job.
---   * A try in which no handler has begun gives its start back to the lane's rate.
---   * A start under `rate_in_all` can't be given back, because storing a result must not hold the
---     lock of a kind. So there a worker does not try a job twice while another has yet to try it.
+--   * A worker that has tried a job passes over it while another has yet to try it.
+--   * A lane with a backlog is always full, and the worker that frees a permit takes the next job
+--     itself. So a worker that has tried a job stops at it, until the lane has been due for 2 s
+--     (offer_jobs). The lane keeps its turn, so the other workers hear of it, and one of them takes
+--     the job. The wait has an end because they may all be busy or gone.
+--   * A try in which no handler has begun gives its start back to the lane's rate. A start under
+--     `rate_in_all` stays used, because storing a result must not hold the lock of a kind.
 --
--- The claim puts the name of its worker into the setting `venturi.reader`.
+-- The fast paths and the claims by ID leave such a job to a search. A search through lanes puts the
+-- name of its worker into the setting `venturi.reader`.
 --
 -- README.md explains the terms and the names that all files of this folder use.
 
--- True if the worker of this claim has to leave a ready job to others, to save a start of its kind.
+-- True if the worker `reader` has to leave a job to others, which was made ready before its time.
 --   tried  the workers that could not read the job
-CREATE OR REPLACE FUNCTION {schema}.would_waste_start(of_kind text, tried text[]) RETURNS boolean
+--   until  its due time. From then on any worker may take it, so one that hangs can't hold it up
+CREATE OR REPLACE FUNCTION {schema}.leaves_to_others(
+  reader text, of_kind text, tried text[], until timestamptz) RETURNS boolean
 LANGUAGE plpgsql STABLE
-AS $venturi_would_waste_start$
+SET search_path = pg_catalog, {schema}, pg_temp
+AS $venturi_leaves_to_others$
 BEGIN
-  RETURN (current_setting('venturi.reader', true) = ANY (tried)) IS TRUE
-    AND EXISTS (
-      SELECT FROM limits_of(names_of(of_kind), of_lane => '') rule
-      WHERE rule.kind_starts IS NOT NULL)
-    AND EXISTS (
-      SELECT FROM worker other
-      WHERE of_kind = ANY (other.kinds) AND other.expires_at > now() AND other.name <> ALL (tried));
+  IF (reader = ANY (tried) AND until > now()) IS NOT TRUE THEN
+    RETURN false;
+  END IF;
+  RETURN EXISTS (
+    SELECT FROM listed_workers() other
+    WHERE of_kind = ANY (other.kinds) AND other.expires_at > now() AND other.name <> ALL (tried));
 END
-$venturi_would_waste_start$;
+$venturi_leaves_to_others$;
 
 -- Gives the start of a job back to the rate of its lane. Returns true if it has done so.
 -- It never waits, because the statement that stores results calls it. The start stays used if a

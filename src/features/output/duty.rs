@@ -41,6 +41,8 @@ pub(crate) struct Outputs {
     rest: Timer,
     /// The encoding of the database lacks some characters.
     writes_ascii: bool,
+    /// A step or a checkpoint has come whose output has had no statement yet.
+    precedes_step: bool,
 }
 
 impl Duty for Outputs {
@@ -61,6 +63,7 @@ impl Duty for Outputs {
             // No later run repeats the output of this work, so it goes first.
             (request @ (HandlerRequest::StoreStep(_) | HandlerRequest::Checkpoint { .. }), Some(source)) => {
                 source.hurry();
+                self.precedes_step = true;
                 return Some(request);
             }
             (request, _) => return Some(request),
@@ -79,6 +82,7 @@ impl Duty for Outputs {
     }
 
     fn next(&mut self, cx: &WorkerContext, _: ConnectionId) -> Option<Call<Self>> {
+        self.precedes_step = false;
         let is_regular = !self.rest.is_running(cx.now);
         let writes = self.due_writes(cx, is_regular);
         if writes.is_empty() {
@@ -94,6 +98,10 @@ impl Duty for Outputs {
             }
             it.replied(cx, sent, reply)
         }))
+    }
+
+    fn keeps_its_place(&self, _: &WorkerContext) -> bool {
+        self.precedes_step
     }
 
     fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {

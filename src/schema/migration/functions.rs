@@ -40,6 +40,7 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/roles.sql"),
     include_str!("../../../migrations/functions/fleet/workers.sql"),
     include_str!("../../../migrations/functions/fleet/policies.sql"),
+    include_str!("../../../migrations/functions/fleet/declared.sql"),
     include_str!("../../../migrations/functions/fleet/abandoned.sql"),
     include_str!("../../../migrations/functions/lanes/ranges.sql"),
     include_str!("../../../migrations/functions/lanes/coverage.sql"),

@@ -500,6 +500,7 @@ pub(crate) fn claim(worker: &str) -> Claim {
         past_locked: false,
         passes_busy: false,
         sharers: Vec::new(),
+        declared: Vec::new(),
         suspect: true,
     }
 }

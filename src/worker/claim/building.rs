@@ -279,7 +279,15 @@ impl Claimer {
             finds_lanes: true,
             ..Claim::default()
         };
+        let mut is_checked = [false; 3];
         for open in &capacity.kinds {
+            // The database loses the rules of all kinds together, so one kind for each table is
+            // enough to notice. More would make a claim cost more with each kind.
+            let before = is_checked;
+            is_checked.iter_mut().zip(open.rule.declares()).for_each(|(is_checked, has)| *is_checked |= has);
+            if is_checked != before {
+                claim.declared.push(open.rule.kind);
+            }
             // The jobs of a renamed kind may be stored under any of its names.
             for name in open.rule.names() {
                 claim.kinds.push(name);

@@ -74,7 +74,6 @@ use batching::batches;
 use batching::lingering::Lingering;
 use batching::stream::Stream;
 use holding_back::throttle::Throttle;
-use holding_back::unreadable::UnreadableJobs;
 use holding_back::yielding::Yielding;
 use lanes_and_limits::lanes::Lanes;
 use lanes_and_limits::limits::KindLimits;
@@ -118,8 +117,8 @@ pub(super) struct Claimer {
     /// The priority floor of the search that has begun the open batches. So a batch that has begun
     /// on the quota of a low priority is filled with that priority.
     batch_priority_floor: PriorityFloor,
-    /// Kinds whose declarations are not stored yet. The server would let a claim exceed the limits
-    /// in those.
+    /// Kinds whose declarations are not stored yet, or are lost. A claim with one of those would
+    /// fail, and so hold up the other kinds.
     undeclared: BTreeSet<usize>,
     /// Kinds whose cooldowns are not stored yet. The server would let a claim ignore those.
     cooling: BTreeSet<usize>,
@@ -136,8 +135,6 @@ pub(super) struct Claimer {
     throttle: Throttle,
     /// Jobs that make claims fail.
     quarantine: Quarantine,
-    /// Jobs that this worker has just left to others.
-    unreadable: UnreadableJobs,
     /// The slots that this worker shares with others of its program.
     sharing: Option<Sharing>,
     ahead: FetchingAhead,
@@ -251,7 +248,6 @@ impl Claimer {
             yielding: Yielding::default(),
             throttle: Throttle::default(),
             quarantine: Quarantine::default(),
-            unreadable: UnreadableJobs::default(),
             sharing: Sharing::new(rules, wake),
             ahead: FetchingAhead::new(rules),
             stream: Stream::default(),
@@ -296,7 +292,7 @@ impl Claimer {
         }
         // These only lead to claims. A worker without a free slot need not wake up for them.
         if cx.can_start_jobs() {
-            let of_jobs = self.readiness.timers().chain(self.quarantine.timers()).chain([self.unreadable.timer()]);
+            let of_jobs = self.readiness.timers().chain(self.quarantine.timers());
             deadline = sooner(deadline, cx.soonest(of_jobs.chain(self.poll.timers()).chain([self.throttle.timer()])));
         }
         deadline
@@ -362,10 +358,9 @@ impl Claimer {
     }
 
     /// Jobs that this worker must not claim now: those whose earlier run still goes on here, those
-    /// that make statements fail or that it can't read, and those that a test has asked to leave
-    /// alone.
+    /// that make statements fail, and those that a test has asked to leave alone.
     fn skipped(&self, cx: &WorkerContext) -> impl Iterator<Item = i64> {
         let of_tests = cx.rules.config.drain.iter().flat_map(|drain| drain.skip.iter().copied());
-        cx.runs.zombies().chain(self.quarantine.jobs()).chain(self.unreadable.jobs()).chain(of_tests)
+        cx.runs.zombies().chain(self.quarantine.jobs()).chain(of_tests)
     }
 }

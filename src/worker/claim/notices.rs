@@ -19,6 +19,7 @@ use super::other_workers::announcer::KnownTo;
 use super::searches::BACKLOG_AGE;
 use crate::sql::notification::Claimant;
 use crate::worker::capacity::Capacity;
+use crate::worker::kinds::KindRule;
 use crate::worker::notify::outbox::CLAIM_WITHIN;
 use crate::worker::prelude::*;
 use crate::worker::queries::relay::OutboxState;
@@ -30,9 +31,8 @@ impl Claimer {
         if polls {
             self.limits.forget_unlimited();
         }
-        // Neither of these knows the kinds of its jobs.
-        let ended_skips = [self.quarantine.release(cx), self.unreadable.release(cx)];
-        if ended_skips.contains(&true) || polls {
+        // The quarantine does not know the kinds of its jobs.
+        if self.quarantine.release(cx) || polls {
             self.expect_any_job(cx);
         }
         if !self.announcer.is_empty() {
@@ -75,6 +75,9 @@ impl Claimer {
                 if cx.rules.kind(kind).is_some_and(|rule| !rule.limits.is_none()) {
                     self.use_lanes(kind);
                 }
+            }
+            Notice::Undeclared(kind) if cx.rules.kind(kind).is_some_and(KindRule::needs_declaration) => {
+                self.undeclared.insert(kind);
             }
             Notice::Cooling(ref kinds) => {
                 let were_cooling = std::mem::replace(&mut self.cooling, kinds.clone());

@@ -123,15 +123,11 @@ impl Claimer {
     }
 
     pub(super) fn result_stored(&mut self, cx: &WorkerContext, result: &RunResult) {
-        if result.settlement.retry.reader_timeout.is_some() {
-            // A drain would end without a skipped job that has become ready again.
-            if !cx.shutdown.stops_by_itself() {
-                self.unreadable.add(cx, result.settlement.id.job);
-            }
-            // The job may have given its start back to the rate of its lane.
-            if let Some(kind) = result.kind.filter(|kind| self.limits.of(*kind).uses_lanes()) {
-                self.expect_jobs_of(cx, kind);
-            }
+        // An unreadable job may have given its start back to the rate of its lane.
+        if result.settlement.retry.reader_timeout.is_some()
+            && let Some(kind) = result.kind.filter(|kind| self.limits.of(*kind).uses_lanes())
+        {
+            self.expect_jobs_of(cx, kind);
         }
         // The fast path only checks the lanes of the jobs that its own exchange completes.
         if result.counts_as != CountsAs::Settled || result.settlement.outcome != JournalEvent::Completed {

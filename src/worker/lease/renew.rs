@@ -71,6 +71,11 @@ impl Duty for Renewer {
         cx.soonest([self.due, stuck(cx)])
     }
 
+    /// A late renewal may cost the worker its jobs, and there are only a few in each lease.
+    fn keeps_its_place(&self, _: &WorkerContext) -> bool {
+        true
+    }
+
     fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match notice {
             Notice::RunStarted(_, kind) if cx.rules.config.renew_leases => {

@@ -9,7 +9,8 @@
 //! 5. A job may wait for an earlier run with its dedup key. Scan again when that run ends here, and
 //!    each second in case it ends elsewhere.
 //! 6. Also take the jobs that other workers could not read, and this one has not tried. Take only
-//!    as many as it will start soon, because the workers that have failed would get the rest again.
+//!    as many as it will start soon, because the claims of those workers have to read past them.
+//!    Take the next ones when a slot is free again.
 
 pub(crate) mod queries;
 
@@ -45,6 +46,8 @@ pub(crate) struct Promotion {
     /// This worker has tried all jobs that others had left by then. They may be many, and wait for
     /// an hour, so its scans don't read them again.
     tried_until: Option<Instant>,
+    /// The last scan has left such jobs.
+    has_untried: bool,
     /// The jobs for which due ones wait, as the last scan has found.
     earlier: Vec<i64>,
     /// The jobs that it has claimed from a backlog since its last scan. It never has a free slot
@@ -97,7 +100,9 @@ impl Duty for Promotion {
                 self.next_due.set_sooner(own_slice);
                 self.due_since_query.set_sooner(own_slice);
             }
-            Notice::Stored(ref result) if self.earlier.contains(&result.settlement.id.job) => self.is_caught_up = false,
+            Notice::Stored(ref result) if self.has_untried || self.earlier.contains(&result.settlement.id.job) => {
+                self.is_caught_up = false;
+            }
             Notice::PollSent => self.due_since_query.stop(),
             Notice::Polled(work) => {
                 self.learn(cx, work.next_due);
@@ -146,10 +151,12 @@ impl Promotion {
         let reply = reply.inspect_err(|_| self.failed(cx))?;
         self.earlier = reply.earlier;
         self.learn(cx, reply.next_due);
-        if reply.more_due || reply.more_untried {
+        if reply.more_due {
             self.next_due.set_sooner(if reply.jobs.is_empty() { cx.after(RETRY_LOCKED) } else { cx.now });
         }
+        self.has_untried = reply.more_untried;
         if reply.more_untried {
+            self.next_due.set_sooner(cx.after(RETRY_LOCKED));
             self.tried_until = None;
         }
         let (untried, due): (Vec<_>, Vec<_>) = reply.jobs.into_iter().partition(|(job, _)| reply.untried.contains(job));

@@ -44,9 +44,9 @@ impl Method {
     /// How many parameters such a claim has.
     pub(super) fn params(self) -> usize {
         match self {
-            Self::ById => 9,
-            Self::Plain | Self::Locking => 13,
-            Self::InLanes => 16,
+            Self::ById => 10,
+            Self::Plain | Self::Locking => 14,
+            Self::InLanes => 17,
         }
     }
 
@@ -63,6 +63,7 @@ impl Method {
             let kinds = with_part(&kinds, "{first}", &head("(cardinality($3::text[]) > {rows})::int", ""));
             (kinds.replace("{rows}", ROWS), "", with_part(include_str!("parts/lock.sql"), "{allowed}", ALLOWED))
         };
+        let is_declared = include_str!("parts/is_declared.sql").replace("{last}", &format!("${}", self.params()));
         let parts = [
             ("{candidates}", include_str!("parts/candidates.sql")),
             ("{kinds}", &kinds),
@@ -74,6 +75,7 @@ impl Method {
             ("{batch_limit}", include_str!("parts/batch_limit.sql")),
             ("{limited_kinds}", include_str!("parts/limited_kinds.sql")),
             ("{for_fetch_ahead}", include_str!("parts/for_fetch_ahead.sql")),
+            ("{is_declared}", &is_declared),
         ];
         parts.iter().fold(template.to_owned(), |sql, (placeholder, part)| with_part(&sql, placeholder, part))
     }
@@ -91,6 +93,8 @@ pub(crate) struct Claim {
     /// Names that share the capacity of the name before them. A plain search can't count them
     /// together.
     pub(crate) sharers: Vec<&'static str>,
+    /// The claim fails unless the database has what the worker has declared for these kinds.
+    pub(crate) declared: Vec<&'static str>,
     /// The code of the most urgent priority to take; 0 takes all.
     pub(crate) priority_floor: i32,
     pub(crate) want: i32,
@@ -228,6 +232,7 @@ impl Claim {
                 param(&self.skip),
                 param(by_id.empties_outbox),
                 param(&by_id.unblocked),
+                param(&self.declared),
             ]);
             return params;
         }
@@ -247,6 +252,7 @@ impl Claim {
                 param(round.lingers_as_json()),
                 param(self.purpose == Purpose::Ahead),
                 param(self.purpose == Purpose::Probe),
+                param(&self.declared),
             ]);
             return params;
         }
@@ -255,6 +261,7 @@ impl Claim {
             param(self.finds_lanes),
             param(self.passes_busy),
             param(self.purpose == Purpose::Ahead),
+            param(&self.declared),
         ]);
         params
     }

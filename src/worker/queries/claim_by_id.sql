@@ -13,6 +13,7 @@
 --   $7 skip bigint[]            jobs to leave alone
 --   $8 empties_outbox bool      also take the jobs whose notifications wait in the outbox
 --   $9 unblocked text[]         the kinds with limits in which the worker knows of no waiting job
+--   $10 declared text[]         the kinds whose rules have to be stored
 -- Rows: those of the function.
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED, and advisory ones for the outbox, lanes and limits; waits
 --   only as list_runs does.
@@ -32,3 +33,5 @@ FROM {schema}.claim_named(
   is_beat       => $8::bool,
   unblocked     => $9::text[],
   first_changes => '{}'::bigint[]) claim
+WHERE
+  {is_declared}

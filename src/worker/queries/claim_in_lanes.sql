@@ -24,6 +24,7 @@
 --   $14 lingers text            the kinds whose batches linger, as rate_in_claim reads them
 --   $15 is_ahead bool           the jobs are fetched ahead of free slots
 --   $16 is_probe bool           find out which kinds may be fetched ahead
+--   $17 declared text[]         the kinds whose rules have to be stored
 -- Rows: those of claim_by_turns, with the columns of three parts. The first row has no job.
 -- Locks: as choose_by_turns. It waits for other claims of a kind that has a limit or a rate in all.
 -- Index: turn_due, turn_pkey, lane_change_pkey, live_pkey, live_lanes, live_ready, live_begun,
@@ -52,3 +53,5 @@ FROM (SELECT $1::text AS worker, set_config('venturi.lingers', $14::text, true))
     survey_lasts  => $11::float8,
     favour        => ($12::int, $13::timestamptz),  -- boost_floor, passed_at
     is_ahead      => $15::bool) claim
+WHERE
+  {is_declared}

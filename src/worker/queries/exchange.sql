@@ -4,7 +4,7 @@
 -- need two commits, or a BEGIN and a COMMIT around them. This one statement needs neither.
 -- A completion makes no job ready, so the claim misses nothing by sharing its snapshot.
 --
--- The first 13 parameters are those of claim.sql. Those of the settlement follow, without the
+-- The first 14 parameters are those of claim.sql. Those of the settlement follow, without the
 -- worker, which both have. exchange.rs renumbers them.
 -- Rows: those of claim. The first also has the columns of settle_completed.
 -- Locks: as settle_completed and claim; never waits.

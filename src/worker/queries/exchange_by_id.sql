@@ -6,7 +6,7 @@
 --
 -- The parameters are those of claim_by_id.sql, which explains them:
 --   $1 worker  $2 leases  $3 kinds  $4 capacities  $5 want  $6 ids  $7 skip  $8 empties_outbox
---   $9 unblocked
+--   $9 unblocked  $10 declared
 -- Those of the settlement follow, without the worker. exchange.rs renumbers them.
 -- Rows: those of claim_named. The first also has the columns of settle_completed.
 -- Locks: as settle_completed and claim_named.
@@ -34,3 +34,5 @@ FROM (
     is_beat       => $8::bool,
     unblocked     => $9::text[],
     first_changes => '{}'::bigint[]) claim
+WHERE
+  {is_declared}

@@ -8,7 +8,7 @@
 -- The parameters are those of claim_in_lanes.sql, which explains them:
 --   $1 worker  $2 leases  $3 kinds  $4 capacities  $5 priority_floor  $6 want  $7 spare
 --   $8 skip  $9 suspect  $10 cursor  $11 fast_path_lasts  $12 boost_floor
---   $13 passed_at  $14 lingers  $15 is_ahead  $16 is_probe
+--   $13 passed_at  $14 lingers  $15 is_ahead  $16 is_probe  $17 declared
 -- Those of the settlement follow, without the worker. exchange.rs renumbers them.
 -- Rows: those of claim_in_lanes. The first also has the columns of settle_completed.
 -- Locks: as settle_completed and claim_in_lanes.
@@ -58,3 +58,5 @@ FROM (
     survey_lasts  => $11::float8,
     favour        => ($12::int, $13::timestamptz),  -- boost_floor, passed_at
     is_ahead      => $15::bool) claim
+WHERE
+  {is_declared}

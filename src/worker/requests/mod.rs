@@ -28,6 +28,7 @@ use crate::sql::notification::CancelledJobs;
 use crate::worker::notice::Directive;
 use crate::worker::prelude::*;
 use crate::worker::runs::confirmation::Confirmation;
+use crate::worker::runs::run::RowState;
 
 /// The most steps that one statement stores, and the bytes after which it takes no more.
 const MAX_STEPS: usize = 500;
@@ -64,6 +65,15 @@ enum Waiting {
     Steps(Vec<StoreStep>, usize),
 }
 
+impl Waiting {
+    fn is_of(&self, is_such_a_run: impl Fn(RunId) -> bool) -> bool {
+        match self {
+            Self::Single(id, _) => is_such_a_run(*id),
+            Self::Steps(steps, _) => steps.iter().any(|it| is_such_a_run(it.step.id)),
+        }
+    }
+}
+
 /// Makes the statement for a run.
 type Request = Box<dyn FnOnce(RunId) -> Call<Requests>>;
 
@@ -75,10 +85,7 @@ impl Duty for Requests {
         // The requests of a run that has ended must come before its result.
         let can_go =
             |id| has_ended(cx, id) || !self.pause.is_running(cx.now) && (cx.shutdown.is_forced() || !backs_off(id));
-        let first = self.waiting.iter().position(|waiting| match waiting {
-            Waiting::Single(id, _) => can_go(*id),
-            Waiting::Steps(steps, _) => steps.iter().any(|it| can_go(it.step.id)),
-        });
+        let first = self.waiting.iter().position(|waiting| waiting.is_of(can_go));
         Some(match self.waiting.remove(first?)? {
             Waiting::Single(id, request) => request(id),
             Waiting::Steps(steps, _) => store_steps(cx, steps),
@@ -88,6 +95,12 @@ impl Duty for Requests {
     fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
         let cancel = self.cancels.first().map(|(timer, _)| *timer);
         cx.soonest(self.failing.values().map(|(timer, ..)| *timer).chain([self.pause]).chain(cancel))
+    }
+
+    /// The requests of a run that has ended must come before its result.
+    fn keeps_its_place(&self, cx: &WorkerContext) -> bool {
+        let has_result = |id| cx.runs.get(id).is_some_and(|run| !run.is_running() && run.row == RowState::Unsettled);
+        self.waiting.iter().any(|waiting| waiting.is_of(has_result))
     }
 
     fn on_request(&mut self, cx: &WorkerContext, id: RunId, request: HandlerRequest) -> Option<HandlerRequest> {

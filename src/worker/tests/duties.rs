@@ -129,8 +129,7 @@ fn a_duty_that_has_failed_for_a_minute_shows_in_the_health_and_the_log() {
             assert_eq!(health(&world, 1), "working", "{case}");
             work(&mut world);
             work(&mut world);
-            // The worker stores the problem in a schedule whose job the server rejects.
-            let is_reported = |it: &Event| matches!(it, Event::StatementFailed { .. } | Event::ScheduleProblem { .. });
+            let is_reported = |it: &Event| matches!(it, Event::StatementFailed { .. });
             assert!(world.nodes[1].events(is_reported) > 0, "{case}");
             assert_eq!(health(&world, 1), "failing", "{case}");
 

@@ -101,6 +101,11 @@ impl Row {
         self.state == State::Scheduled && self.undecoded.as_ref().is_some_and(|mark| mark.until == self.visible)
     }
 
+    /// A worker has made it ready before its time, in order to try if it can read it.
+    fn is_offered(&self) -> bool {
+        self.state == State::Ready && self.undecoded.as_ref().is_some_and(|mark| mark.since == self.visible)
+    }
+
     /// Empty if it has none.
     fn lane(&self) -> &str {
         self.lane.as_deref().unwrap_or_default()
@@ -179,6 +184,8 @@ pub(crate) struct Server {
     pub(crate) locked: BTreeSet<i64>,
     /// Live rows that the server can't return, for example because of a damaged page.
     pub(crate) unreadable: BTreeSet<i64>,
+    /// The jobs that may be [offered](Row::is_offered), so that no claim has to read all.
+    offered: BTreeSet<i64>,
     /// How many old finished jobs cleanups will find besides those in `finished`.
     pub(crate) to_delete: u64,
     pub(crate) sweeps: Vec<(Duration, Sweep)>,
@@ -198,6 +205,8 @@ pub(crate) struct Server {
     pub(crate) throughput: Vec<(Duration, EndedRuns)>,
     /// The live workers, with their declared kinds.
     pub(crate) workers: BTreeMap<String, BTreeSet<String>>,
+    /// When the row of each worker expires.
+    expiries: BTreeMap<String, Duration>,
     /// The schedules that each worker has named, with the hashes of their definitions.
     pub(crate) announced: BTreeMap<String, BTreeMap<String, i64>>,
     /// When an expired worker can be removed.
@@ -458,6 +467,7 @@ impl Server {
         let mut untried = self.untried(&promote.kinds, &promote.worker, within);
         untried.retain(|id| !self.locked.contains(id));
         untried.truncate(usize::try_from(promote.most_untried).unwrap());
+        self.offered.extend(&untried);
         for &id in &untried {
             let version = self.next_version();
             let row = self.live.get_mut(&id).unwrap();

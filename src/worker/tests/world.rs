@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use crate::connection::fault::{Fault, FaultKind, OutcomeKnown};
+use crate::connection::fault::{Fault, FaultKind, OutcomeKnown, UNDECLARED};
 use crate::connection::pooler::Route;
 use crate::connection::state::StatementId;
 use crate::error::Error;
@@ -735,6 +735,10 @@ impl World {
             && self.nodes[node].connected.get(&connection) == Some(&epoch)
         {
             let fault = Fault { kind: FaultKind::Statement, message: "invalid page".to_owned(), ..refused() };
+            return self.schedule(TRIP / 2, Happening::Tell(node, Input::Reply(id, Err(fault))));
+        }
+        if claim_of(&statement).is_some_and(|claim| !self.server.has_declarations(claim)) {
+            let fault = Fault { code: Some(SqlState::from_code(UNDECLARED)), ..refused() };
             return self.schedule(TRIP / 2, Happening::Tell(node, Input::Reply(id, Err(fault))));
         }
         // The server executes a statement that it has received, even if the connection is gone.

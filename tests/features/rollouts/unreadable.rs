@@ -9,7 +9,8 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use test_support::wait::until;
 use venturi::{
-    Batch, BatchJob, CancellationToken, Context, Database, Effect, JobId, JobStatus, Submit, Task, TaskError, r#async, blocking,
+    Batch, BatchJob, CancellationToken, Context, Database, Effect, JobId, JobStatus, Submit, Task, TaskError, r#async,
+    blocking,
 };
 
 use super::{DAY, HOUR, Running};
@@ -339,7 +340,9 @@ fn the_job_has_its_unique_key_again_once_a_worker_can_read_it() {
 
     let (queue, handled) = (site.queue.clone(), Arc::clone(&site));
     let calls_and_fails = move |_: Mail<New>| {
-        let call = queue.enqueue(Submit::new(Mail(New::Welcome)).once_until_ended("ada"));
+        // A call from the handler's own thread would take the key.
+        let call = || queue.enqueue(Submit::new(Mail(New::Welcome)).once_until_ended("ada").delay(DAY));
+        let call = std::thread::scope(|scope| scope.spawn(call).join().unwrap());
         note(&handled, &call.map(|it| it.effect).ok());
         Err::<(), _>(TaskError::from("502"))
     };

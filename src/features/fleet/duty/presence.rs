@@ -46,9 +46,6 @@ impl Duty for Presence {
         if is_finished(cx) {
             return None;
         }
-        if self.expiry.take(cx.now) {
-            self.declare_again();
-        }
         let is_silent =
             cx.since(cx.connections.used_at(ConnectionId::Watch)) >= SILENCE && connection == ConnectionId::Watch;
         let horizon = if is_silent { cx.after(SILENCE) } else { cx.now };
@@ -57,6 +54,12 @@ impl Duty for Presence {
             is_due && (connection == ConnectionId::Watch || !cx.connections.is_up(ConnectionId::Watch));
         let batch = if connection == ConnectionId::Work { self.batches.pop_front() } else { None };
         batch.map(|batch| self.declare(cx, batch)).or_else(|| sends_heartbeat.then(|| self.send_heartbeat(cx)))
+    }
+
+    fn tick(&mut self, cx: &WorkerContext) {
+        if self.expiry.take(cx.now) {
+            self.declare_again(cx);
+        }
     }
 
     fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
@@ -68,9 +71,8 @@ impl Duty for Presence {
         if matches!(notice, Notice::Outage(Outage::ClockJumped) | Notice::Connected(ConnectionId::Work)) {
             self.due = self.due.min(Some(cx.now));
         }
-        // A schema that is made anew has no limits, so the first claim can't wait for that reply.
         if matches!(notice, Notice::TableMissing) {
-            self.declare_again();
+            self.declare_again(cx);
         }
     }
 }
@@ -127,7 +129,7 @@ impl Presence {
                 it.batches.push_back(std::mem::take(&mut it.unjoined));
             }
             if reply.kinds < expected {
-                it.declare_again();
+                it.declare_again(cx);
             }
             Ok(())
         })
@@ -145,8 +147,9 @@ impl Presence {
         self.expiry.set(cx.after(left(lifetime(cx))));
     }
 
-    fn declare_again(&mut self) {
+    fn declare_again(&mut self, cx: &WorkerContext) {
         if !self.declared.is_empty() {
+            self.declared.iter().for_each(|kind| cx.out.notice(Notice::Undeclared(*kind)));
             self.batches.push_front(std::mem::take(&mut self.declared).into_iter().collect());
         }
     }

@@ -329,6 +329,7 @@ impl Stage<'_> {
             past_locked: it.past_locked,
             passes_busy: it.passes_busy,
             sharers: Vec::new(),
+            declared: Vec::new(),
             suspect: true,
             by_id: None,
             purpose: if it.passes_busy && it.want.is_multiple_of(2) { Purpose::Ahead } else { Purpose::Probe },

@@ -6,9 +6,7 @@
 //! | file | the job is back because | so the worker |
 //! |---|---|---|
 //! | `yielding.rs` | it has paused without a delay | skips it until another job has ended |
-//! | `unreadable.rs` | this worker can't read its payload | skips it for a moment |
 //! | `throttle.rs` | its thread or future could not be started | pauses all claims |
 
 pub(super) mod throttle;
-pub(super) mod unreadable;
 pub(super) mod yielding;

@@ -14,7 +14,7 @@
 --   earlier bigint[]   the earlier jobs for which due ones with their dedup keys wait
 --   more_due bool      a due job is left: above the limit (ask again at once), or locked by another
 --                      transaction (within 1 s)
---   more_untried bool  the same for a job that this worker has not tried
+--   more_untried bool  a job is left that this worker has not tried
 --   next_due float8    seconds from now until the next one is due. NULL: none within the horizon
 -- Locks: FOR NO KEY UPDATE SKIP LOCKED; never waits. Locked rows do not count, so they hide no
 --   later ones.

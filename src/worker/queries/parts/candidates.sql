@@ -14,8 +14,12 @@
 --   $10 past int            how many of the first rows to leave to another claim of this worker
 --   $11 finds_lanes bool    first find out if the claim has to go through lanes. False on the
 --                           second connection, which only claims once the first has done so
+--   $14 declared text[]     the kinds whose rules have to be stored
 
-known AS MATERIALIZED (SELECT {schema}.current_mark() AS mark),
+known AS MATERIALIZED (
+  SELECT {schema}.current_mark() AS mark
+  WHERE
+    {is_declared}),
 
 -- A plain search knows neither lanes nor limits, and their jobs may be more urgent. So it takes
 -- nothing if it finds a kind that has them, and the worker sends a claim through lanes instead.

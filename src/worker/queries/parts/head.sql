@@ -15,6 +15,10 @@ CROSS JOIN LATERAL (
     AND ready.priority = scan.priority
     AND {in_span}
     AND ready.id <> ALL ($8::bigint[])  -- skip
+    -- See migrations/functions/lanes/unreadable.sql.
+    AND ((ready.visible_at = ready.unreadable_since) IS NOT TRUE
+      OR NOT {schema}.leaves_to_others(
+        $1::text, ready.kind, ready.unreadable_by, ready.unreadable_until))
     AND ($9::bool OR ready.losses < {losses.of_suspect})  -- suspect
     AND
     {is_free}

@@ -93,7 +93,7 @@ fn among_many_kinds_few_are_looked_through() {
     db.client.batch_execute(&format!("PREPARE claim AS {}", db.texts.sql(CLAIM))).unwrap();
     let mut read = |spare: i32| {
         let claim = format!(
-            "EXECUTE claim('w', '{{60}}', '{{{}}}', array_fill(9, '{{12}}'), 0, 8, {spare}, '{{}}', true, 0, true, false, false)",
+            "EXECUTE claim('w', '{{60}}', '{{{}}}', array_fill(9, '{{12}}'), 0, 8, {spare}, '{{}}', true, 0, true, false, false, '{{}}')",
             MANY.join(",")
         );
         let rows = db.render("SELECT pg_stat_get_xact_tuples_fetched('{schema}.live_ready'::regclass)");
@@ -105,6 +105,19 @@ fn among_many_kinds_few_are_looked_through() {
     let (many, whole) = (read(2), read(4));
     assert!((106..=112).contains(&whole), "nine of each, its capacity: {whole}");
     assert!((100..=104).contains(&many), "one of each, and nine of ten: {many}");
+}
+
+#[test]
+fn each_sort_of_claim_fails_without_the_declarations_that_it_names() {
+    let mut db = Db::new();
+    let exchanges = samples().into_iter().filter_map(|statement| statement.get::<SettleAndClaim>().cloned());
+    let claims: Vec<_> = exchanges.filter_map(|exchange| Some((exchange.settle, exchange.claim?))).collect();
+    assert!(claims.len() >= 10);
+    for (settle, claim) in claims {
+        let exchange = SettleAndClaim { settle, claim: Some(Claim { declared: vec!["a"], ..claim }) };
+        let error = try_ask(&mut db.client, &db.texts, &exchange).unwrap_err();
+        assert!(format!("{error:?}").contains("VT003"), "{error:?}");
+    }
 }
 
 /// The claim waits for a lock after it has taken its snapshot, and another worker is faster.
@@ -122,8 +135,9 @@ fn a_claim_in_a_backlog_locks_no_row_that_was_claimed_after_its_snapshot() {
         let sql = sql.replace(filter, &format!("(SELECT pg_advisory_xact_lock({key})) IS NOT NULL AND {filter}"));
         slow.batch_execute(&format!("PREPARE it AS {sql}; BEGIN")).unwrap();
         db.run(&format!("SELECT pg_advisory_lock({key})"));
-        let execute =
-            format!("EXECUTE it('w', '{{60,60}}', '{kinds}', '{{9,9}}', 0, 2, 0, '{{}}', true, 0, true, true, false)");
+        let execute = format!(
+            "EXECUTE it('w', '{{60,60}}', '{kinds}', '{{9,9}}', 0, 2, 0, '{{}}', true, 0, true, true, false, '{{}}')"
+        );
         let claimed = std::thread::scope(|scope| {
             let claiming = scope.spawn(|| slow.query(&execute, &[]).unwrap());
             let waits =

@@ -27,7 +27,7 @@ impl Server {
             let is_unblocked = unblocked.contains(&row.kind) || !self.has_limit_in_all(row.kind);
             let has_capacity = is_unblocked && self.kind_capacity(row.kind, &mut Vec::new()) > taken;
             let is_late = row.start_by.is_some_and(|at| at < self.now);
-            let reason = if fits && row.losses < 2 && (!is_limited || has_capacity && !is_late) {
+            let reason = if fits && row.losses < 2 && !row.is_offered() && (!is_limited || has_capacity && !is_late) {
                 self.check_lane(id, row, &jobs).or(self.locked.contains(&id).then_some(LeftAs::Locked))
             } else if is_limited || !row.lane().is_empty() {
                 Some(LeftAs::NeedsLanes)

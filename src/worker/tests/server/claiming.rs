@@ -27,6 +27,8 @@ struct Chosen {
 
 impl Server {
     pub(super) fn claim(&mut self, claim: &Claim) -> ClaimReply {
+        self.offered.retain(|id| self.live.get(id).is_some_and(Row::is_offered));
+        let claim = &self.with_skips(claim);
         self.rounds.extend(claim.round.clone());
         self.live.queue_ready();
         let mut reply = ClaimReply::default();
@@ -51,6 +53,27 @@ impl Server {
         ClaimReply { jobs, looked, lanes, ..reply }
     }
 
+    /// Like the SQL function `require_declarations`.
+    pub(crate) fn has_declarations(&self, claim: &Claim) -> bool {
+        let declared = self.workers.get(&*claim.worker);
+        claim.declared.iter().all(|kind| declared.is_some_and(|kinds| kinds.contains(*kind)))
+    }
+
+    /// The claim also skips the jobs for which the SQL function `leaves_to_others` is true.
+    fn with_skips(&self, claim: &Claim) -> Claim {
+        let is_live = |worker: &str| self.expiries.get(worker).is_some_and(|expiry| *expiry > self.now);
+        let is_left = |row: &Row| {
+            row.undecoded.as_ref().filter(|_| row.is_offered()).is_some_and(|mark| {
+                let mut untried = self.workers.iter().filter(|(name, _)| is_live(name) && !mark.by.contains(*name));
+                mark.by.contains(&*claim.worker)
+                    && mark.until > self.now
+                    && untried.any(|(_, kinds)| kinds.contains(row.kind))
+            })
+        };
+        let left = self.offered.iter().filter(|id| self.live.get(id).is_some_and(is_left));
+        Claim { skip: claim.skip.iter().chain(left).copied().collect(), ..claim.clone() }
+    }
+
     /// The server refuses this statement if it cannot return one of the rows.
     pub(crate) fn refuses(&self, statement: &AnyStatement) -> bool {
         if let Some(FireSchedules(due)) = statement.get() {
@@ -60,7 +83,7 @@ impl Server {
         } else if self.unreadable.is_empty() {
             false
         } else if let Some(SettleAndClaim { claim: Some(claim), .. }) = statement.get() {
-            self.choose(claim).jobs.iter().any(|id| self.unreadable.contains(id))
+            self.choose(&self.with_skips(claim)).jobs.iter().any(|id| self.unreadable.contains(id))
         } else if let Some(recover) = statement.get::<Recover>() {
             recover.rows.iter().any(|row| self.unreadable.contains(&row.id.job))
         } else {

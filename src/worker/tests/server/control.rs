@@ -78,6 +78,7 @@ impl Server {
         } else if let Some(ResumeKind(kind)) = inquiry.get() {
             Reply::new::<ResumeKind>(self.paused_kinds.remove(kind))
         } else if let Some(Declare { heartbeat, kinds, policies, .. }) = inquiry.get() {
+            self.expiries.insert(heartbeat.worker.to_string(), self.now + heartbeat.lifetime);
             self.policies.extend(policies);
             for kind in kinds.iter().filter(|kind| !kind.limits.is_none()) {
                 kind.names().for_each(|name| self.set_limits(name, kind.limits.clone()));
@@ -87,7 +88,8 @@ impl Server {
                 .or_default()
                 .extend(kinds.iter().map(|it| it.kind.clone()));
             Reply::new::<Declare>(DeclareReply { again_in: self.removal.checked_sub(self.now), unjoined: Vec::new() })
-        } else if let Some(Heartbeat { worker, after_outage, .. }) = inquiry.get() {
+        } else if let Some(Heartbeat { worker, after_outage, lifetime }) = inquiry.get() {
+            self.expiries.insert(worker.to_string(), self.now + *lifetime);
             self.late_heartbeats += usize::from(*after_outage);
             let kinds = self.workers.get(&**worker).map_or(0, |kinds| kinds.len() as u64);
             Reply::new::<Heartbeat>(HeartbeatReply {
