@@ -65,7 +65,7 @@ pub enum ErrorKind {
     Isolation,
     /// A payload, carry or attachment can't be encoded as JSON, does not fit the type, or is too large.
     Payload,
-    /// A dedup key or a once key is empty, longer than 200 bytes, or has a control character.
+    /// A dedup key or a once key is empty, longer than 1,000 bytes, or has a control character.
     /// Or a raw job lacks the [dedup key](crate::Task::HAS_DEDUP_KEY) or the
     /// [unique key](crate::Task::HAS_UNIQUE_KEY) of its task.
     DedupKey,

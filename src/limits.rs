@@ -33,8 +33,13 @@ pub(crate) const MAX_HISTORY: u32 = 1_000;
 /// Bytes of the name of a kind or a schedule. A kind is stored in every row and in an index, and it is sent in notifications.
 pub(crate) const MAX_NAME: usize = 100;
 
-/// Bytes of a dedup key. It is stored in the row and in an index.
-pub(crate) const MAX_KEY: usize = 200;
+/// Bytes of a lane, a dedup key or a once key. It is enough for a URL. Each is stored with its
+/// kind in indexes, whose entries have up to 2,700 bytes.
+pub(crate) const MAX_KEY: usize = 1_000;
+
+/// Bytes of the name of a step or a signal, and of a signal's ID. A name and an ID share one entry
+/// of an index.
+pub(crate) const MAX_STEP_NAME: usize = 200;
 
 /// Bytes of a trace context. A traceparent has 55. The data that travels with it should stay below this, too.
 pub(crate) const MAX_TRACE: usize = 512;

@@ -10,7 +10,8 @@ use crate::limits::MAX_KEY;
 /// While a job is pending, a new task of the same kind with the same key is merged into it.
 /// [`Task::merge`](crate::Task::merge) says how. A job that runs or has ended is not pending.
 ///
-/// A key has 1 to 200 bytes and no control characters. Enqueueing checks this. If a key is longer, use a hash of it.
+/// A key has 1 to 1,000 bytes and no control characters. Enqueueing checks this. If a key is
+/// longer, use a hash of it.
 ///
 /// ```
 /// use venturi::enqueue::DedupKey;
@@ -122,8 +123,8 @@ mod tests {
     fn a_key_must_be_short_printable_and_not_empty() {
         let refusal = |key: &str| DedupKey::from(key).checked("a").map_err(|error| error.kind());
         assert_eq!(refusal("é; x"), Ok("é; x".to_owned()));
-        assert!(refusal(&"x".repeat(200)).is_ok());
-        for key in ["", &"x".repeat(201), "a\nb", "a\0b", "a\u{85}b"] {
+        assert!(refusal(&"x".repeat(1_000)).is_ok());
+        for key in ["", &"x".repeat(1_001), "a\nb", "a\0b", "a\u{85}b"] {
             assert_eq!(refusal(key), Err(ErrorKind::DedupKey), "{key:?}");
         }
     }

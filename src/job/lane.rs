@@ -12,7 +12,8 @@ use crate::job::dedup_key::problem_of_key;
 ///
 /// Each kind has lanes of its own. [`shared`](Self::shared) makes one that several kinds have together.
 ///
-/// A lane has 1 to 200 bytes and no control characters. Enqueueing checks this. If a name is longer, use a hash of it.
+/// A lane has 1 to 1,000 bytes and no control characters. Enqueueing checks this. If a name is
+/// longer, use a hash of it.
 ///
 /// ```
 /// use venturi::lanes::Lane;
@@ -93,8 +94,8 @@ mod tests {
         let refusal = |lane: Lane| lane.checked("a").map_err(|error| error.kind());
         assert_eq!(refusal("é; x".into()), Ok("é; x".to_owned()));
         assert_eq!(refusal(Lane::shared("customer", 7)), Ok("/customer/7".to_owned()));
-        assert!(refusal("x".repeat(200).into()).is_ok());
-        for lane in ["", &"x".repeat(201), "a\nb", "a\0b", "a\u{85}b", "/", "/customer/"] {
+        assert!(refusal("x".repeat(1_000).into()).is_ok());
+        for lane in ["", &"x".repeat(1_001), "a\nb", "a\0b", "a\u{85}b", "/", "/customer/"] {
             assert_eq!(refusal(lane.into()), Err(ErrorKind::Config), "{lane:?}");
         }
     }

@@ -262,8 +262,8 @@ impl<'a, T: Task> Submit<'a, T> {
 
     /// Replaces the dedup key that [`Task::dedup_key`] gives.
     ///
-    /// A key has 1 to 200 bytes and no control characters. If a job of this kind with this key is pending,
-    /// [`Task::merge`] decides what happens.
+    /// A key has 1 to 1,000 bytes and no control characters. If a job of this kind with this key is
+    /// pending, [`Task::merge`] decides what happens.
     #[must_use]
     pub fn dedup_key(mut self, key: impl Into<DedupKey>) -> Self {
         self.dedup_key = Some(key.into());

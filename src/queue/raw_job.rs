@@ -116,7 +116,8 @@ impl RawJob {
     /// The dedup key. See [`on_duplicate`](Self::on_duplicate) for a pending job with the same key. Default: none.
     ///
     /// # Errors
-    /// [`ErrorKind::DedupKey`] when it is empty, longer than 200 bytes or has a control character.
+    /// [`ErrorKind::DedupKey`] when it is empty, longer than 1,000 bytes or has a control
+    /// character.
     pub fn dedup_key(mut self, key: impl Into<DedupKey>) -> Result<Self, Error> {
         self.job.dedup_key = Some(key.into().checked(&self.job.kind)?);
         Ok(self)
@@ -135,7 +136,8 @@ impl RawJob {
     /// Stores only one job for repeated calls, as [`Submit::once`](crate::Submit::once). Default: none.
     ///
     /// # Errors
-    /// [`ErrorKind::DedupKey`] when the key is empty, longer than 200 bytes or has a control character.
+    /// [`ErrorKind::DedupKey`] when the key is empty, longer than 1,000 bytes or has a control
+    /// character.
     #[doc(alias = "idempotency key")]
     pub fn once(mut self, key: impl Into<DedupKey>, period: Duration) -> Result<Self, Error> {
         self.job.once = Some(Once::new(key.into(), Some(period), &self.job.kind)?);
@@ -162,7 +164,7 @@ impl RawJob {
     /// The customer, account or API key that the job belongs to, as [`Submit::lane`](crate::Submit::lane). Default: none.
     ///
     /// # Errors
-    /// [`ErrorKind::Config`] when it is empty, longer than 200 bytes or has a control character.
+    /// [`ErrorKind::Config`] when it is empty, longer than 1,000 bytes or has a control character.
     pub fn lane(mut self, lane: impl Into<Lane>) -> Result<Self, Error> {
         self.job.lane = Some(lane.into().checked(&self.job.kind)?);
         Ok(self)

@@ -168,15 +168,15 @@ macro_rules! front {
             #[test]
             fn a_row_whose_job_is_rejected_shows_its_problem_until_it_is_repaired() {
                 let schema = schema();
-                sql(&schema, "INSERT INTO schedule (name, kind, times, lane) VALUES ('s', 'report', 'every 24h', repeat('x', 201))");
+                sql(&schema, "INSERT INTO schedule (name, kind, times, lane) VALUES ('s', 'report', 'every 24h', repeat('x', 1001))");
                 sql(&schema, "UPDATE schedule SET next_at = now() - interval '1 h'");
                 $wait(worker(&schema, channel().0, nightly()).drain()).expect("it has tried the schedule");
                 let queue = Queue::lazy(&schema.database());
                 let info = || $wait(queue.schedules()).expect("a list").remove(1);
                 let ScheduleInfo { problem, next_at, .. } = info();
-                assert!(problem.as_ref().is_some_and(|it| it.contains("201 bytes")) && next_at.is_none(), "{problem:?}");
+                assert!(problem.as_ref().is_some_and(|it| it.contains("1001 bytes")) && next_at.is_none(), "{problem:?}");
                 let findings = format!("{:?}", $wait(queue.doctor()).expect("findings"));
-                assert!(findings.contains("201 bytes"), "{findings}");
+                assert!(findings.contains("1001 bytes"), "{findings}");
                 sql(&schema, "UPDATE schedule SET lane = 'x' WHERE name = 's'");
                 let ScheduleInfo { problem, next_at, .. } = info();
                 assert!(problem.is_none() && next_at.is_some_and(|at| at.elapsed().is_ok()), "no time is lost: {next_at:?}");

@@ -364,7 +364,7 @@ pub(crate) fn a_payload_that_merging_makes_large_comes_back_whole(front: &dyn Fr
 
 pub(crate) fn a_key_that_makes_no_sense_is_refused(front: &dyn Front) {
     let stage = Stage::new(front);
-    for key in ["", "a\nb", "a\0", &"x".repeat(201)] {
+    for key in ["", "a\nb", "a\0", &"x".repeat(1_001)] {
         let error = stage.queue().enqueue(add(key)).expect_err("it is no key");
         assert_eq!((error.kind(), error.is_retryable()), (ErrorKind::DedupKey, false));
     }

@@ -94,7 +94,7 @@ pub(crate) fn a_call_in_a_transaction_is_remembered_with_its_commit(front: &dyn 
 
 pub(crate) fn a_once_key_that_makes_no_sense_is_refused(front: &dyn Front) {
     let stage = Stage::new(front);
-    for key in ["", "a\nb", &"x".repeat(201)] {
+    for key in ["", "a\nb", &"x".repeat(1_001)] {
         let error = stage.queue().enqueue(call(key)).expect_err("it makes no sense");
         assert!(error.kind() == ErrorKind::DedupKey && error.to_string().contains("once key"), "{error}");
     }

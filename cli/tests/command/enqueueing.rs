@@ -216,9 +216,21 @@ fn a_job_belongs_to_the_trace_that_is_given() {
 }
 
 #[test]
+fn a_lane_and_keys_of_1000_bytes_are_stored_and_shown() {
+    let fixture = Fixture::new();
+    let long = &*"é".repeat(500);
+    let done = fixture.venturi(&["enqueue", "mail", "--lane", long, "--key", long, "--once", long, "--for", "1d"]);
+    assert_eq!(done.code, 0, "{}", done.err);
+    assert_eq!(fixture.venturi(&["jobs", "list", "--lane", long, "--json"]).json()[0]["lane"], long);
+    for list in [["jobs", "list"], ["lanes", "list"]] {
+        assert!(fixture.venturi(&list).out.contains("éé"), "{list:?}");
+    }
+}
+
+#[test]
 fn an_impossible_job_is_refused_with_exit_code_two() {
     let fixture = Fixture::new();
-    let long = "k".repeat(201);
+    let long = "k".repeat(1_001);
     let cases: [&[&str]; 14] = [
         &["enqueue"],
         &["enqueue", "mail", "{"],

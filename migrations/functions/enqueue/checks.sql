@@ -95,10 +95,10 @@ DECLARE
       'the decision and what it is about do not fit together'
     ELSE coalesce(
       problem_of_text(what => 'kind', given => task.kind, most => 100),
-      problem_of_text(what => 'dedup key', given => task.dedup_key, most => 200),
-      problem_of_text(what => 'once key', given => task.once_key, most => 200),
+      problem_of_text(what => 'dedup key', given => task.dedup_key, most => 1000),
+      problem_of_text(what => 'once key', given => task.once_key, most => 1000),
       problem_of_text(what => 'trace context', given => task.trace, most => 512),
-      problem_of_text(what => 'lane', given => task.lane, most => 200))
+      problem_of_text(what => 'lane', given => task.lane, most => 1000))
   END;
 BEGIN
   IF problem IS NOT NULL THEN

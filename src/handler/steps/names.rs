@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::error::{Error, ErrorKind};
 use crate::handler::outcome::TaskError;
 use crate::job::task::problem_of_name;
-use crate::limits::MAX_KEY;
+use crate::limits::MAX_STEP_NAME;
 use crate::text::quoted;
 
 #[derive(Default)]
@@ -29,7 +29,7 @@ pub(crate) enum Use {
 
 /// Refuses names that can't be stored.
 pub(crate) fn check_name(name: &str) -> Result<(), Error> {
-    let Some(problem) = problem_of_name(name, MAX_KEY) else { return Ok(()) };
+    let Some(problem) = problem_of_name(name, MAX_STEP_NAME) else { return Ok(()) };
     let what = format!("the name {} of a step or signal {problem}; choose another one", quoted(name));
     Err(Error::new(ErrorKind::Config, what))
 }

@@ -255,7 +255,7 @@ fn a_merge_that_panics_among_tasks_that_panic_when_dropped_is_an_error_all_the_s
 
 #[test]
 fn invalid_keys_are_refused_before_a_request_is_made() {
-    for key in [String::new(), "x".repeat(201), "a\0".into()] {
+    for key in [String::new(), "x".repeat(1_001), "a\0".into()] {
         let Err(error) = Submit::from(letter("plain")).dedup_key(key).into_job(MB) else { panic!() };
         assert_eq!(error.kind(), ErrorKind::DedupKey);
     }

@@ -418,7 +418,7 @@ fn the_result_of_a_dry_run_or_of_another_lane_is_no_place_to_go_on() {
 fn an_empty_lane_is_an_error() {
     on_both(|site| {
         let job = site.queue.enqueue(import("a", Does::Passes)).unwrap().id;
-        for lane in ["", "a\0b", &"x".repeat(201)] {
+        for lane in ["", "a\0b", &"x".repeat(1_001)] {
             let error = ask!(site, erase_lane(lane)).unwrap_err();
             assert!(error.kind() == ErrorKind::Config && error.to_string().contains("its name"), "{error}");
         }

@@ -69,6 +69,16 @@ async fn a_lane_is_erased_only_by_an_operator_who_types_its_name() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_lane_of_1000_bytes_is_found_and_erased() {
+    let fixture = Fixture::new();
+    let lane = &*"x".repeat(1_000);
+    fixture.execute("SELECT {schema}.enqueue('mail', lane => repeat('x', 1000), dedup_key => repeat('k', 1000))");
+    assert_eq!(fixture.get("ada", &format!("jobs?lane={lane}")).await.text.matches("job?id=").count(), 1);
+    let page = result_of(&fixture, "erase", &[("lane", lane), ("confirmed", lane)]).await;
+    has_in_order(&page, &["<h1>The lane is erased</h1>", "1 of mail"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_erasure_of_a_mistyped_or_a_shared_lane_is_no_success() {
     let fixture = on_call().await;
     fixture.execute("UPDATE {schema}.live SET lane = '/customer/south' WHERE lane = 'south'");

@@ -9,7 +9,7 @@ use crate::handler::queries::signals::SendSignal;
 use crate::handler::steps::check_name;
 use crate::job::submit::NewJob;
 use crate::job::task::{Task, expiry, problem_of_name};
-use crate::limits::{MAX_KEY, MAX_RESULT};
+use crate::limits::{MAX_RESULT, MAX_STEP_NAME};
 use crate::text;
 
 pub(crate) fn signal(Recipient(to): Recipient, name: &str, value: &impl Serialize) -> Result<SendSignal, Error> {
@@ -26,7 +26,7 @@ pub(crate) fn signal(Recipient(to): Recipient, name: &str, value: &impl Serializ
 }
 
 pub(crate) fn pushed(to: Recipient, name: &str, value: &impl Serialize, id: Option<&str>) -> Result<SendSignal, Error> {
-    if let Some(problem) = id.and_then(|id| problem_of_name(id, MAX_KEY)) {
+    if let Some(problem) = id.and_then(|id| problem_of_name(id, MAX_STEP_NAME)) {
         return Err(Error::new(
             ErrorKind::Config,
             format!("the ID of the signal {} {problem}; choose another one", text::quoted(name)),

@@ -178,13 +178,13 @@ fn what_makes_no_sense_is_refused_by_name() {
         ("'a', priority => NULL".to_owned(), "priority is"),
         ("'a', delay => 'NaN'".to_owned(), "delay is not a number"),
         ("'a', dedup_key => ''".to_owned(), "dedup key is empty"),
-        (format!("'a', dedup_key => {}", long(201)), "dedup key has 201 bytes"),
+        (format!("'a', dedup_key => {}", long(1_001)), "dedup key has 1001 bytes"),
         ("'a', dedup_key => E'\\x7f'".to_owned(), "dedup key has a control character"),
         ("'a', start_within => 'NaN'".to_owned(), "start_within is not a number"),
         ("'a', once_key => '', once_for => 1".to_owned(), "once key is empty"),
-        (format!("'a', once_key => {}, once_for => 1", long(201)), "once key has 201 bytes"),
+        (format!("'a', once_key => {}, once_for => 1", long(1_001)), "once key has 1001 bytes"),
         ("'a', once_key => E'\\x7f', once_for => 1".to_owned(), "once key has a control character"),
-        (format!("'a', lane => {}", long(201)), "lane has 201 bytes"),
+        (format!("'a', lane => {}", long(1_001)), "lane has 1001 bytes"),
         ("'a', lane => E'\\x7f'".to_owned(), "lane has a control character"),
         ("'a', once_key => 'k'".to_owned(), "once_key needs once_for"),
         ("'a', once_for => 1".to_owned(), "once_key needs once_for"),
@@ -199,7 +199,7 @@ fn what_makes_no_sense_is_refused_by_name() {
         assert_eq!(refusal.code().code(), "22023", "{arguments}: {refusal}");
         assert!(refusal.message().contains(word), "{arguments}: {refusal}");
     }
-    let longest = format!("'a', dedup_key => {}, payload => to_json({})", long(200), long(999_998));
+    let longest = format!("'a', dedup_key => {}, payload => to_json({})", long(1_000), long(999_998));
     db.rows(&format!("SELECT {{schema}}.enqueue({longest})"));
     db.rows("SELECT {schema}.enqueue('é, with; separators', dedup_key => U&'\\00e9 ''*')");
 }
