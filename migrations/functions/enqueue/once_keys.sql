@@ -85,9 +85,7 @@ BEGIN
     IF ended.unique_key IS NOT NULL AND ended.status > {status.completed} THEN
       RETURN nullif(
         coalesce(
-          (SELECT call.job_id
-           FROM once call
-           WHERE call.kind = ended.kind AND call.key = ended.unique_key),
+          (key_holders(with_declared_names(ARRAY[ended.kind]), ended.unique_key))[1],
           0),
         job);
     END IF;

@@ -1,8 +1,9 @@
 -- Withdraws a former name from a renamed kind, without losing the rules that are stored under it.
 --
--- Rules are the limits that operators have set, and cooldowns. They apply to all joined names of a
--- kind (names.sql), whichever name stores them. So before the names part, the rules have to move to
--- a name that stays. A million lanes may have rules of their own, so each heartbeat moves some.
+-- Rules are the limits that operators have set, cooldowns, and the recent starts under a rate. They
+-- apply to all joined names of a kind (names.sql), whichever name stores them, and so do once keys.
+-- So before the names part, all of them have to move to a name that stays. A million lanes may have
+-- rules of their own, so each heartbeat moves some.
 --
 -- Example: `send_email` drops its former name `mail`, under which 1,200 lanes have limits. Three
 -- heartbeats move 500, 500 and 200 of them, and the third also parts the names. Until then the
@@ -66,10 +67,93 @@ BEGIN
     moved := moved + 1;
   END LOOP;
 
+  -- The recent starts. Each name keeps its own, so those of the two are merged.
+  FOR rule IN
+    DELETE FROM rate_state own
+    WHERE own.ctid = ANY (ARRAY(
+      SELECT next.ctid FROM rate_state next WHERE next.kind = former
+      ORDER BY next.lane, next.version
+      LIMIT most - moved))
+    RETURNING own.*
+  LOOP
+    UPDATE rate_state own
+    SET (times, starts) = (
+        SELECT array_agg(bucket.last ORDER BY bucket.last DESC, bucket.jobs),
+          array_agg(bucket.jobs ORDER BY bucket.last DESC, bucket.jobs)
+        FROM unnest(own.times || rule.times, own.starts || rule.starts) bucket (last, jobs)),
+      debt = CASE WHEN rule.times[1] > own.times[1] THEN rule.debt ELSE own.debt END,
+      memory = greatest(own.memory, rule.memory),
+      expires_at = greatest(own.expires_at, rule.expires_at)
+    WHERE own.kind = heir AND own.lane = rule.lane;
+    IF NOT FOUND THEN
+      INSERT INTO rate_state (version, expires_at, debt, memory, kind, lane, times, starts)
+      VALUES (
+        rule.version, rule.expires_at, rule.debt, rule.memory, heir, rule.lane, rule.times,
+        rule.starts);
+    END IF;
+    moved := moved + 1;
+  END LOOP;
+
   PERFORM set_config('venturi.declaring', '', true);
   RETURN moved < most;
 END
 $venturi_move_rules$;
+
+-- Moves once keys, and the IDs of signals that are kept under them, as move_rules does with rules.
+CREATE OR REPLACE FUNCTION {schema}.move_keys(former text, heir text) RETURNS boolean
+LANGUAGE plpgsql
+SET enable_bitmapscan = off
+AS $venturi_move_keys$
+DECLARE
+  -- One statement moves them all, in about the time that move_rules takes.
+  most CONSTANT int := 5000;
+  keys bigint;
+  ids  bigint;
+BEGIN
+  WITH gone AS (
+    DELETE FROM once call
+    WHERE call.ctid = ANY (ARRAY(
+      SELECT next.ctid
+      FROM once next
+      WHERE next.kind = former
+        -- A job that is left under the withdrawn name may never run. It keeps its key, which would
+        -- otherwise drop the tasks of the heir.
+        AND NOT EXISTS (
+          SELECT FROM live job
+          WHERE job.id = next.job_id AND (job.kind = former) IS TRUE
+          {hint.keep_subquery})
+      ORDER BY next.key
+      LIMIT most
+      FOR UPDATE OF next))
+    RETURNING call.*),
+  stored AS (
+    INSERT INTO once AS call (kind, key, job_id, expires_at, is_over, lane, former_jobs)
+    SELECT heir, gone.key, gone.job_id, gone.expires_at, gone.is_over, gone.lane, gone.former_jobs
+    FROM gone
+    -- If both names have the key, it keeps the heir's job, and the period that ends last.
+    ON CONFLICT (kind, key) DO UPDATE
+    SET expires_at = excluded.expires_at, is_over = NULL
+    WHERE excluded.is_over IS NULL AND (call.is_over OR call.expires_at < excluded.expires_at))
+  SELECT count(*) INTO keys FROM gone;
+
+  WITH gone AS (
+    DELETE FROM kept_signal_id kept
+    WHERE kept.ctid = ANY (ARRAY(
+      SELECT next.ctid FROM kept_signal_id next WHERE next.kind = former
+      ORDER BY next.digest
+      LIMIT most - keys
+      FOR UPDATE))
+    RETURNING kept.*),
+  stored AS (
+    INSERT INTO kept_signal_id AS kept (kind, digest, binds_next_job, expires_at)
+    SELECT heir, gone.digest, gone.binds_next_job, gone.expires_at FROM gone
+    ON CONFLICT (kind, digest) DO UPDATE
+    SET binds_next_job = kept.binds_next_job OR excluded.binds_next_job,
+      expires_at = greatest(kept.expires_at, excluded.expires_at))
+  SELECT count(*) INTO ids FROM gone;
+  RETURN keys + ids < most;
+END
+$venturi_move_keys$;
 
 -- True if the names must stay joined, because a worker of another version of the code runs under a
 -- withdrawn name. That worker needs the rules, too.
@@ -110,9 +194,10 @@ BEGIN
     RETURN;
   END IF;
 
-  -- If any name has rules left, the next heartbeat continues.
+  -- If any name has rules or keys left, the next heartbeat continues.
   IF NOT (
     SELECT bool_and(move_rules(former => withdrawn.name, heir => kept[1]))
+      AND bool_and(move_keys(former => withdrawn.name, heir => kept[1]))
     FROM unnest(joined) withdrawn (name)
     WHERE withdrawn.name <> ALL (kept))
   THEN

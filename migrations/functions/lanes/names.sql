@@ -10,7 +10,7 @@
 --   joined     names that have the same array in `kind_state.names`. Claims go only by that array
 --   withdrawn  a joined name that no longer belongs to the kind, as when its code drops `mail`
 --   parting    joined names of which some are withdrawn. They stay joined until moves.sql is done
---   rules      the limits that operators have set, and cooldowns
+--   rules      the limits that operators have set, cooldowns, and the recent starts under a rate
 --
 -- When a worker comes or goes, apply_declarations calls derive_names under its lock. That joins
 -- names, and marks those that have to part.
