@@ -22,7 +22,7 @@ DECLARE
   ignored int := limit_silence(lease);
 BEGIN
   -- See check_dropped_task.
-  IF ids && nullif(current_setting('venturi.repeated_runs', true), '')::bigint[] THEN
+  IF ids && nullif(current_setting(setting_of_schema('repeated_runs'), true), '')::bigint[] THEN
     RAISE EXCEPTION
       'venturi: the job has enqueued a task with its own once key, which has dropped that task'
       USING ERRCODE = '22023', HINT = 'Complete a unique job first, and then enqueue the task.';

@@ -224,7 +224,7 @@ CREATE OR REPLACE FUNCTION {schema}.give_way(job bigint, key_lock bigint) RETURN
 LANGUAGE plpgsql VOLATILE
 AS $venturi_give_way$
 DECLARE
-  jobs     CONSTANT bigint[] := nullif(current_setting('venturi.held_jobs', true), '');
+  jobs     CONSTANT bigint[] := nullif(current_setting(setting_of_schema('held_jobs'), true), '');
   keys     CONSTANT bigint[] := nullif(current_setting('venturi.held_keys', true), '');
   deadline timestamptz;
   sleeps   int := 0;
@@ -237,7 +237,7 @@ BEGIN
   ELSIF job IS NULL THEN
     ignored := set_config('venturi.held_keys', (keys || key_lock)::text, true);
   ELSE
-    ignored := set_config('venturi.held_jobs', (jobs || job)::text, true);
+    ignored := set_config(setting_of_schema('held_jobs'), (jobs || job)::text, true);
   END IF;
 
   -- With an older snapshot, it would not see that the other one has got through.

@@ -5,5 +5,6 @@ mod compiler;
 mod documents;
 mod examples;
 mod excerpts;
+mod fips;
 mod imports;
 mod reference;

@@ -59,11 +59,11 @@ BEGIN
       PERFORM pg_notify(channel, news);
       RETURN;
     END IF;
-    count := coalesce(nullif(current_setting('venturi.told', true), '')::int, 0) + 1;
+    count := coalesce(nullif(current_setting(setting_of_schema('told'), true), '')::int, 0) + 1;
     IF count > most + 1 OR NOT is_attended() THEN
       RETURN;
     END IF;
-    PERFORM set_config('venturi.told', count::text, true);
+    PERFORM set_config(setting_of_schema('told'), count::text, true);
     -- No text may be too long for the worker that sends it.
     IF count > most OR octet_length(news) > 7000 THEN
       news := news_of_all();

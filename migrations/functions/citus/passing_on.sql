@@ -33,7 +33,8 @@ BEGIN
   AS $node$
   DECLARE
     -- A session keeps its statements, even if `migrate` has changed the names in them meanwhile.
-    key     CONSTANT text := 'venturi ' || md5(sql || {schema}.installed_shards()::text);
+    digest  CONSTANT bytea := sha256(convert_to(sql || {schema}.installed_shards()::text, 'UTF8'));
+    key     CONSTANT text := 'venturi ' || left(encode(digest, 'hex'), 32);
     command CONSTANT text := format('EXECUTE %I', key) || coalesce(
       (SELECT '(' || string_agg(quote_nullable(g.value), ', ' ORDER BY g.nth) || ')' FROM unnest(given) WITH ORDINALITY g (value, nth)), '');
   BEGIN

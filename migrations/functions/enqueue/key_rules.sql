@@ -41,7 +41,8 @@ RETURNS void
 LANGUAGE plpgsql VOLATILE
 AS $venturi_check_dropped_task$
 DECLARE
-  noted CONSTANT bigint[] := nullif(current_setting('venturi.repeated_runs', true), '');
+  setting CONSTANT text := setting_of_schema('repeated_runs');
+  noted   CONSTANT bigint[] := nullif(current_setting(setting, true), '');
 BEGIN
   IF job = ANY (callers) THEN
     RAISE EXCEPTION 'venturi: job % enqueues a task with its own once key %, which would drop it',
@@ -50,7 +51,7 @@ BEGIN
   ELSIF (job = ANY (noted)) IS NOT TRUE AND EXISTS (
     SELECT FROM live own WHERE own.id = job AND own.state {hint.no_index} = {state.claimed})
   THEN
-    PERFORM set_config('venturi.repeated_runs', (noted || job)::text, true);
+    PERFORM set_config(setting, (noted || job)::text, true);
   END IF;
 END
 $venturi_check_dropped_task$;

@@ -99,13 +99,13 @@ AS $venturi_limits_changed$
 DECLARE
   -- The kinds that this DELETE has already handled. It handles each kind once, because each further
   -- call of mark_limited would read all deleted rows again.
-  marked CONSTANT text[] := nullif(current_setting('venturi.marked', true), '')::text[];
+  marked CONSTANT text[] := nullif(current_setting(setting_of_schema('marked'), true), '')::text[];
   name   text;
   names  text[];
 BEGIN
   IF TG_LEVEL = 'STATEMENT' THEN
     -- The DELETE has ended.
-    PERFORM set_config('venturi.marked', '', true);
+    PERFORM set_config(setting_of_schema('marked'), '', true);
     RETURN NULL;
   -- 'inherited': move_rules moves a row between the names of one kind, which changes no limit.
   ELSIF current_setting('venturi.declaring', true) = 'inherited'
@@ -121,7 +121,7 @@ BEGIN
     -- alone is not enough to tell, because old limits that are inserted by hand need their marks.
     RETURN NULL;
   ELSIF TG_OP = 'DELETE' THEN
-    PERFORM set_config('venturi.marked', array_append(marked, OLD.kind)::text, true);
+    PERFORM set_config(setting_of_schema('marked'), array_append(marked, OLD.kind)::text, true);
   END IF;
 
   FOREACH name IN ARRAY array_remove(ARRAY[OLD.kind, NEW.kind], NULL) LOOP

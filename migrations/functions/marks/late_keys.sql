@@ -13,12 +13,14 @@ AS $venturi_note_late_key$
 #variable_conflict use_variable
 DECLARE
   most_single CONSTANT int := 16;
-  -- How many keys this transaction has stored, and the last key, range and part.
-  last        CONSTANT text[] := string_to_array(current_setting('venturi.late', true), E'\n');
+  setting     CONSTANT text := setting_of_schema('late');
+  -- How many keys this transaction has stored, and the last key, range and part. The part is in
+  -- JSON, because a kind that was written by hand may have a line break.
+  last        CONSTANT text[] := string_to_array(current_setting(setting, true), E'\n');
   stored      CONSTANT int := coalesce(last[1]::int, 0);
   keys        numrange;
 BEGIN
-  IF last[4] = md5(part) AND key <@ last[3]::numrange THEN
+  IF last[4] = to_json(part)::text AND key <@ last[3]::numrange THEN
     RETURN;
   END IF;
 
@@ -31,7 +33,7 @@ BEGIN
     ELSE numrange(trunc(key, -6), trunc(key, -6) + 1e6, '[]')
   END;
   INSERT INTO late_key (xid, part, keys) VALUES (txid_current(), part, keys) ON CONFLICT DO NOTHING;
-  PERFORM set_config('venturi.late', concat_ws(E'\n', stored + 1, key, keys, md5(part)), true);
+  PERFORM set_config(setting, concat_ws(E'\n', stored + 1, key, keys, to_json(part)), true);
 END
 $venturi_note_late_key$;
 

@@ -287,7 +287,7 @@ mod repeats {
     #[test]
     fn statements_are_cheap_after_a_vacuum_has_seen_only_jobs_in_a_lane_in_no_order() {
         let shuffled = "INSERT INTO {schema}.live (id, kind, state, lane) \
-         SELECT -n, 'Y', -1, 'y' FROM generate_series(1, 200) n ORDER BY md5(n::text)";
+         SELECT -n, 'Y', -1, 'y' FROM generate_series(1, 200) n ORDER BY hashtext(n::text)";
         check(|db| [shuffled, "VACUUM ANALYZE"].into_iter().for_each(|sql| db.run(sql)), true);
     }
 }

@@ -63,7 +63,7 @@ const CALLS: [&str; 9] = [
     "SELECT push_signal_key('chat', '7', 'message', $1::text::json)",
     "SELECT push_or_start('chat', $1::text::json, '7', 'message', '1')",
     "SELECT push_or_start('chat', 'null', '7', 'message', $1::text::json)",
-    "INSERT INTO schedule (name, kind, times, payload) VALUES (md5($1), 'chat', '@daily', $1::json)",
+    "INSERT INTO schedule (name, kind, times, payload) VALUES (hashtextextended($1, 0), 'chat', '@daily', $1::json)",
     "UPDATE schedule SET payload = $1::text::json",
 ];
 

@@ -240,7 +240,8 @@ fn workers_hear_of_a_callers_jobs_with_the_commit_and_when_the_first_is_due() {
 #[test]
 fn pending_jobs_that_a_slow_line_would_not_carry_are_answered_as_busy() {
     let mut db = Db::new();
-    let text: String = db.value("SELECT string_agg(md5(i::text), '') FROM generate_series(1, 12500) i");
+    let text: String =
+        db.value("SELECT string_agg(encode(sha256(int4send(i)), 'hex'), '') FROM generate_series(1, 6250) i");
     let keyed = |nth: usize, payload: &str| {
         let job = NewJob { dedup_key: Some(format!("key {nth}")), payload: json(payload), ..job("a") };
         Arc::new(KeyedJob { job: Arc::new(job), stance: None, skip: Vec::new() })

@@ -18,9 +18,20 @@ const ODD_DEFAULTS: [(&str, &str); 9] = [
     ("transform_null_equals", "on"),
 ];
 
+/// As on a server in FIPS mode. The server finds its own functions by their numbers, so replacing
+/// one has no effect.
+const WITHOUT_MD5: &str = "
+    ALTER FUNCTION pg_catalog.md5(text) RENAME TO former_md5;
+    ALTER FUNCTION pg_catalog.md5(bytea) RENAME TO former_md5;
+    CREATE FUNCTION pg_catalog.md5(text) RETURNS text LANGUAGE plpgsql IMMUTABLE STRICT
+      AS 'BEGIN RAISE EXCEPTION ''could not compute MD5 hash: unsupported''; END';
+    CREATE FUNCTION pg_catalog.md5(bytea) RETURNS text LANGUAGE sql IMMUTABLE STRICT RETURN md5($1::text);";
+
 impl Cluster {
-    /// Gives new sessions in [`DATABASE`] unusual settings for numbers, times, strings and arrays.
+    /// Gives new sessions in [`DATABASE`] unusual settings for numbers, times, strings and arrays,
+    /// and lets `md5()` fail there.
     pub fn use_odd_defaults(&self) -> Result<(), ClusterError> {
+        self.psql(WITHOUT_MD5)?;
         let alter = format!("ALTER DATABASE {DATABASE} SET");
         let odd = ODD_DEFAULTS.map(|(name, value)| format!("{alter} {name} = '{value}';")).concat();
         self.psql(&format!("{odd} {NONSTANDARD_STRINGS}; {alter} standard_conforming_strings FROM CURRENT")).map(drop)

@@ -98,7 +98,8 @@ fn content_comes_only_when_it_is_asked_for() {
 
 /// With random text, which the server cannot make smaller.
 fn large_jobs(db: &mut Db, count: usize) -> Vec<i64> {
-    let text: String = db.value("SELECT string_agg(md5(i::text), '') FROM generate_series(1, 12500) i");
+    let text: String =
+        db.value("SELECT string_agg(encode(sha256(int4send(i)), 'hex'), '') FROM generate_series(1, 6250) i");
     let payload = json(&format!("\"{text}\""));
     db.enqueue((0..count).map(|_| NewJob { payload: payload.clone(), ..job("a") }).collect())
 }
