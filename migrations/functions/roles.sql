@@ -27,8 +27,8 @@ DECLARE
   -- Our functions that run as their owner, without the triggers. The schema may hold such functions
   -- of the application, too, and no role must get those.
   definers   CONSTANT text[] := ARRAY[
-    'advance_mark', 'bounds_of_counts', 'cleanup_start', 'current_mark',
-    'done_with_children', 'earlier_run', 'end_of_erasure_step', 'follows_earlier_task',
+    'advance_mark', 'bounds_of_counts', 'cleanup_start', 'current_mark', 'done_with_children',
+    'earlier_run', 'end_of_erasure_step', 'follow_clock', 'follows_earlier_task',
     'forget_key_notes', 'has_due_schedules', 'has_wakes', 'is_attended', 'is_followed_in_order',
     'is_lock_wanted', 'jobs_in_waiting_lanes', 'kind_expires', 'kind_replaces', 'missing_key',
     'noted_lanes', 'ready_since', 'renew_key_marks', 'setup_problems', 'stay_home', 'stop_wanting',

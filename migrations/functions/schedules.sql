@@ -90,6 +90,11 @@ BEGIN
     NEW.gap_from     := NULL;
   END IF;
 
+  -- Times that follow from a wrong `counts_from` are wrong, too.
+  NEW.calculated_at := greatest(
+    NEW.counts_from,
+    CASE WHEN NEW.next_at IS DISTINCT FROM OLD.next_at THEN changed_at ELSE NEW.calculated_at END);
+
   -- A worker has fired it.
   IF NEW.next_at > coalesce(OLD.next_at, '-infinity') THEN
     NEW.is_passed_over := false;

@@ -54,12 +54,14 @@ CREATE TABLE {schema}.schedule (
   gap_from     timestamptz,
   -- The first occurrence since its last new job for which an earlier job was in the way.
   skips_since  timestamptz,
+  -- When `next_at` or `counts_from` got its value. If that lies ahead, the clock was wrong.
+  calculated_at timestamptz     NOT NULL DEFAULT now(),
   CONSTRAINT schedule_pkey PRIMARY KEY (name),
   CONSTRAINT schedule_valid CHECK (
     octet_length(name) BETWEEN 1 AND 100
     AND octet_length(kind) BETWEEN 1 AND 100
     AND priority BETWEEN 0 AND 2
-    AND coalesce(octet_length(dedup_key) BETWEEN 1 AND 200, true)
+    AND coalesce(octet_length(dedup_key) BETWEEN 1 AND 1000, true)
     AND coalesce(start_within >= 0, true))
 );
 
@@ -69,6 +71,9 @@ COMMENT ON TABLE {schema}.schedule IS
 -- Finds the schedules that are due.
 CREATE INDEX schedule_due ON {schema}.schedule (coalesce(next_at, '-infinity'))
   WHERE num_nonnulls(paused_at) = 0;
+
+-- Finds the schedules whose times are from a clock that was ahead.
+CREATE INDEX schedule_calculated ON {schema}.schedule (calculated_at);
 
 -- Finds the schedules that code has declared, among the many that operators may have stored.
 CREATE INDEX schedule_declared ON {schema}.schedule (name)

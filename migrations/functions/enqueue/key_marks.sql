@@ -27,7 +27,8 @@ $venturi_digest_of_key$;
 
 -- The newest mark of a key, and whether it may be used. A transaction writes with its own ID, or
 -- with a slightly later one behind a savepoint. Otherwise a restore has copied the row from a
--- server with other IDs. A time in the future is from a clock that was set back.
+-- server with other IDs. A time in the future is from a clock that was set back. advance_mark then
+-- deletes the row, which would seem right again when the clock has caught up.
 CREATE OR REPLACE FUNCTION {schema}.newest_key_mark(of_key bytea)
 RETURNS TABLE (known {schema}.key_mark, is_valid boolean)
 LANGUAGE sql STABLE

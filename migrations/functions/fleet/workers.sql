@@ -236,15 +236,15 @@ EXCEPTION WHEN lock_not_available THEN
 END
 $venturi_remove_workers$;
 
--- The work of each heartbeat: removes workers that have stopped or stay silent, confirms policies
--- and continues renames.
+-- The work of each heartbeat: removes workers that have stopped or stay silent, confirms policies,
+-- continues renames, and follows the server's clock.
 --
 -- After an outage or a jump of the clock, the rows of live workers have expired, too. If the first
 -- worker that is back removed them, their limits would be lifted while they run. So an expired row
 -- first gets a grace period, which is long enough to connect again, or to hear of the jump.
 --   after_outage  the caller was cut off itself, so all grace periods begin again
--- Returns the seconds until the next grace period ends, or 0 while a rename has rules left to move.
--- NULL: there is neither.
+-- Returns the seconds until the next grace period ends, or 0 while a rename has rules left to move,
+-- or jobs may have times from a wrong clock. NULL: there is none of this.
 CREATE OR REPLACE FUNCTION {schema}.expire_workers(after_outage boolean) RETURNS double precision
 LANGUAGE plpgsql
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -253,6 +253,7 @@ SET jit = off
 AS $venturi_expire_workers$
 DECLARE
   grace   CONSTANT interval := '45 seconds';
+  goes_on boolean := follow_clock();
   expired CONSTANT text[] := ARRAY(
     SELECT member.name
     FROM listed_workers() member
@@ -289,12 +290,12 @@ BEGIN
   END IF;
 
   IF has_doubts_or_names THEN
-    IF continue_moves(kinds_of_caller()) THEN
-      RETURN 0;
-    END IF;
+    goes_on := continue_moves(kinds_of_caller()) OR goes_on;
   END IF;
 
-  IF expired = '{}' THEN
+  IF goes_on THEN
+    RETURN 0;
+  ELSIF expired = '{}' THEN
     RETURN NULL;
   END IF;
   RETURN (

@@ -155,6 +155,10 @@ BEGIN
       ARRAY(SELECT DISTINCT unnest(last.kinds || kinds) ORDER BY 1), txid_current());
     -- Without a valid mark, the table may have any rows of another server.
     DELETE FROM mark own WHERE own.xid >= coalesce(last.xid, 0);
+    -- The marks of dedup keys rely on the clock in the same way. A locked one is being replaced.
+    DELETE FROM key_mark own
+    WHERE own.ctid = ANY (ARRAY(
+      SELECT doubted.ctid FROM key_mark doubted ORDER BY doubted.at FOR UPDATE SKIP LOCKED));
   ELSE
     -- One statement, so that it deletes exactly the late keys that the mark has taken over.
     WITH step AS MATERIALIZED (SELECT * FROM next_mark(last, kinds, rereads, txid_current())),

@@ -15,6 +15,8 @@ pub(crate) struct Timing {
     pub(crate) counts_from: SystemTime,
     /// The first occurrence without a job. `None` means that it has to be calculated.
     pub(crate) next_at: Option<SystemTime>,
+    /// The occurrence that got the last job.
+    pub(crate) last_at: Option<SystemTime>,
     pub(crate) former: Option<FormerTimes>,
 }
 
@@ -63,7 +65,11 @@ impl Timing {
 
     /// The latest `most` occurrences of the former times, and the first one of the current times.
     fn split(&self, timetable: &Timetable, most: u32) -> (Vec<SystemTime>, Option<SystemTime>) {
-        let from_now_on = || timetable.next(self.counts_from);
+        // Under a clock that was ahead, the next occurrence may have got its job already.
+        let from_now_on = || match timetable.next(self.counts_from) {
+            Some(next) if self.last_at == Some(next) => timetable.next(next),
+            next => next,
+        };
         let Some(former) = &self.former else { return (Vec::new(), self.next_at.or_else(from_now_on)) };
         let Ok(earlier) = Timetable::parse(&former.times, "UTC") else { return (Vec::new(), from_now_on()) };
         let Some(first) = self.next_at.or_else(|| earlier.next(former.from)) else {

@@ -4,13 +4,14 @@ use super::commands::commands;
 use super::functions;
 
 /// In the order in which they refer to each other.
-const SUBJECTS: [&str; 11] = [
+const SUBJECTS: [&str; 12] = [
     include_str!("../../../migrations/schema/jobs.sql"),
     include_str!("../../../migrations/schema/keys.sql"),
     include_str!("../../../migrations/schema/lanes.sql"),
     include_str!("../../../migrations/schema/workflows.sql"),
     include_str!("../../../migrations/schema/marks.sql"),
     include_str!("../../../migrations/schema/fleet.sql"),
+    include_str!("../../../migrations/schema/clock.sql"),
     include_str!("../../../migrations/schema/schedules.sql"),
     include_str!("../../../migrations/schema/notifications.sql"),
     include_str!("../../../migrations/schema/output.sql"),

@@ -5,6 +5,7 @@ use crate::sql::text::{with_part, with_parts};
 
 const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/guards.sql"),
+    include_str!("../../../migrations/functions/settings.sql"),
     include_str!("../../../migrations/functions/marks/keys.sql"),
     include_str!("../../../migrations/functions/marks/reading.sql"),
     include_str!("../../../migrations/functions/marks/late_keys.sql"),
@@ -38,6 +39,8 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/schedules.sql"),
     include_str!("../../../migrations/functions/repair.sql"),
     include_str!("../../../migrations/functions/roles.sql"),
+    include_str!("../../../migrations/functions/clock/corrections.sql"),
+    include_str!("../../../migrations/functions/clock/watching.sql"),
     include_str!("../../../migrations/functions/fleet/workers.sql"),
     include_str!("../../../migrations/functions/fleet/policies.sql"),
     include_str!("../../../migrations/functions/fleet/declared.sql"),

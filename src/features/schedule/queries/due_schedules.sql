@@ -24,6 +24,7 @@ FROM state
 LEFT JOIN LATERAL (
   SELECT own.name, own.times, own.zone, own.missed, own.overlap, own.dedup_key, own.counts_from,
     own.former_times, own.former_from, own.gap_from,
+    CASE WHEN isfinite(own.last_at) THEN own.last_at END AS last_at,
     nullif(own.next_at, '-infinity') AS next_at
   FROM {schema}.schedule own
   WHERE num_nonnulls(own.paused_at) = 0

@@ -84,7 +84,8 @@ fn timing(row: &Row) -> Result<Timing, ReadError> {
     let (times, from): (Option<String>, Option<SystemTime>) = (get(row, "former_times")?, get(row, "former_from")?);
     let gap_from = get(row, "gap_from")?;
     let former = times.zip(from).map(|(times, from)| FormerTimes { times, from, gap_from });
-    Ok(Timing { counts_from: get(row, "counts_from")?, next_at: get(row, "next_at")?, former })
+    let (next_at, last_at) = (get(row, "next_at")?, get(row, "last_at")?);
+    Ok(Timing { counts_from: get(row, "counts_from")?, next_at, last_at, former })
 }
 
 /// The inner error says which word of a person is not understood.

@@ -159,7 +159,12 @@ impl Server {
             name: row.new.name.clone(),
             rule: Ok(row.new.rule.clone()),
             merges: row.new.job.dedup_key.is_some(),
-            timing: Timing { counts_from: time(row.counts_from), next_at: next(row).map(time), former: None },
+            timing: Timing {
+                counts_from: time(row.counts_from),
+                next_at: next(row).map(time),
+                last_at: None,
+                former: None,
+            },
         });
         let ahead = served.filter_map(next).filter(|at| *at > self.now);
         let next_in = ahead.map(|at| seconds_to(at, self.now)).min_by(f64::total_cmp);
