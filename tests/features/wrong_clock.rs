@@ -194,12 +194,12 @@ fn each_schedule_counts_from_now_after_the_clock_was_ahead() {
 fn an_occurrence_that_got_its_job_early_gets_no_second_one() {
     for server in servers() {
         let daily = "format('%s * * *', to_char((now() + interval '2 h') AT TIME ZONE 'UTC', 'FMMI FMHH24'))";
-        server.psql(&format!(
-            "INSERT INTO schedule (name, kind, payload, times) VALUES ('s', 'work', '\"Ends\"', {daily})"
-        ));
+        server
+            .psql(&format!("INSERT INTO schedule (name, kind, payload, times) VALUES ('s', 'other', 'null', {daily})"));
         server.drain();
         server.with_clock("3 h", || ());
         assert_eq!(server.hours("SELECT last_at FROM schedule UNION ALL SELECT next_at FROM schedule"), "2 26");
+        assert_eq!(server.hours("SELECT created_at FROM live"), "2", "its job keeps the occurrence");
     }
 }
 

@@ -207,6 +207,9 @@ DECLARE
   most_read    CONSTANT int := 10000;
   most_changed CONSTANT int := 1000;
   future       CONSTANT timestamptz := clock_timestamp() + interval '1 min';
+  -- The age of such a job is its occurrence, which its handler reads. If it is ready, it stays.
+  occurrences  CONSTANT bigint[] := ARRAY(
+    SELECT unnest(own.earlier_jobs || own.last_job) FROM schedule own WHERE own.last_at > future);
   job          record;
   read         int := 0;
   changed      int := 0;
@@ -216,6 +219,7 @@ BEGIN
     SELECT own.id,
       own.state < {state.claimed} AND (
         own.run_count = 0 AND own.created_at > future
+          AND (own.state = {state.scheduled} OR array_position(occurrences, own.id) IS NULL)
         OR own.visible_at > future AND EXISTS (
           SELECT FROM journal entry
           WHERE entry.job_id = own.id AND entry.at > future

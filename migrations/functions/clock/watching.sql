@@ -10,7 +10,7 @@
 --
 -- An error of less than five minutes is left alone, because it delays nothing by more than that.
 
--- The latest time at which a schedule was calculated, or one of the last jobs was enqueued. It
+-- The latest time at which a schedule was calculated, or one of the last jobs was delayed. It
 -- shows a clock that was ahead only between two heartbeats. A busy worker would have noticed that
 -- in its replies and sent a heartbeat at once, so the last few jobs are enough.
 CREATE OR REPLACE FUNCTION {schema}.latest_write() RETURNS timestamptz
@@ -24,8 +24,9 @@ BEGIN
     (SELECT max(job.created_at)
      FROM live job
      WHERE job.id BETWEEN newest - 100 AND newest
-       AND job.run_count {hint.no_index} = 0
-       AND isfinite(job.created_at)));
+       -- IS TRUE hides this from the indexes.
+       AND (job.state = {state.scheduled} AND job.run_count = 0 AND isfinite(job.created_at))
+         IS TRUE));
 END
 $venturi_latest_write$;
 
