@@ -108,7 +108,7 @@ fn run_worker(database: &Database, is_async: bool, stop: Option<venturi::Cancell
 }
 
 fn job(work: Work) -> RawJob {
-    RawJob::new("work", &serde_json::to_string(&work).unwrap()).unwrap()
+    RawJob::new("work", serde_json::to_string(&work).unwrap()).unwrap()
 }
 
 impl Server {
