@@ -165,3 +165,37 @@ ALTER TABLE {schema}.finished
   ADD start_by    timestamptz,
   ADD first_round bigint,
   ADD first_cause bigint;
+
+-- A clock that was ahead
+
+CREATE TABLE {schema}.clock_state (
+  seen_at      timestamptz NOT NULL,
+  skipped      tstzrange,
+  behind_since timestamptz,
+  back_at      timestamptz,
+  last_job     bigint,
+  is_current   boolean     NOT NULL DEFAULT true,
+  CONSTRAINT clock_state_pkey PRIMARY KEY (is_current)
+) WITH (vacuum_truncate = off);
+
+COMMENT ON TABLE {schema}.clock_state IS
+  'One row: the latest time that workers have seen on the server. Deleting it is safe.';
+
+-- Schedules: when they were calculated, and keys of 1,000 bytes
+
+ALTER TABLE {schema}.schedule
+  ADD calculated_at timestamptz NOT NULL DEFAULT now(),
+  DROP CONSTRAINT schedule_valid,
+  ADD CONSTRAINT schedule_valid CHECK (
+    octet_length(name) BETWEEN 1 AND 100
+    AND octet_length(kind) BETWEEN 1 AND 100
+    AND priority BETWEEN 0 AND 2
+    AND coalesce(octet_length(dedup_key) BETWEEN 1 AND 1000, true)
+    AND coalesce(start_within >= 0, true));
+
+-- The first heartbeat then corrects the schedules that a wrong clock has stopped already.
+UPDATE {schema}.schedule
+SET calculated_at = greatest(counts_from, last_at)
+WHERE counts_from > now() OR last_at > now() AND last_at < next_at;
+
+CREATE INDEX schedule_calculated ON {schema}.schedule (calculated_at);

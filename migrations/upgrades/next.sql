@@ -9,7 +9,9 @@ DROP FUNCTION IF EXISTS
   {schema}.awaits_new_workers(text),
   {schema}.awaits_new_workers_on_node(text),
   {schema}.insert_next_jobs(json),
-  {schema}.insert_next_jobs_on_node(json);
+  {schema}.insert_next_jobs_on_node(json),
+  {schema}.would_waste_start(text, text[]),
+  {schema}.would_waste_start_on_node(text, text[]);
 
 -- A column stays if something of the user's depends on it, such as a view with SELECT *.
 DO LANGUAGE plpgsql $venturi_columns$

@@ -84,6 +84,8 @@ BEGIN
   UPDATE finished job
   SET finished_at = back_at
   WHERE job.status IN ({status.dead}, {status.cancelled}) AND job.finished_at > future;
+  -- Otherwise a task from then would seem newer than all later ones with its dedup key.
+  UPDATE requeue_marker marker SET task_at = back_at WHERE marker.task_at > future;
   UPDATE lane own SET released_at = back_at WHERE own.released_at > future;
   UPDATE limits rule
   SET changed_at = least(rule.changed_at, back_at),

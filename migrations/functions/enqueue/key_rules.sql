@@ -215,7 +215,9 @@ BEGIN
 
   INSERT INTO requeue_marker AS marker (kind, dedup_key, job_id, lane, task_at)
   SELECT DISTINCT ON (job.kind, job.dedup_key)
-    job.kind, job.dedup_key, job.id, job.lane, task_time(job.id, job.created_at) AS task_at
+    job.kind, job.dedup_key, job.id, job.lane,
+    -- A clock that was ahead may have left a time in the future.
+    least(task_time(job.id, job.created_at), clock_timestamp()) AS task_at
   FROM unnest(jobs) given (id)
   CROSS JOIN LATERAL (
     SELECT own.id, own.kind, own.dedup_key, own.lane, own.created_at

@@ -126,14 +126,15 @@ AS $venturi_note_round$
 DECLARE
   -- A trigger may enqueue a million jobs, and each call writes the whole setting.
   most_noted CONSTANT int := 100;
+  setting    CONSTANT text := setting_of_schema('stored_jobs');
   noted      bigint[];
   cancelled  bigint;
   ignored    text;
 BEGIN
   IF in_transaction AND coalesce(callers, '{}') = '{}' THEN
-    callers := nullif(current_setting('venturi.completed_jobs', true), '');
-    noted   := nullif(current_setting('venturi.stored_jobs', true), '');
-    ignored := set_config('venturi.stored_jobs', (job || noted[:most_noted - 1])::text, true);
+    callers := nullif(current_setting(setting_of_schema('completed_jobs'), true), '');
+    noted   := nullif(current_setting(setting, true), '');
+    ignored := set_config(setting, (job || noted[:most_noted - 1])::text, true);
   END IF;
 
   IF callers <> '{}' THEN
@@ -153,7 +154,7 @@ CREATE OR REPLACE FUNCTION {schema}.check_stored_rounds(ids bigint[]) RETURNS bo
 LANGUAGE plpgsql VOLATILE
 AS $venturi_check_stored_rounds$
 DECLARE
-  noted   CONSTANT bigint[] := nullif(current_setting('venturi.stored_jobs', true), '');
+  noted   CONSTANT bigint[] := nullif(current_setting(setting_of_schema('stored_jobs'), true), '');
   job     bigint;
   ignored text;
 BEGIN
@@ -162,7 +163,7 @@ BEGIN
       RETURN false;
     END IF;
   END LOOP;
-  ignored := set_config('venturi.completed_jobs', ids::text, true);
+  ignored := set_config(setting_of_schema('completed_jobs'), ids::text, true);
   RETURN true;
 END
 $venturi_check_stored_rounds$;

@@ -38,8 +38,9 @@ held AS MATERIALIZED (
       WHEN f.dedup_key IS NULL THEN NULL
       WHEN starts_with(f.dedup_key, 'equal:') OR {schema}.kind_replaces(f.kind) THEN f.dedup_key
     END AS dedup_key,
-    CASE WHEN f.dedup_key IS NULL THEN f.created_at
-         ELSE {schema}.task_time(f.id, f.created_at) END AS task_at,
+    -- After a clock was ahead, only `finished_at` is corrected.
+    least(f.finished_at, CASE WHEN f.dedup_key IS NULL THEN f.created_at
+      ELSE {schema}.task_time(f.id, f.created_at) END) AS task_at,
     CASE WHEN f.status = {status.dead} AND f.cancel_requested_at IS NULL THEN f.finished_at
          ELSE '-infinity' END AS died_at
   FROM asked a
