@@ -376,6 +376,18 @@ fn a_job_that_died_while_the_clock_was_ahead_can_be_retried_and_hides_no_later_d
 }
 
 #[test]
+fn a_task_from_a_clock_that_was_ahead_is_older_than_the_next_one_with_its_key() {
+    for server in servers() {
+        let put = || server.put(job(Work::Dies).dedup_key("shoe").unwrap());
+        let older = server.with_clock(YEAR, put);
+        let newer = put();
+        server.drain();
+        assert_eq!(ask!(server, retry(older)).unwrap(), venturi::RetryOutcome::Conflict(newer));
+        assert!(matches!(ask!(server, retry(newer)).unwrap(), venturi::RetryOutcome::Requeued { .. }));
+    }
+}
+
+#[test]
 fn retention_and_the_dashboard_forget_the_times_of_a_clock_that_was_ahead() {
     let server = servers().next().unwrap();
     server.with_clock(YEAR, || {

@@ -118,8 +118,8 @@ look AS MATERIALIZED (
   FROM (
     SELECT l.id, 1 AS part, l.scan, CASE l.state WHEN {state.claimed} THEN {status.claimed} ELSE {status.pending} END AS status,
       l.kind, l.dedup_key, l.lane, l.claimed_by, l.claimed_at, l.created_at,
-      NULL::timestamptz AS finished_at, NULL::text AS note, l.run_count, l.failure_count, l.visible_at,
-      l.first_round, l.first_cause, l.cancel_requested_at
+      NULL::timestamptz AS finished_at, NULL::text AS note, l.run_count, l.failure_count,
+      l.visible_at, l.first_round, l.first_cause, l.cancel_requested_at
     FROM (
       (SELECT l.*, 0 AS scan FROM {schema}.live l
        WHERE $1::smallint[] && '{{status.pending},{status.claimed}}' AND $15::bigint IS NULL
