@@ -6,7 +6,7 @@
 
 DROP TRIGGER IF EXISTS schedule_50 ON {schema}.schedule;
 -- After a move, Citus keeps the old shards for a while, and they still have that trigger.
-DROP FUNCTION IF EXISTS {schema}.schedule_50() CASCADE;
+DROP FUNCTION IF EXISTS {schema}.schedule_50(), {schema}.schedule_50_on_node() CASCADE;
 DROP INDEX IF EXISTS {schema}.schedule_due_50;
 DROP INDEX IF EXISTS {schema}.live_astray;
 

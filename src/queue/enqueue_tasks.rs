@@ -4,13 +4,14 @@ use std::iter::Fuse;
 use std::marker::PhantomData;
 
 use crate::error::{Error, ErrorKind, Partial};
+use crate::handler::current::is_running_kind;
 use crate::job::enqueued::Enqueued;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
 use crate::panic_boundary::{Contained, guarded};
 
 use super::call::{Request, Response};
-use super::merging::{AnyTask, without_type};
+use super::merging::{AnyTask, MOST_ROUNDS, without_type};
 use super::task_batch::TaskBatch;
 use crate::connection::batch_size::BatchSize;
 
@@ -102,6 +103,8 @@ pub(crate) struct Batches<'a> {
     pub(crate) default_trace: Option<String>,
     /// The task that was too large for the last batch.
     left_over: Option<AnyTask<'a>>,
+    /// How many tasks the batches have had so far.
+    batched: usize,
     current: Option<TaskBatch<'a>>,
     next: Option<TaskBatch<'a>>,
     stored: Vec<Enqueued>,
@@ -117,6 +120,7 @@ impl<'a> Batches<'a> {
             waits_for_keys: false,
             default_trace: None,
             left_over: None,
+            batched: 0,
             current: None,
             next: None,
             stored: Vec::new(),
@@ -139,7 +143,9 @@ impl<'a> Batches<'a> {
         match self.pull_batch(pull) {
             Ok(batch) if batch.is_empty() => {}
             Ok(batch) => {
-                let batch = TaskBatch::new(batch, self.max_payload);
+                let first = self.batched;
+                self.batched += batch.len();
+                let batch = TaskBatch::new(batch, first, self.max_payload);
                 self.next = Some(if self.waits_for_keys { batch.lock_keys_first() } else { batch });
             }
             Err(error) => self.failure = Some((error, 0)),
@@ -154,7 +160,8 @@ impl<'a> Batches<'a> {
             let Some(mut drawn) = pull(self.max_payload)? else { break };
             drawn.0.set_default_trace(self.default_trace.as_deref());
             let size = drawn.0.size() + ROW;
-            if !batch.is_empty() && bytes + size > max_bytes {
+            let follows_rounds = self.batched + batch.len() == MOST_ROUNDS && is_running_kind(&drawn.0.kind);
+            if !batch.is_empty() && (bytes + size > max_bytes || follows_rounds) {
                 self.left_over = Some(drawn);
                 break;
             }

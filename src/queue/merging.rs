@@ -175,10 +175,14 @@ impl<'a> KeyedTask<'a> {
     }
 }
 
+/// So many tasks of one call may be next rounds of its handler's job. The server checks those one
+/// by one, which is too slow for an import. If it refuses them, the later ones are not sent.
+pub(super) const MOST_ROUNDS: usize = 100;
+
 /// True if the server has to check the job: for its keys, or because a cancel stops next rounds.
-/// Call it where the task is enqueued.
-pub(super) fn needs_check(job: &NewJob) -> bool {
-    job.has_key() || is_running_kind(&job.kind)
+/// `nth` is its position in its call. Call it where the task is enqueued.
+pub(super) fn needs_check(job: &NewJob, nth: usize) -> bool {
+    job.has_key() || nth < MOST_ROUNDS && is_running_kind(&job.kind)
 }
 
 /// Call it where the task is enqueued. If that is a handler, its own job can't stand for the task.

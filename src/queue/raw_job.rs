@@ -235,7 +235,7 @@ impl RawJob {
     pub(crate) fn request(self, max_payload: usize) -> Result<Request, Error> {
         let on_duplicate = self.on_duplicate;
         let job = self.into_job(max_payload)?;
-        if !needs_check(&job) {
+        if !needs_check(&job, 0) {
             return Ok(Request::Enqueue(NewJobs::new(vec![job])));
         }
         let decision = match on_duplicate {
@@ -258,14 +258,14 @@ impl RawJob {
     ) -> Result<Vec<(Request, usize)>, Error> {
         let (mut requests, mut jobs) = (Vec::new(), jobs.into_iter().peekable());
         while let Some(first) = jobs.next() {
-            if needs_check(&first.job) {
+            if first.job.has_key() {
                 requests.push((first.request(max_payload)?, 1));
                 continue;
             }
             let mut bytes = first.job.size() + ROW;
             let mut batch = vec![first.into_job(max_payload)?];
             while let Some(next) = jobs.next_if(|it| {
-                !needs_check(&it.job) && batch.len() < MAX_BATCH && bytes + it.job.size() + ROW <= batch_bytes
+                !it.job.has_key() && batch.len() < MAX_BATCH && bytes + it.job.size() + ROW <= batch_bytes
             }) {
                 bytes += next.job.size() + ROW;
                 batch.push(next.into_job(max_payload)?);

@@ -55,13 +55,14 @@ enum SentPart {
 }
 
 impl<'a> TaskBatch<'a> {
-    pub(super) fn new(tasks: Vec<AnyTask<'a>>, max_payload: usize) -> Self {
+    /// `first` is the position of the first task in its call.
+    pub(super) fn new(tasks: Vec<AnyTask<'a>>, first: usize, max_payload: usize) -> Self {
         let states = vec![TaskState::Open; tasks.len()];
         let (mut rows, mut row_positions, mut keyed) = (Vec::new(), Vec::new(), Vec::new());
         let lanes: BTreeSet<String> =
-            tasks.iter().filter(|(job, _)| needs_check(job)).filter_map(|(job, _)| job.lane.clone()).collect();
+            tasks.iter().filter(|(job, _)| needs_check(job, first)).filter_map(|(job, _)| job.lane.clone()).collect();
         for (position, (job, task)) in tasks.into_iter().enumerate() {
-            if needs_check(&job) || job.lane.as_ref().is_some_and(|lane| lanes.contains(lane)) {
+            if needs_check(&job, first) || job.lane.as_ref().is_some_and(|lane| lanes.contains(lane)) {
                 keyed.push(KeyedTask::new(position, (job, task), max_payload));
             } else {
                 rows.push(job);

@@ -46,6 +46,10 @@ fn the_tables_that_steps_change_are_the_ones_that_are_locked_first() {
     let mut version = 4;
     for step in migration::MIGRATIONS {
         let mut db = Db::of_release(std::mem::replace(&mut version, step.version));
+        if step.version == 52 {
+            // It drops these columns, which schema 51 has only after an upgrade.
+            db.run("ALTER TABLE {schema}.kind_state ADD next_lane text; ALTER TABLE {schema}.lane ADD debt float8");
+        }
         let before = names(&mut db, tables);
         db.run(&format!("BEGIN; {}", step.sql));
         let locked = names(&mut db, &format!("{tables} AND {is_locked}"));

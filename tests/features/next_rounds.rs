@@ -296,6 +296,41 @@ fn a_cancel_waits_for_a_transaction_that_has_enqueued_the_next_round() {
 }
 
 #[test]
+fn a_handler_that_has_enqueued_its_next_round_hears_of_the_cancel_and_cannot_complete() {
+    let site = Site::<()>::of(false);
+    let job = site.queue.enqueue(Submit::new(Fetch).once_until_ended("feed")).unwrap().id;
+    let (queue, schema) = (site.queue.clone(), site.schema.name().to_owned());
+    let handler = move |_: Fetch, context: &mut Context| -> anyhow::Result<()> {
+        let mut client = connect(&schema);
+        let mut transaction = client.transaction()?;
+        queue.enqueue_with(&mut transaction, Submit::new(Fetch).delay(HOUR))?;
+        transaction.batch_execute("SELECT enqueue('digest') FROM generate_series(1, 150)")?;
+        let queue = queue.clone();
+        thread::spawn(move || queue.cancel(Recipient::key::<Fetch>("feed")));
+        until("the handler hears of the cancel", || context.is_cancelled());
+        context.complete_in(&mut transaction)?;
+        Ok(transaction.commit()?)
+    };
+    Worker::recommended(()).database(site.schema.database()).register_fn(handler).build().unwrap().drain().unwrap();
+    assert_eq!((site.job(job).status, site.going_on()), (JobStatus::Cancelled, vec![]));
+}
+
+#[test]
+fn a_cancelled_job_stores_no_part_of_an_import_of_its_kind() {
+    let site = Site::<()>::of(false);
+    let job = site.queue.enqueue(Fetch).unwrap().id;
+    let queue = site.queue.clone();
+    let handler = move |_: Fetch| -> anyhow::Result<()> {
+        let import = || queue.enqueue_many((0..1_000).map(|_| Submit::new(Fetch).delay(HOUR)));
+        anyhow::ensure!(import()?.is_sorted_by_key(|stored| stored.id));
+        elsewhere(|| queue.cancel(job))?;
+        Ok(import().map(drop)?)
+    };
+    Worker::recommended(()).database(site.schema.database()).register_fn(handler).build().unwrap().drain().unwrap();
+    assert_eq!((site.job(job).status, site.going_on().len()), (JobStatus::Cancelled, 1_000));
+}
+
+#[test]
 fn a_cancelled_job_still_completes_with_its_effects_and_with_jobs_of_other_kinds() {
     let site = Site::<()>::of(false);
     let job = site.queue.enqueue(Fetch).unwrap().id;
@@ -400,6 +435,15 @@ fn a_dedup_key_cancels_its_running_and_its_waiting_job_and_no_other() {
     Worker::recommended(()).database(site.schema.database()).register_fn(handler).build().unwrap().drain().unwrap();
     assert_eq!((prices.lock().unwrap().clone(), site.going_on()), (vec![100, 300], vec![]));
     assert_eq!(site.queue.cancel(Recipient::key::<Publish>(9)).unwrap(), CancelOutcome::NotFound);
+}
+
+#[test]
+fn a_cancel_by_a_once_key_leaves_the_job_with_an_equal_dedup_key() {
+    let site = Site::<()>::of(false);
+    let named = site.queue.enqueue(Submit::new(Publish { product: 7, price: 1 }).once(500, HOUR)).unwrap().id;
+    let other = site.queue.enqueue(Publish { product: 500, price: 1 }).unwrap().id;
+    site.queue.cancel(Recipient::key::<Publish>(500)).unwrap();
+    assert_eq!([named, other].map(|job| site.job(job).status), [JobStatus::Cancelled, JobStatus::Pending]);
 }
 
 #[test]

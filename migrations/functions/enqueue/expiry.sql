@@ -43,7 +43,8 @@ $venturi_next_deadline$;
 
 -- The deadline with which an ended job would come back.
 CREATE OR REPLACE FUNCTION {schema}.deadline_of_ended(
-  kind text, start_by timestamptz, created_at timestamptz, visible_at timestamptz, run_count int)
+  kind text, start_by timestamptz, created_at timestamptz, visible_at timestamptz, run_count int,
+  claimed_at timestamptz)
 RETURNS timestamptz
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp
@@ -53,7 +54,7 @@ BEGIN
   -- due time is lost as well.
   RETURN next_deadline(
     kind, start_by, due => CASE WHEN run_count > 1 THEN created_at ELSE visible_at END,
-    has_begun => true);
+    has_begun => (claimed_at <= start_by) IS TRUE);
 END
 $venturi_deadline_of_ended$;
 

@@ -240,13 +240,13 @@ $venturi_mark_newest_tasks$;
 
 -- The jobs that a cancel by a dedup key has to reach, the newest first: those that are unfinished,
 -- and those that a bulk retry could bring back, or that may have handed over.
-CREATE OR REPLACE FUNCTION {schema}.jobs_to_cancel(names text[], of_key text) RETURNS bigint[]
+CREATE OR REPLACE FUNCTION {schema}.targets_of_cancel(names text[], of_key text) RETURNS bigint[]
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp
 SET enable_seqscan = off
 SET enable_bitmapscan = off
 SET jit = off
-AS $venturi_jobs_to_cancel$
+AS $venturi_targets_of_cancel$
 DECLARE
   ended bigint[] := ARRAY(SELECT marked.id FROM marked_jobs(names, of_key) marked);
 BEGIN
@@ -268,7 +268,7 @@ BEGIN
     SELECT unnest(ended)
     ORDER BY 1 DESC);
 END
-$venturi_jobs_to_cancel$;
+$venturi_targets_of_cancel$;
 
 -- `rival` has the key of a dead job, and would keep that one from coming back. Returns NULL instead
 -- if the rival is in an ordered lane that the dead job stops, because each would wait for the

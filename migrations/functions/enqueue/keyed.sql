@@ -219,7 +219,7 @@ BEGIN
   END IF;
 
   ignored := note_round(
-    stored.id, is_new => stored.answer = 'inserted', callers => skip, in_transaction => wait);
+    stored.id, kind, is_new => stored.answer = 'inserted', callers => skip, in_transaction => wait);
 
   answer := stored.answer;
   id     := stored.id;

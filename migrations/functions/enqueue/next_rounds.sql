@@ -2,12 +2,14 @@
 --
 -- * A cancelled run stores no further job of its kind. It may still complete, with its effects and
 --   with jobs of other kinds, because its work may be done, such as a charge.
--- * A cancel waits for a transaction that has stored a next round, and then looks for that round.
+-- * A run takes a lock, and then looks for a cancel. A cancel is committed, and then waits for that
+--   lock, and looks for the round. So one of the two sees the other.
 -- * A next round names the first job of its line. So `cancel_all` tells it from the other jobs that
 --   have come since the call, or since its question.
 --
 -- The library names the jobs whose handler enqueues. SQL can't, so a call from there belongs to the
--- jobs that its transaction completes. Either may come first, so both leave IDs in a setting.
+-- jobs that its transaction completes. Either may come first, so both leave IDs in a setting. The
+-- completion also refuses a round that was stored before the cancel.
 
 -- Lets new jobs continue the line of an earlier one, if they have its kind or its lane. Any other
 -- job is no round of it, and a filter for the one need not have matched the other.
@@ -42,38 +44,43 @@ BEGIN
 END
 $venturi_link_rounds$;
 
--- Those of the callers whose next round this job may be. In a batch, its key or its lane tells.
+-- Those of the callers whose next round this job may be. In a batch, its key, its lane or its
+-- payload tells.
 CREATE OR REPLACE FUNCTION {schema}.earlier_rounds(job bigint, callers bigint[])
 RETURNS TABLE (id bigint, run_count int)
 LANGUAGE sql STABLE
 AS $venturi_earlier_rounds$
   SELECT caller.id, caller.run_count
   FROM (
-    SELECT with_declared_names(ARRAY[own.kind]) AS names, own.unique_key, own.dedup_key, own.lane
+    SELECT with_declared_names(ARRAY[own.kind]) AS names, own.unique_key, own.dedup_key, own.lane,
+      own.payload
     FROM live own
     WHERE own.id = job
     {hint.keep_subquery}) round
   CROSS JOIN unnest(callers) given (id)
   CROSS JOIN LATERAL (
-    SELECT own.id, own.run_count, own.kind, own.unique_key, own.dedup_key, own.lane
+    SELECT own.id, own.run_count, own.kind, own.unique_key, own.dedup_key, own.lane, own.payload
     FROM live own
     WHERE own.id = given.id AND own.state {hint.no_index} = {state.claimed}
     UNION ALL
-    SELECT own.id, own.run_count, own.kind, own.unique_key, own.dedup_key, own.lane
+    SELECT own.id, own.run_count, own.kind, own.unique_key, own.dedup_key, own.lane, own.payload
     FROM finished own
     WHERE own.id = given.id AND own.run_count > 0
     LIMIT 1) caller
   WHERE caller.kind = ANY (round.names COLLATE "C")
   ORDER BY
     (caller.unique_key = round.unique_key OR caller.dedup_key = round.dedup_key) IS TRUE DESC,
-    (caller.lane = round.lane) IS TRUE DESC
+    (caller.lane = round.lane) IS TRUE DESC,
+    (caller.payload::text = round.payload::text) IS TRUE DESC
   FETCH FIRST ROW WITH TIES
 $venturi_earlier_rounds$;
 
--- Checks a job that these callers have stored. Returns the cancelled one whose next round it is.
---   is_new   false: the task has joined the job of another call
-CREATE OR REPLACE FUNCTION {schema}.check_round(job bigint, callers bigint[], is_new boolean)
-RETURNS bigint
+-- Checks a job that these callers have stored.
+--   is_new      false: the task has joined the job of another call
+--   cancelled   a cancelled caller whose next round it may be, or NULL
+--   is_certain  no other caller comes into question
+CREATE OR REPLACE FUNCTION {schema}.check_round(
+  job bigint, callers bigint[], is_new boolean, OUT cancelled bigint, OUT is_certain boolean)
 LANGUAGE plpgsql VOLATILE
 AS $venturi_check_round$
 DECLARE
@@ -81,12 +88,11 @@ DECLARE
   most_locks CONSTANT int := 100;
   ids        bigint[];
   runs       int[];
-  cancelled  bigint;
 BEGIN
   SELECT array_agg(earlier.id), array_agg(earlier.run_count) INTO ids, runs
   FROM earlier_rounds(job, callers) earlier;
   IF ids IS NULL THEN
-    RETURN NULL;
+    RETURN;
   END IF;
 
   -- Unlike a lock on the row, it holds up neither a renewal nor the handler's own statements.
@@ -95,7 +101,7 @@ BEGIN
 
   -- A completed job has its cancel only in the journal. And a thread may outlast its timeout or its
   -- lease, so its job may have been cancelled while it was pending.
-  SELECT caller.id INTO cancelled
+  SELECT min(caller.id), count(*) = cardinality(ids) INTO cancelled, is_certain
   FROM unnest(ids, runs) caller (id, run_count)
   WHERE EXISTS (
     SELECT FROM journal entry
@@ -105,13 +111,11 @@ BEGIN
     UNION ALL
     SELECT FROM finished ended
     WHERE ended.id = caller.id AND ended.status {hint.no_index} = {status.cancelled}
-    {hint.keep_subquery})
-  LIMIT 1;
+    {hint.keep_subquery});
 
   IF cancelled IS NULL AND is_new THEN
     PERFORM link_rounds(ids[1], ARRAY[job]);
   END IF;
-  RETURN cancelled;
 END
 $venturi_check_round$;
 
@@ -119,31 +123,44 @@ $venturi_check_round$;
 --   callers          the jobs whose handler has enqueued it, if the library knows them
 --   in_transaction   the transaction is the application's, and so may complete a job
 CREATE OR REPLACE FUNCTION {schema}.note_round(
-  job bigint, is_new boolean, callers bigint[], in_transaction boolean)
+  job bigint, kind text, is_new boolean, callers bigint[], in_transaction boolean)
 RETURNS void
 LANGUAGE plpgsql VOLATILE
 AS $venturi_note_round$
 DECLARE
-  -- A trigger may enqueue a million jobs, and each call writes the whole setting.
+  -- A trigger may enqueue a million jobs. After so many, only the first of each kind is noted.
   most_noted CONSTANT int := 100;
-  setting    CONSTANT text := setting_of_schema('stored_jobs');
-  noted      bigint[];
-  cancelled  bigint;
+  of_jobs    CONSTANT text := setting_of_schema('stored_jobs');
+  of_kinds   CONSTANT text := of_jobs || '_kinds';
+  jobs       bigint[];
+  kinds      text[];
+  checked    record;
   ignored    text;
 BEGIN
-  IF in_transaction AND coalesce(callers, '{}') = '{}' THEN
-    callers := nullif(current_setting(setting_of_schema('completed_jobs'), true), '');
-    noted   := nullif(current_setting(setting, true), '');
-    ignored := set_config(setting, (job || noted[:most_noted - 1])::text, true);
+  IF in_transaction THEN
+    jobs  := nullif(current_setting(of_jobs, true), '');
+    kinds := nullif(current_setting(of_kinds, true), '');
+    IF (cardinality(jobs) >= most_noted AND kind = ANY (kinds)) IS NOT TRUE THEN
+      ignored := set_config(of_jobs, (jobs || job)::text, true);
+      ignored := set_config(of_kinds, (array_remove(kinds, kind) || kind)::text, true);
+    END IF;
+    callers := coalesce(
+      nullif(callers, '{}'),
+      nullif(current_setting(setting_of_schema('completed_jobs'), true), '')::bigint[]);
+  END IF;
+  IF (callers <> '{}') IS NOT TRUE THEN
+    RETURN;
   END IF;
 
-  IF callers <> '{}' THEN
-    cancelled := check_round(job, callers, is_new);
-  END IF;
-  IF cancelled IS NOT NULL THEN
+  checked := check_round(job, callers, is_new);
+  IF checked.is_certain THEN
     RAISE EXCEPTION 'venturi: job % was cancelled, so it enqueues no further job of its kind',
-      cancelled
+      checked.cancelled
       USING ERRCODE = 'VT004';
+  ELSIF checked.cancelled IS NOT NULL THEN
+    RAISE EXCEPTION 'venturi: job % of this batch was cancelled, and this may be its next round; %',
+      checked.cancelled, 'return the error, or call context.enqueue for each job'
+      USING ERRCODE = '22023';
   END IF;
 END
 $venturi_note_round$;
@@ -159,7 +176,7 @@ DECLARE
   ignored text;
 BEGIN
   FOREACH job IN ARRAY coalesce(noted, '{}') LOOP
-    IF check_round(job, ids, is_new => true) IS NOT NULL THEN
+    IF (check_round(job, ids, is_new => true)).cancelled IS NOT NULL THEN
       RETURN false;
     END IF;
   END LOOP;
@@ -168,11 +185,10 @@ BEGIN
 END
 $venturi_check_stored_rounds$;
 
--- Keeps a job from storing a next round until this transaction ends. Returns false if another
--- transaction has stored one, and is still open.
-CREATE OR REPLACE FUNCTION {schema}.hold_back_rounds(job bigint) RETURNS boolean
+-- True if an open transaction has stored a next round of this job.
+CREATE OR REPLACE FUNCTION {schema}.has_open_round(job bigint) RETURNS boolean
 LANGUAGE sql VOLATILE
 SET search_path = pg_catalog, {schema}, pg_temp
-AS $venturi_hold_back_rounds$
-  SELECT pg_try_advisory_xact_lock(key_lock_id('rounds of ' || job))
-$venturi_hold_back_rounds$;
+AS $venturi_has_open_round$
+  SELECT NOT pg_try_advisory_xact_lock(key_lock_id('rounds of ' || job))
+$venturi_has_open_round$;

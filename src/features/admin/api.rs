@@ -39,7 +39,8 @@ impl crate::r#async::Queue {
     ///
     /// Name the job by its ID, or by its key: `Recipient::key::<Checkout>(order)`. A key also
     /// cancels the jobs that had it before, if they are unfinished or dead. It stays taken for the
-    /// rest of its period. A dedup key works, too, and cancels all jobs that have it.
+    /// rest of its period. If no job has it as its once key, it cancels all jobs with that
+    /// dedup key.
     ///
     /// A cancelled job can't enqueue its next round: an enqueue of its own kind fails with
     /// [`ErrorKind::ClaimLost`](crate::ErrorKind::ClaimLost).
@@ -343,7 +344,8 @@ impl crate::blocking::Queue {
     ///
     /// Name the job by its ID, or by its key: `Recipient::key::<Checkout>(order)`. A key also
     /// cancels the jobs that had it before, if they are unfinished or dead. It stays taken for the
-    /// rest of its period. A dedup key works, too, and cancels all jobs that have it.
+    /// rest of its period. If no job has it as its once key, it cancels all jobs with that
+    /// dedup key.
     ///
     /// A cancelled job can't enqueue its next round: an enqueue of its own kind fails with
     /// [`ErrorKind::ClaimLost`](crate::ErrorKind::ClaimLost).

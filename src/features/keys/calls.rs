@@ -8,6 +8,8 @@ use crate::driver::queue::QueueHandle;
 use crate::error::Error;
 use crate::features::admin;
 use crate::features::admin::outcomes::CancelOutcome;
+use crate::features::admin::queries::cancel::OpenRounds;
+use crate::features::admin::queries::touch::Touch;
 use crate::features::workflow::recipient::{Address, Recipient, checked_key};
 use crate::job::ended::{Attaches, Ended};
 use crate::job::id::JobId;
@@ -57,6 +59,11 @@ pub(crate) async fn cancel(queue: &QueueHandle, job: Recipient) -> Result<Cancel
         for id in job_ids(queue, job.clone(), true).await? {
             if asked.insert(id) {
                 let outcome = admin::calls::cancel(queue, id).await?;
+                if outcome == CancelOutcome::Requested && matches!(job.0, Address::Key(..)) {
+                    let ids = vec![id.get()];
+                    let touch = Touch { ids, statuses: Vec::new(), runs: Vec::new(), patient: true, by: None };
+                    queue.run(OpenRounds(touch)).await?;
+                }
                 may_have_moved |= outcome != CancelOutcome::Cancelled;
                 outcomes.push(outcome);
             }

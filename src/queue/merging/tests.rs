@@ -59,7 +59,7 @@ fn batch(texts: &[&str]) -> TaskBatch<'static> {
 }
 
 fn of(tasks: impl IntoIterator<Item = Submit<'static, Letter>>) -> TaskBatch<'static> {
-    TaskBatch::new(tasks.into_iter().map(|task| without_type(task.into_job(MB).unwrap())).collect(), MB)
+    TaskBatch::new(tasks.into_iter().map(|task| without_type(task.into_job(MB).unwrap())).collect(), 0, MB)
 }
 
 const MB: usize = 1_000_000;

@@ -18,7 +18,7 @@ pub(crate) const RELEASES: &[(i32, u64)] = &[
     (42, 8752978206504802359),
     (46, 90508772781375510),
     (50, 15921742816399134567),
-    (51, 1953608190390743714),
+    (51, 17892811737832650098),
 ];
 
 /// The version of a schema that has none recorded. 0 means that it has no tables.

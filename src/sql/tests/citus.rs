@@ -26,6 +26,7 @@ const WRITES: &[&str] = &[
     "insert_jobs(",
     "store_all_keyed(",
     "cancel_chains(",
+    "has_open_round(",
     "store_keyed(",
     "reserve_ids(",
     "forget_lane(",

@@ -106,15 +106,21 @@ fn a_lost_claim_keeps_its_deadline_only_if_it_came_too_late() {
 }
 
 #[test]
-fn a_requeued_job_has_no_deadline() {
-    let mut db = Db::new();
-    let id = db.enqueue(vec![urgent(60.0)])[0];
-    db.miss();
-    let (run, _) = db.claim_late();
-    db.settle_one(ME, bare(run, JournalEvent::Cancelled));
-    let ended = vec![JobStatus::Cancelled];
-    db.ask(Requeue::new(Touch { ids: vec![id], statuses: ended, runs: Vec::new(), patient: true, by: None }));
-    assert_eq!((db.start_in(id), db.claim_late().1), (None, false));
+fn a_job_that_has_missed_its_first_start_is_not_requeued_and_one_that_has_begun_has_no_deadline() {
+    for is_late in [true, false] {
+        let mut db = Db::new();
+        let id = db.enqueue(vec![urgent(60.0)])[0];
+        if is_late {
+            db.miss();
+        }
+        let (run, _) = db.claim_late();
+        db.settle_one(ME, bare(run, JournalEvent::Cancelled));
+        let ended = vec![JobStatus::Cancelled];
+        db.ask(Requeue::new(Touch { ids: vec![id], statuses: ended, runs: Vec::new(), patient: true, by: None }));
+        let back = "SELECT count(*) FROM {schema}.live WHERE start_by IS NULL";
+        let stays = "SELECT count(*) FROM {schema}.finished";
+        assert_eq!((db.value::<i64>(back), db.value::<i64>(stays)), if is_late { (0, 1) } else { (1, 0) });
+    }
 }
 
 #[test]

@@ -357,7 +357,7 @@ fn workflows() -> Vec<AnyStatement> {
         output(ME, id, 2, &["1", "2"]).into(),
         follow(1, ItemPosition::default()).into(),
         RecentOutput { job: 1, most: 9 }.into(),
-        JobOfKey { kinds: vec!["a".into()], key: "k".into(), for_cancel: true }.into(),
+        JobOfKey { kinds: vec!["a".into()], key: "k".into(), for_cancel: false }.into(),
         MarkNoLane { worker: "w".into(), runs: vec![RunId { job: 1, run: 1 }] }.into(),
         FindStops(vec![1]).into(),
         StoreSteps {
@@ -408,6 +408,7 @@ fn workflows() -> Vec<AnyStatement> {
 fn chains() -> Vec<AnyStatement> {
     vec![
         CurrentJobs(vec![1]).into(),
+        OpenRounds(Touch { ids: vec![1], statuses: Vec::new(), runs: Vec::new(), patient: true, by: None }).into(),
         CancelBatch::new(
             Touch { ids: vec![1], statuses: JobStatus::ALL.into(), runs: Vec::new(), patient: false, by: None },
             true,

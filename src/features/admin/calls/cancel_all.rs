@@ -10,9 +10,9 @@ use super::busy::BusyWaits;
 use super::scan::Scan;
 use crate::error::Error;
 use crate::features::admin::outcomes::{CancelOutcome, CancelledAll};
-use crate::features::admin::queries::cancel::CancelBatch;
+use crate::features::admin::queries::cancel::{CancelBatch, OpenRounds};
 use crate::features::admin::queries::find::FoundJobs;
-use crate::features::admin::queries::touch::Touched;
+use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::job::filter::JobFilter;
 use crate::job::id::JobId;
 use crate::job::info::{JobInfo, JobStatus};
@@ -87,5 +87,10 @@ async fn cancel_batch(
         touch.ids.retain(|id| alone.contains(id) == are_alone);
         answers.extend(waits.change(queue, touch, |touch| CancelBatch::new(touch, are_alone)).await?);
     }
+    let is_running = |(_, answer): &&(i64, _)| matches!(answer, Touched::Outcome(CancelOutcome::Requested, _));
+    let matching: BTreeSet<i64> = ids(found).collect();
+    let running = answers.iter().filter(is_running).map(|(id, _)| *id).filter(|id| matching.contains(id)).collect();
+    let touch = Touch { ids: running, runs: Vec::new(), ..touch_all(queue, found, &scan.statuses) };
+    answers.extend(waits.change(queue, touch, OpenRounds).await?);
     Ok(answers)
 }

@@ -5,7 +5,7 @@ use std::time::SystemTime;
 use crate::features::admin::calls::busy::WhileBusy;
 use crate::features::admin::outcomes::CancelledAll;
 use crate::features::admin::queries::bulk::{Present, ReadPresent, WindowEnd};
-use crate::features::admin::queries::cancel::CancelBatch;
+use crate::features::admin::queries::cancel::{CancelBatch, OpenRounds};
 use crate::features::admin::queries::find::{Find, ReadJob};
 use crate::features::retry::calls::requeue::requeue_all;
 use crate::features::retry::calls::run_now::run_now_all;
@@ -30,6 +30,8 @@ fn run<T>(
             Ok(Reply::new::<ReadPresent>(Present { at: SystemTime::UNIX_EPOCH, highest: 1_000_000 }))
         } else if let Some(WindowEnd(find)) = statement.get() {
             Ok(Reply::new::<WindowEnd>(Some(find.from.max(1) + i64::from(find.look))))
+        } else if statement.is::<OpenRounds>() {
+            Ok(Reply::new::<OpenRounds>(Vec::new()))
         } else if statement.get::<Find>().is_some_and(|find| find.filter.rounds_of.is_some()) {
             Ok(Reply::new::<Find>(FoundJobs::default()))
         } else {

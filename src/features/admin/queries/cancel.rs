@@ -98,3 +98,28 @@ impl Operation for CancelBatch {
         self.cancel.announce(answers, notifications);
     }
 }
+
+/// Waits until the next rounds of these cancelled runs are committed or rolled back. It answers
+/// only about the jobs for which that is still open.
+#[derive(Clone, Debug)]
+pub(crate) struct OpenRounds(pub(crate) Touch);
+
+impl Operation for OpenRounds {
+    type Output = <Cancel as Operation>::Output;
+    const TEXT: Text = sql!("open_rounds");
+    const DOING: &'static str = "waiting for the transaction in which a cancelled job has enqueued its next round";
+    // Citus has to take the locks where the enqueue has taken them.
+    const WRITES: bool = true;
+
+    fn params(&self) -> Vec<Param<'_>> {
+        vec![param(&self.0.ids)]
+    }
+
+    fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
+        each(rows, |row| Ok((get(row, "id")?, Touched::Busy)))
+    }
+
+    fn should_retry(&self, answers: &Self::Output) -> bool {
+        self.0.should_retry(answers)
+    }
+}

@@ -10,20 +10,12 @@
 --   5 not touched, because of its state
 --   6 not asked: a child of it was cancelled, so it may go on. wake.sql has to follow when this is committed.
 --   7 a descendant that is busy. A worker cancels it.
--- Locks: advisory for each id, without waiting (functions/enqueue/next_rounds.sql). Rows:
---   SKIP LOCKED; waits only for a child that was cancelled before.
+-- Locks: SKIP LOCKED; waits only for a child that was cancelled before.
 -- Index: live_pkey, finished_pkey, live_children, finished_children, finished_dead_children, and those of chain_link.
-WITH asked AS MATERIALIZED (
-  SELECT given.id, {schema}.hold_back_rounds(given.id) AS is_held
-  FROM unnest($1::bigint[]) given (id)),
-done AS MATERIALIZED (
-  SELECT DISTINCT ON (c.job) c.*
-  FROM {schema}.cancel_chains(
-    ARRAY(SELECT asked.id FROM asked WHERE asked.is_held), $2::bool, $3::bool, $4::text, $5::bool) c
+WITH done AS MATERIALIZED (
+  SELECT DISTINCT ON (c.job) c.* FROM {schema}.cancel_chains($1::bigint[], $2::bool, $3::bool, $4::text, $5::bool) c
   WHERE c.answer < {cancel.has_descendants_left}
   ORDER BY c.job, c.generation DESC, c.answer)
 SELECT * FROM (SELECT d.job, d.answer::smallint AS answer, d.held_up FROM done d ORDER BY d.generation, d.job) sorted
-UNION ALL
-SELECT asked.id, {cancel.busy}::smallint, NULL FROM asked WHERE NOT asked.is_held
 UNION ALL
 SELECT p.job, {cancel.parent_may_go_on}::smallint, NULL FROM (SELECT d.parent FROM done d WHERE d.parent IS NOT NULL EXCEPT SELECT d.job FROM done d) p (job)

@@ -5,4 +5,5 @@ SELECT job.id
 FROM {schema}.finished job
 WHERE job.id = ANY ($1::bigint[])
   AND {schema}.deadline_of_ended(
-    job.kind, job.start_by, job.created_at, job.visible_at, job.run_count) < clock_timestamp()
+    job.kind, job.start_by, job.created_at, job.visible_at, job.run_count, job.claimed_at)
+    < clock_timestamp()

@@ -31,8 +31,8 @@
 WITH asked AS MATERIALIZED (SELECT DISTINCT i.id, i.runs FROM unnest($1::bigint[], $4::int[]) i (id, runs) ORDER BY i.id),
 held AS MATERIALIZED (
   SELECT f.id, f.kind, f.lane, f.unique_key, f.parent, f.status, f.run_count, f.visible_at,
-    {schema}.deadline_of_ended(f.kind, f.start_by, f.created_at, f.visible_at, f.run_count)
-      AS deadline,
+    {schema}.deadline_of_ended(
+      f.kind, f.start_by, f.created_at, f.visible_at, f.run_count, f.claimed_at) AS deadline,
     -- In a kind that combines, each job has work of its own, so its key keeps none from a retry.
     CASE
       WHEN f.dedup_key IS NULL THEN NULL

@@ -155,7 +155,7 @@ impl Story {
         };
         let caller = |nth: u64| {
             let task = Submit::from(Add(nth % COUNTERS, nth + 1));
-            TaskBatch::new(vec![without_type(task.into_job(MB).unwrap())], MB)
+            TaskBatch::new(vec![without_type(task.into_job(MB).unwrap())], 0, MB)
         };
         Self {
             random: seed,

@@ -261,8 +261,10 @@ impl Stage<'_> {
                 About::Anybody => Some("*".to_owned()),
             };
             let stance = expected.map(|expected| Stance { decision: decision(row.decision), expected });
-            // With a once key, they would be the jobs whose handler makes the call.
-            let skip = if job.once.is_some() { Vec::new() } else { self.jobs(&row.skip) };
+            // With a once key, or if they are not pending, they would be the jobs whose handler
+            // makes the call.
+            let mut skip = if job.once.is_some() { Vec::new() } else { self.jobs(&row.skip) };
+            skip.retain(|id| self.model.live.contains_key(id) && self.claims().all(|(run, _)| run.job != *id));
             Arc::new(KeyedJob { job: Arc::clone(job), stance, skip })
         };
         let call = |of_model| {
