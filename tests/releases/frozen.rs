@@ -98,6 +98,8 @@ impl Frozen {
         // The literals of a dump need these, and the server reads a whole batch before it runs it.
         owner.batch_execute("SET standard_conforming_strings = on; SET array_nulls = on").expect("settings");
         owner.batch_execute(&this.named(&recorded(version, "database.sql"))).expect("the dump");
+        // The triggers of schema 51 need it.
+        this.run("SET test.has_md5 = on");
         this.run(TO_THE_PRESENT);
         this
     }

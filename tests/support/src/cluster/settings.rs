@@ -19,12 +19,15 @@ const ODD_DEFAULTS: [(&str, &str); 9] = [
 ];
 
 /// As on a server in FIPS mode. The server finds its own functions by their numbers, so replacing
-/// one has no effect.
+/// one has no effect. A session that runs the functions of an earlier release sets `test.has_md5`.
 const WITHOUT_MD5: &str = "
     ALTER FUNCTION pg_catalog.md5(text) RENAME TO former_md5;
     ALTER FUNCTION pg_catalog.md5(bytea) RENAME TO former_md5;
     CREATE FUNCTION pg_catalog.md5(text) RETURNS text LANGUAGE plpgsql IMMUTABLE STRICT
-      AS 'BEGIN RAISE EXCEPTION ''could not compute MD5 hash: unsupported''; END';
+      AS $$ BEGIN
+        IF current_setting('test.has_md5', true) = 'on' THEN RETURN former_md5($1); END IF;
+        RAISE EXCEPTION 'could not compute MD5 hash: unsupported';
+      END $$;
     CREATE FUNCTION pg_catalog.md5(bytea) RETURNS text LANGUAGE sql IMMUTABLE STRICT RETURN md5($1::text);";
 
 impl Cluster {
