@@ -98,6 +98,11 @@ impl Frozen {
         // The literals of a dump need these, and the server reads a whole batch before it runs it.
         owner.batch_execute("SET standard_conforming_strings = on; SET array_nulls = on").expect("settings");
         owner.batch_execute(&this.named(&recorded(version, "database.sql"))).expect("the dump");
+        if version >= 51 {
+            // Its manual has no such role any more, but an upgraded database still may.
+            let grants = include_str!("caller_grants.sql").replace("venturi", "frozen_schema");
+            owner.batch_execute(&this.named(&grants.replace(" TO ", " TO frozen_schema_"))).expect("the grants");
+        }
         // The triggers of schema 51 need it.
         this.run("SET test.has_md5 = on");
         this.run(TO_THE_PRESENT);

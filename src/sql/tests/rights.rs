@@ -68,6 +68,7 @@ fn control(db: &mut Db, id: i64) {
     let touch = Touch { ids: vec![id], statuses: vec![JobStatus::Pending], runs: Vec::new(), patient: true, by: None };
     db.ask(RunNow::new(touch));
     let both = vec![JobStatus::Pending, JobStatus::Claimed];
+    db.ask(JobOfKey { kinds: vec!["a".into()], key: "no once key".into(), for_cancel: true });
     let cancelled = db.ask(Cancel(Touch { ids: vec![id], statuses: both, runs: Vec::new(), patient: true, by: None }));
     assert!(cancelled[0].1 == Touched::Outcome(CancelOutcome::Cancelled, None), "{cancelled:?}");
     let ended = vec![JobStatus::Cancelled];
@@ -85,7 +86,7 @@ fn read(db: &mut Db, id: i64) {
     db.ask(ReadJournal { job: id, after: 0, most: 10 });
     db.ask(follow(id, Default::default()));
     db.ask(RecentOutput { job: id, most: 10 });
-    db.ask(JobOfKey { kinds: vec!["a".into()], key: "k".into(), for_cancel: true });
+    db.ask(JobOfKey { kinds: vec!["a".into()], key: "k".into(), for_cancel: false });
     db.rows("SELECT * FROM {schema}.output_items");
     db.ask(WatchJobs);
     db.ask(CountJobsUpTo(10));

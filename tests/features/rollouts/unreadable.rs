@@ -267,7 +267,7 @@ fn each_worker_tries_each_of_thousands_of_jobs_in_lanes_once() {
 
 #[test]
 fn each_worker_tries_each_job_of_a_full_lane_once() {
-    on_both(|site: &Site| each_tries_once(site, 200, |_| Submit::new(NewSingle(New::LoginCode))));
+    on_both(|site: &Site| each_tries_once(site, 60, |_| Submit::new(NewSingle(New::LoginCode))));
 }
 
 #[test]

@@ -28,8 +28,8 @@ const ALL: [OldRows; 9] = [
 
 #[test]
 fn each_old_form_of_rows_keeps_its_effect() {
-    // Schema 4 has none of these.
-    for version in releases_of_tier().split_off(&10) {
+    // Schema 4 has none of these, and the upgrade to 51 converts them all.
+    for &version in test_support::size(BTreeSet::from([50]), releases()).range(10..51) {
         let mut frozen = Frozen::of(version);
         let possible = Vec::from_iter(ALL.iter().filter(|rows| rows.since <= version));
         // The seeds have lower IDs.
