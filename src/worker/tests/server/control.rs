@@ -256,12 +256,19 @@ impl Server {
             None if self.live.contains_key(&id) => return Touched::Outcome(RequeueOutcome::NotFinished, None),
             None => return Touched::Outcome(RequeueOutcome::NotFound, None),
         }
+        let (row, _) = &self.finished[&id];
+        let is_in_time = |deadline: &Duration| matches!(row.state, State::Claimed { .. }) && row.claimed <= *deadline;
+        let deadline = row.start_by.filter(|deadline| !is_in_time(deadline));
+        if deadline.is_some_and(|deadline| deadline < self.now) {
+            return Touched::Outcome(RequeueOutcome::Expired, None);
+        }
+        let skipped = if row.run_count == 0 { row.visible.saturating_sub(self.now) } else { Duration::ZERO };
         let (row, how) = self.finished.remove(&id).unwrap();
         self.events.push((id, row.run_count, "requeued"));
         let kind = row.kind.to_owned();
         let row = Row {
             visible: self.now,
-            start_by: None,
+            start_by: deadline.map(|deadline| deadline.saturating_sub(skipped)),
             state: State::Ready,
             failures: 0,
             losses: 0,
