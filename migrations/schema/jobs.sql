@@ -97,6 +97,12 @@ CREATE TABLE {schema}.live (
   -- one of any kind. See functions/enqueue/next_rounds.sql.
   first_round         bigint,
   first_cause         bigint,
+  -- The latest job of each kind in that line.
+  causes              bigint[],
+  -- The filter that has cancelled its run would also have matched its next jobs of other kinds.
+  cancels_all_kinds   boolean,
+  -- The follow-up of its last end that has had one.
+  follow_up           bigint,
   CONSTRAINT live_pkey PRIMARY KEY (id) WITH (fillfactor = 45),
   CONSTRAINT live_valid CHECK (
     priority BETWEEN 0 AND 2
@@ -209,6 +215,9 @@ CREATE TABLE {schema}.finished (
   start_by            timestamptz,
   first_round         bigint,
   first_cause         bigint,
+  causes              bigint[],
+  cancels_all_kinds   boolean,
+  follow_up           bigint,
   CONSTRAINT finished_pkey PRIMARY KEY (id),
   CONSTRAINT finished_valid CHECK (
     priority BETWEEN 0 AND 2

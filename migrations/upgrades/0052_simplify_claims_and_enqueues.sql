@@ -158,13 +158,21 @@ BEGIN
 END
 $venturi_columns$;
 
--- Deadlines of ended jobs, and next rounds
+-- Deadlines of ended jobs, next rounds and follow-ups
 
-ALTER TABLE {schema}.live ADD first_round bigint, ADD first_cause bigint;
+ALTER TABLE {schema}.live
+  ADD first_round       bigint,
+  ADD first_cause       bigint,
+  ADD causes            bigint[],
+  ADD cancels_all_kinds boolean,
+  ADD follow_up         bigint;
 ALTER TABLE {schema}.finished
-  ADD start_by    timestamptz,
-  ADD first_round bigint,
-  ADD first_cause bigint;
+  ADD start_by          timestamptz,
+  ADD first_round       bigint,
+  ADD first_cause       bigint,
+  ADD causes            bigint[],
+  ADD cancels_all_kinds boolean,
+  ADD follow_up         bigint;
 
 -- A clock that was ahead
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use crate::handler::batch::BatchJob;
 use crate::handler::context::Context;
 use crate::job::id::JobId;
+use crate::job::submit::NewJob;
 use crate::job::task::Task;
 
 thread_local! {
@@ -16,20 +17,27 @@ thread_local! {
 pub(crate) struct Caller {
     jobs: Vec<JobId>,
     kind: &'static str,
+    lanes: Vec<Option<String>>,
     trace: Option<String>,
 }
 
 impl Caller {
     pub(crate) fn of_job<C>(context: &Context<C>) -> Arc<Self> {
-        Arc::new(Self { jobs: vec![context.job_id()], kind: context.kind(), trace: context.trace().map(str::to_owned) })
+        Arc::new(Self {
+            jobs: vec![context.job_id()],
+            kind: context.kind(),
+            lanes: vec![context.lane().map(str::to_owned)],
+            trace: context.trace().map(str::to_owned),
+        })
     }
 
     /// If its jobs belong to different traces, it continues none.
     pub(crate) fn of_batch<T: Task>(jobs: &[BatchJob<T>]) -> Arc<Self> {
         let mut traces = jobs.iter().map(|job| job.context().trace());
         let shared = traces.next().flatten().filter(|first| traces.all(|other| other == Some(first)));
-        let jobs = jobs.iter().map(|job| job.context().job_id()).collect();
-        Arc::new(Self { jobs, kind: T::KIND, trace: shared.map(str::to_owned) })
+        let (jobs, lanes) =
+            jobs.iter().map(BatchJob::context).map(|job| (job.job_id(), job.lane().map(str::to_owned))).unzip();
+        Arc::new(Self { jobs, kind: T::KIND, lanes, trace: shared.map(str::to_owned) })
     }
 
     /// `call` runs the handler, or polls it once.
@@ -44,9 +52,9 @@ pub(crate) fn running_jobs() -> Vec<JobId> {
     caller().map(|it| it.jobs.clone()).unwrap_or_default()
 }
 
-/// True if a task of this kind would be the next round of a running job.
-pub(crate) fn is_running_kind(kind: &str) -> bool {
-    caller().is_some_and(|it| it.kind == kind)
+/// True if this job has the kind or the lane of a running job, and so may be its next round.
+pub(crate) fn may_be_next_round(job: &NewJob) -> bool {
+    caller().is_some_and(|it| it.kind == job.kind || it.lanes.iter().any(|lane| lane.as_deref() == job.lane.as_deref()))
 }
 
 pub(crate) fn running_trace() -> Option<String> {

@@ -4,7 +4,7 @@ use std::iter::Fuse;
 use std::marker::PhantomData;
 
 use crate::error::{Error, ErrorKind, Partial};
-use crate::handler::current::is_running_kind;
+use crate::handler::current::may_be_next_round;
 use crate::job::enqueued::Enqueued;
 use crate::job::submit::Submit;
 use crate::job::task::Task;
@@ -160,7 +160,7 @@ impl<'a> Batches<'a> {
             let Some(mut drawn) = pull(self.max_payload)? else { break };
             drawn.0.set_default_trace(self.default_trace.as_deref());
             let size = drawn.0.size() + ROW;
-            let follows_rounds = self.batched + batch.len() == MOST_ROUNDS && is_running_kind(&drawn.0.kind);
+            let follows_rounds = self.batched + batch.len() == MOST_ROUNDS && may_be_next_round(&drawn.0);
             if !batch.is_empty() && (bytes + size > max_bytes || follows_rounds) {
                 self.left_over = Some(drawn);
                 break;

@@ -17,7 +17,7 @@ use log::Level;
 use serde_json::value::RawValue;
 
 use crate::error::{Error, ErrorKind};
-use crate::handler::current::{is_running_kind, running_jobs};
+use crate::handler::current::{may_be_next_round, running_jobs};
 use crate::job::decode::{DecodeError, decode_job};
 use crate::job::enqueued::Enqueued;
 use crate::job::id::JobId;
@@ -182,12 +182,12 @@ pub(super) const MOST_ROUNDS: usize = 100;
 /// True if the server has to check the job: for its keys, or because a cancel stops next rounds.
 /// `nth` is its position in its call. Call it where the task is enqueued.
 pub(super) fn needs_check(job: &NewJob, nth: usize) -> bool {
-    job.has_key() || nth < MOST_ROUNDS && is_running_kind(&job.kind)
+    job.has_key() || nth < MOST_ROUNDS && may_be_next_round(job)
 }
 
 /// Call it where the task is enqueued. If that is a handler, its own job can't stand for the task.
 pub(super) fn first_round(job: Arc<NewJob>, stance: Option<Stance>) -> KeyedJob {
-    let names_caller = job.once.is_some() || is_running_kind(&job.kind);
+    let names_caller = job.once.is_some() || may_be_next_round(&job);
     let skip = if names_caller { running_jobs().iter().map(|job| job.get()).collect() } else { Vec::new() };
     KeyedJob { job, stance, skip }
 }

@@ -1,6 +1,7 @@
 //! Handlers enqueue their next jobs with `context.enqueue`, and some of those expire. Meanwhile
 //! workers come and go, connections are cut, keys and rows are locked, and jobs are cancelled.
-//! Pollers enqueue themselves in each way, until a cancel by their key or by a filter.
+//! Pollers enqueue themselves in each way, until a cancel by their key or by a filter. Some take
+//! turns with another kind, until a cancel of their lane.
 //!
 //! Each task names the run that has enqueued it, so the rules are about the tables in the end.
 
@@ -69,6 +70,17 @@ impl Poll {
     }
 }
 
+/// It stands between two rounds of each fourth poller.
+#[derive(Clone, Copy, Serialize, Deserialize, Task)]
+#[task(kind = "relay", lane = self.poller, backoff = "20ms", lease = "3s")]
+struct Relay {
+    poller: u64,
+}
+
+fn has_relay(poller: u64) -> bool {
+    poller % 4 == 3
+}
+
 struct World {
     dsn: String,
     queue: blocking::Queue,
@@ -118,19 +130,32 @@ fn code(task: Code, context: &Context, world: &World) -> Result<Outcome, TaskErr
 }
 
 fn poll(task: Poll, context: &mut Context, world: &World) -> Result<(), TaskError> {
+    let Poll { poller } = task;
+    if has_relay(poller) {
+        go_on(Submit::new(Relay { poller }), context, world)
+    } else {
+        go_on(task.submit(), context, world)
+    }
+}
+
+fn relay(Relay { poller }: Relay, context: &mut Context, world: &World) -> Result<(), TaskError> {
+    go_on(Submit::new(Poll { poller }), context, world)
+}
+
+fn go_on<T: Task>(next: Submit<'static, T>, context: &mut Context, world: &World) -> Result<(), TaskError> {
     let mut dice = Dice::scrambled(context.job_id().get().unsigned_abs() + u64::from(context.run_count()));
     thread::sleep(dice.millis(0, 50));
     let way = dice.roll(4);
     match way {
-        0 => context.enqueue(task.submit())?,
-        1 => _ = world.queue.enqueue(task.submit())?,
+        0 => context.enqueue(next)?,
+        1 => _ = world.queue.enqueue(next)?,
         _ => {
             let mut client = Client::connect(&world.dsn, NoTls)?;
             let mut tx = client.transaction()?;
             if way == 2 {
                 context.complete_via(&mut tx)?;
             }
-            world.queue.enqueue_with(&mut tx, task.submit())?;
+            world.queue.enqueue_with(&mut tx, next)?;
             thread::sleep(dice.millis(0, 20));
             if way == 3 {
                 context.complete_via(&mut tx)?;
@@ -143,6 +168,11 @@ fn poll(task: Poll, context: &mut Context, world: &World) -> Result<(), TaskErro
 
 /// Cancels a poller, and returns the breach if one of its rounds goes on.
 fn stop_poller(queue: &blocking::Queue, client: &mut Client, poller: u64, by_key: bool) -> Outcomes<Option<Breach>> {
+    if has_relay(poller) {
+        while queue.cancel_all(JobFilter::new().lane(poller.to_string()))?.skipped > 0 {}
+        // A job that was being stored may still run. The scene waits for the end of its line.
+        return Ok(None);
+    }
     if by_key && !poller.is_multiple_of(3) {
         queue.cancel(Recipient::key::<Poll>(poller))?;
     } else {
@@ -167,6 +197,7 @@ impl Running {
                     .register_fn(leg)
                     .register_fn(code)
                     .register_fn(poll)
+                    .register_fn(relay)
                     .register_fn(|_: Sum| {})
                     .build()?
             };

@@ -14,7 +14,7 @@ use venturi::blocking::prelude::*;
 use venturi::work::{Batch, BatchJob};
 use venturi::{CancelOutcome, ErrorKind, JobFilter, JobStatus, RawJob, Recipient, r#async};
 
-use super::site::{Running, Site, ask, drain_with, sites, work};
+use super::site::{Running, Site, ask, drain, drain_with, sites, work};
 
 const HOUR: Duration = Duration::from_secs(3_600);
 
@@ -250,6 +250,115 @@ fn rounds_of_two_kinds_end_with_their_lane_but_not_with_a_kind_that_they_did_not
         assert_eq!(cancel(JobFilter::new().lane("acme")), 1);
         assert_eq!(site.going_on(), ["other"]);
     }
+}
+
+/// The ways in which a handler enqueues a job of another kind, apart from `context.enqueue`.
+const OWN_WAYS: [Way; 6] = [
+    Way::Queue,
+    Way::Transaction,
+    Way::BeforeCompletion,
+    Way::AfterCompletion,
+    Way::SqlBeforeCompletion,
+    Way::SqlAfterCompletion,
+];
+
+impl Site<()> {
+    /// A fetch enqueues a digest in this way, and that enqueues the next fetch, for in an hour.
+    /// `cancel` is called during the first fetch. Returns the kind and status of each job.
+    fn fetch_and_digest(&self, way: Way, cancel: fn(&Queue)) -> String {
+        self.queue.enqueue(Submit::new(Fetch).once_until_ended("feed")).unwrap();
+        let (queue, schema) = (self.queue.clone(), self.schema.name().to_owned());
+        let fetch = move |_: Fetch, context: &mut Context| -> anyhow::Result<()> {
+            let mut client = connect(&schema);
+            let mut transaction = client.transaction()?;
+            // SQL takes no lock for which the cancel would wait, so it may come in between.
+            if way == Way::SqlBeforeCompletion {
+                transaction.batch_execute("SELECT enqueue('digest', lane => 'acme')")?;
+            }
+            elsewhere(|| cancel(&queue));
+            if matches!(way, Way::AfterCompletion | Way::SqlAfterCompletion) {
+                context.complete_in(&mut transaction)?;
+            }
+            match way {
+                Way::Queue => _ = queue.enqueue(Digest)?,
+                Way::SqlBeforeCompletion => {}
+                Way::SqlAfterCompletion => transaction.batch_execute("SELECT enqueue('digest', lane => 'acme')")?,
+                _ => _ = queue.enqueue_with(&mut transaction, Digest)?,
+            }
+            if matches!(way, Way::BeforeCompletion | Way::SqlBeforeCompletion) {
+                context.complete_in(&mut transaction)?;
+            }
+            Ok(transaction.commit()?)
+        };
+        let queue = self.queue.clone();
+        let digest = move |_: Digest, context: &mut Context| -> anyhow::Result<()> {
+            let next = Submit::new(Fetch).once_until_ended("feed").delay(HOUR);
+            if way == Way::Queue { Ok(queue.enqueue(next).map(drop)?) } else { Ok(context.enqueue(next)?) }
+        };
+        drain!(self, (), .register_fn(fetch).register_fn(digest));
+        self.value("SELECT string_agg(kind || ' ' || status, ', ' ORDER BY id) FROM jobs")
+    }
+}
+
+#[test]
+fn a_cancel_of_their_lane_ends_two_kinds_that_enqueue_each_other_and_undoes_no_completion() {
+    for (way, is_async) in OWN_WAYS.into_iter().zip([false, true].into_iter().cycle()) {
+        let cancel = |queue: &Queue| _ = queue.cancel_all(JobFilter::new().lane("acme")).unwrap();
+        let jobs = Site::<()>::of(is_async).fetch_and_digest(way, cancel);
+        assert_eq!(jobs, "fetch completed, digest cancelled", "{way:?}");
+    }
+}
+
+#[test]
+fn a_cancel_of_one_kind_lets_the_other_one_run_but_not_enqueue_the_first_again() {
+    let by_key: fn(&Queue) = |queue| _ = queue.cancel(Recipient::key::<Fetch>("feed")).unwrap();
+    let by_kind: fn(&Queue) = |queue| _ = queue.cancel_all(JobFilter::new().kind("fetch")).unwrap();
+    for (way, (is_async, cancel)) in OWN_WAYS.into_iter().zip([(false, by_key), (true, by_kind)].into_iter().cycle()) {
+        let jobs = Site::<()>::of(is_async).fetch_and_digest(way, cancel);
+        assert_eq!(jobs, "fetch completed, digest completed, fetch cancelled", "{way:?}");
+    }
+}
+
+#[test]
+fn a_cancel_ends_the_rounds_of_two_kinds_also_if_the_other_one_is_stored_already() {
+    for site in sites::<()>() {
+        site.queue.enqueue(Fetch).unwrap();
+        let queue = site.queue.clone();
+        let fetch = move |_: Fetch| -> anyhow::Result<()> {
+            queue.enqueue(Submit::new(Digest).delay(HOUR))?;
+            elsewhere(|| _ = queue.cancel_all(JobFilter::new().kind("fetch")).unwrap());
+            Ok(())
+        };
+        drain!(site, (), .register_fn(fetch));
+        site.queue.run_now_all(JobFilter::new().kind("digest")).unwrap();
+        drain_with!(site, |_: Digest, context: &mut Context| -> Result<(), TaskError> { context.enqueue(Fetch) });
+        let jobs: String = site.value("SELECT string_agg(kind || ' ' || status, ', ' ORDER BY id) FROM jobs");
+        assert_eq!(jobs, "fetch completed, digest completed, fetch cancelled");
+    }
+}
+
+#[test]
+fn a_cancel_of_the_lane_reaches_the_other_kind_that_has_come_since_its_question() {
+    for (way, is_async) in OWN_WAYS.into_iter().zip([false, true].into_iter().cycle()) {
+        let site = Site::<()>::of(is_async);
+        assert_eq!(site.fetch_and_digest(way, |_| ()), "fetch completed, digest completed, fetch pending");
+        let first = JobId::from(site.value::<i64>("SELECT min(id) FROM jobs"));
+        assert_eq!(ask!(site, cancel_all(JobFilter::new().lane("acme").up_to(first))).unwrap().cancelled, 1, "{way:?}");
+    }
+}
+
+#[test]
+fn a_retry_starts_the_rounds_of_two_kinds_again() {
+    let site = Site::<()>::of(false);
+    site.fetch_and_digest(Way::Queue, |queue| _ = queue.cancel(Recipient::key::<Fetch>("feed")).unwrap());
+    let stopped = JobId::from(site.value::<i64>("SELECT max(id) FROM jobs"));
+    site.queue.requeue(stopped).unwrap();
+    drain_with!(
+        site,
+        |_: Fetch, context: &mut Context| -> Result<(), TaskError> { context.enqueue(Digest) },
+        |_: Digest, context: &mut Context| -> Result<(), TaskError> { context.enqueue(Submit::new(Fetch).delay(HOUR)) },
+    );
+    assert_eq!(site.going_on(), ["acme"]);
 }
 
 #[test]

@@ -9,7 +9,7 @@ use venturi::{
     JobFilter, JobStatus, JournalEvent, Limits, OnDead, RequeueOptions, RequeueOutcome, RetryOutcome, RunNowOutcome,
 };
 
-use super::site::{Site, ask, drain, drain_with, sites};
+use super::site::{Site, ask, drain, drain_with, sites, sites_for};
 
 const MINUTE: Duration = Duration::from_secs(60);
 const DAY: Duration = Duration::from_secs(86_400);
@@ -135,6 +135,34 @@ fn a_job_comes_back_with_the_deadline_that_it_had() {
         site.schema.advance(20 * MINUTE).unwrap();
         assert_eq!(ask!(site, retry(delayed)).unwrap(), RetryOutcome::Expired);
     }
+}
+
+#[test]
+fn a_retried_job_that_expires_without_a_run_gets_a_follow_up_only_if_the_first_has_not_completed() {
+    let completed_refunds = "SELECT count(*) FROM jobs WHERE kind = 'refund' AND status = 'completed'";
+    for (site, has_completed) in sites_for::<(), _>([true, false]) {
+        let job = site.order(Order::Dies);
+        if !has_completed {
+            site.queue.pause_kind("refund").unwrap();
+        }
+        site.run_orders_after(Duration::ZERO);
+        assert!(matches!(ask!(site, retry(job)).unwrap(), RetryOutcome::Requeued { .. }));
+        site.queue.resume_kind("refund").unwrap();
+        assert_eq!(site.run_orders_after(70 * MINUTE), 0);
+        assert_eq!((site.job(job).status, site.value::<i64>(completed_refunds)), (JobStatus::Cancelled, 1));
+    }
+}
+
+#[test]
+fn a_retried_job_that_has_run_again_gets_a_follow_up_for_that_end_too() {
+    let site = Site::<()>::of(false);
+    let job = site.order(Order::Fails);
+    site.run_orders_after(Duration::ZERO);
+    site.queue.cancel(job).unwrap();
+    site.run_orders_after(Duration::ZERO);
+    site.queue.retry(job).unwrap();
+    assert_eq!((site.run_orders_after(Duration::ZERO), site.run_orders_after(DAY)), (1, 0));
+    assert_eq!(site.count_refunds(), 2);
 }
 
 #[test]

@@ -111,7 +111,6 @@ DECLARE
   task    new_task;
   outcome record;
   lost    record;
-  stored  bigint[] := '{}';
 BEGIN
   IF insert_next_jobs(job, tasks) THEN
     RETURN true;
@@ -145,11 +144,8 @@ BEGIN
       RAISE EXCEPTION 'venturi: another transaction has locked the pending % with the key %',
         task.kind, quote_literal(task.dedup_key)
         USING ERRCODE = '55P03';
-    ELSIF outcome.answer = 'inserted' THEN
-      stored := stored || outcome.id;
     END IF;
   END LOOP;
-  PERFORM link_rounds(job, stored);
   RETURN true;
 END
 $venturi_store_next_jobs$;

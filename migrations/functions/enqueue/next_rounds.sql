@@ -6,51 +6,114 @@
 --   lock, and looks for the round. So one of the two sees the other.
 -- * A next round names the first job of its line. So `cancel_all` tells it from the other jobs that
 --   have come since the call, or since its question.
+-- * Kinds may take turns. So a job names its causes, the latest job of each kind in its line. If
+--   one of them was cancelled, a new job of that kind is stored as cancelled. An error would punish
+--   a run that nobody has cancelled. After a cancel of all kinds, that holds for each job which the
+--   cancelled run enqueues in its lane.
 --
 -- The library names the jobs whose handler enqueues. SQL can't, so a call from there belongs to the
 -- jobs that its transaction completes. Either may come first, so both leave IDs in a setting. The
 -- completion also refuses a round that was stored before the cancel.
 
+-- A job that enqueues, or has enqueued. The transaction of a handler has moved it already.
+CREATE OR REPLACE FUNCTION {schema}.round_of(job bigint)
+RETURNS TABLE (
+  kind text, lane text, run_count int, first_round bigint, first_cause bigint, causes bigint[],
+  cancels_all_kinds boolean)
+LANGUAGE sql STABLE
+AS $venturi_round_of$
+  SELECT own.kind, own.lane, own.run_count, own.first_round, own.first_cause, own.causes,
+    own.cancels_all_kinds
+  FROM live own
+  WHERE own.id = job
+  UNION ALL
+  SELECT own.kind, own.lane, own.run_count, own.first_round, own.first_cause, own.causes,
+    own.cancels_all_kinds
+  FROM finished own
+  WHERE own.id = job
+  LIMIT 1
+$venturi_round_of$;
+
+-- A completed job has its cancel only in the journal. And a thread may outlast its timeout or its
+-- lease, so its job may have been cancelled while it was pending.
+CREATE OR REPLACE FUNCTION {schema}.is_cancelled_run(job bigint, run int) RETURNS boolean
+LANGUAGE plpgsql STABLE
+AS $venturi_is_cancelled_run$
+BEGIN
+  RETURN EXISTS (
+    SELECT FROM journal entry
+    WHERE entry.job_id = job
+      AND entry.run_no {hint.no_index} = run
+      AND entry.event {hint.no_index} = {event.cancel_requested}
+    UNION ALL
+    SELECT FROM finished ended
+    WHERE ended.id = job AND ended.status {hint.no_index} = {status.cancelled}
+    {hint.keep_subquery});
+END
+$venturi_is_cancelled_run$;
+
 -- Lets new jobs continue the line of an earlier one, if they have its kind or its lane. Any other
 -- job is no round of it, and a filter for the one need not have matched the other.
+-- Cancels those that a cancel of their causes has meant.
 CREATE OR REPLACE FUNCTION {schema}.link_rounds(earlier bigint, jobs bigint[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
 AS $venturi_link_rounds$
 DECLARE
-  line record;
+  line       record;
+  cause      record;
+  its_causes bigint[] := ARRAY[earlier];
 BEGIN
-  -- The transaction of a handler has moved the job already.
-  SELECT with_declared_names(ARRAY[own.kind]) AS names, nullif(own.lane, '') AS lane,
-    coalesce(own.first_round, earlier) AS first_round,
-    coalesce(own.first_cause, earlier) AS first_cause
-  INTO line
-  FROM (
-    SELECT job.kind, job.lane, job.first_round, job.first_cause
-    FROM live job
-    WHERE job.id = earlier
-    UNION ALL
-    SELECT job.kind, job.lane, job.first_round, job.first_cause
-    FROM finished job
-    WHERE job.id = earlier
-    LIMIT 1) own;
+  SELECT own.*, with_declared_names(ARRAY[own.kind]) AS names INTO line FROM round_of(earlier) own;
+
+  IF line.causes <> '{}' THEN
+    its_causes := its_causes || ARRAY(
+      SELECT given.id
+      FROM unnest(line.causes) given (id), round_of(given.id) own
+      WHERE own.kind <> ALL (line.names COLLATE "C")
+        -- Who has brought a cancelled job back wants its line to go on.
+        AND NOT EXISTS (
+          SELECT FROM journal entry
+          WHERE entry.job_id = earlier AND entry.event {hint.no_index} = {event.cancelled}
+          {hint.keep_subquery}));
+  END IF;
 
   UPDATE live job
-  SET first_round = CASE WHEN job.kind = ANY (line.names COLLATE "C") THEN line.first_round END,
-    first_cause = line.first_cause
+  SET causes = its_causes,
+    first_cause = coalesce(line.first_cause, earlier),
+    first_round = CASE
+      WHEN job.kind = ANY (line.names COLLATE "C") THEN coalesce(line.first_round, earlier)
+    END
   WHERE job.id = ANY (jobs)
     AND job.first_cause IS NULL
     AND (job.kind = ANY (line.names COLLATE "C")
-      OR nullif(job.lane, '') IS NOT DISTINCT FROM line.lane);
+      OR nullif(job.lane, '') IS NOT DISTINCT FROM nullif(line.lane, ''));
+
+  FOR cause IN
+    SELECT given.id, with_declared_names(ARRAY[own.kind]) AS names,
+      given.id = earlier AND own.cancels_all_kinds AS takes_all
+    FROM unnest(its_causes) given (id), round_of(given.id) own
+    WHERE is_cancelled_run(given.id, own.run_count)
+  LOOP
+    PERFORM cancel_chains(
+      ARRAY(
+        SELECT job.id
+        FROM live job
+        WHERE job.id = ANY (jobs)
+          AND cause.id = ANY (job.causes)
+          AND (cause.takes_all OR job.kind = ANY (cause.names COLLATE "C"))),
+      pending => true, claimed => false, by_user => 'the cancel of job ' || cause.id,
+      are_alone => false);
+  END LOOP;
 END
 $venturi_link_rounds$;
 
--- Those of the callers whose next round this job may be. In a batch, its key, its lane or its
+-- Those of the callers whose line this job may continue. In a batch, its key, its lane or its
 -- payload tells.
 CREATE OR REPLACE FUNCTION {schema}.earlier_rounds(job bigint, callers bigint[])
-RETURNS TABLE (id bigint, run_count int)
+RETURNS TABLE (id bigint, run_count int, has_its_kind boolean)
 LANGUAGE sql STABLE
 AS $venturi_earlier_rounds$
-  SELECT caller.id, caller.run_count
+  SELECT caller.id, caller.run_count, caller.kind = ANY (round.names COLLATE "C") AS has_its_kind
   FROM (
     SELECT with_declared_names(ARRAY[own.kind]) AS names, own.unique_key, own.dedup_key, own.lane,
       own.payload
@@ -68,7 +131,9 @@ AS $venturi_earlier_rounds$
     WHERE own.id = given.id AND own.run_count > 0
     LIMIT 1) caller
   WHERE caller.kind = ANY (round.names COLLATE "C")
+    OR nullif(caller.lane, '') IS NOT DISTINCT FROM nullif(round.lane, '')
   ORDER BY
+    has_its_kind DESC,
     (caller.unique_key = round.unique_key OR caller.dedup_key = round.dedup_key) IS TRUE DESC,
     (caller.lane = round.lane) IS TRUE DESC,
     (caller.payload::text = round.payload::text) IS TRUE DESC
@@ -88,33 +153,33 @@ DECLARE
   most_locks CONSTANT int := 100;
   ids        bigint[];
   runs       int[];
+  is_round   boolean;
+  going_on   bigint;
 BEGIN
-  SELECT array_agg(earlier.id), array_agg(earlier.run_count) INTO ids, runs
+  SELECT array_agg(earlier.id), array_agg(earlier.run_count), bool_or(earlier.has_its_kind)
+  INTO ids, runs, is_round
   FROM earlier_rounds(job, callers) earlier;
   IF ids IS NULL THEN
     RETURN;
   END IF;
 
-  -- Unlike a lock on the row, it holds up neither a renewal nor the handler's own statements.
-  PERFORM pg_advisory_xact_lock_shared(key_lock_id('rounds of ' || caller.id))
-  FROM unnest(ids[:most_locks]) caller (id);
+  -- No cancel waits for a job of another kind, because its line ends before the kind comes again.
+  IF is_round THEN
+    -- Unlike a lock on the row, it holds up neither a renewal nor the handler's own statements.
+    PERFORM pg_advisory_xact_lock_shared(key_lock_id('rounds of ' || caller.id))
+    FROM unnest(ids[:most_locks]) caller (id);
+  END IF;
 
-  -- A completed job has its cancel only in the journal. And a thread may outlast its timeout or its
-  -- lease, so its job may have been cancelled while it was pending.
-  SELECT min(caller.id), count(*) = cardinality(ids) INTO cancelled, is_certain
-  FROM unnest(ids, runs) caller (id, run_count)
-  WHERE EXISTS (
-    SELECT FROM journal entry
-    WHERE entry.job_id = caller.id
-      AND entry.run_no {hint.no_index} = caller.run_count
-      AND entry.event {hint.no_index} = {event.cancel_requested}
-    UNION ALL
-    SELECT FROM finished ended
-    WHERE ended.id = caller.id AND ended.status {hint.no_index} = {status.cancelled}
-    {hint.keep_subquery});
+  SELECT min(caller.id) FILTER (WHERE is_cancelled AND is_round),
+    min(caller.id) FILTER (WHERE NOT is_cancelled)
+  INTO cancelled, going_on
+  FROM unnest(ids, runs) caller (id, run_count),
+    is_cancelled_run(caller.id, caller.run_count) is_cancelled;
+  is_certain := cancelled IS NOT NULL AND going_on IS NULL;
 
+  -- In doubt, it belongs to a caller that goes on, because that loses no job.
   IF cancelled IS NULL AND is_new THEN
-    PERFORM link_rounds(ids[1], ARRAY[job]);
+    PERFORM link_rounds(coalesce(going_on, ids[1]), ARRAY[job]);
   END IF;
 END
 $venturi_check_round$;
@@ -140,7 +205,7 @@ BEGIN
   IF in_transaction THEN
     jobs  := nullif(current_setting(of_jobs, true), '');
     kinds := nullif(current_setting(of_kinds, true), '');
-    IF (cardinality(jobs) >= most_noted AND kind = ANY (kinds)) IS NOT TRUE THEN
+    IF is_new AND (cardinality(jobs) >= most_noted AND kind = ANY (kinds)) IS NOT TRUE THEN
       ignored := set_config(of_jobs, (jobs || job)::text, true);
       ignored := set_config(of_kinds, (array_remove(kinds, kind) || kind)::text, true);
     END IF;

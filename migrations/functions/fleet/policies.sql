@@ -81,6 +81,27 @@ BEGIN
 END
 $venturi_confirm_policies$;
 
+-- True if this job has not run since its retry, and the follow-up of the end before has completed.
+-- A follow-up that is gone counts as completed, because a worker may discard those at once.
+CREATE OR REPLACE FUNCTION {schema}.is_followed_up(job bigint, follow_up_job bigint) RETURNS boolean
+LANGUAGE plpgsql STABLE
+AS $venturi_is_followed_up$
+DECLARE
+  latest CONSTANT bigint := coalesce(current_job(follow_up_job), follow_up_job);
+BEGIN
+  PERFORM FROM live unfinished WHERE unfinished.id = latest
+  UNION ALL
+  SELECT FROM finished ended
+  WHERE ended.id = latest AND ended.status {hint.no_index} <> {status.completed};
+
+  RETURN NOT FOUND AND (
+    SELECT max(entry.id) FILTER (WHERE entry.event = {event.requeued})
+      > coalesce(max(entry.id) FILTER (WHERE entry.claimed_by IS NOT NULL), 0)
+    FROM journal entry
+    WHERE entry.job_id = job) IS TRUE;
+END
+$venturi_is_followed_up$;
+
 -- A job is dead or cancelled. A trigger stores its follow-up and reports its unread signals, so that no way to end a job can miss that,
 -- not even one of older code. The payload is a `DeadJob`.
 CREATE OR REPLACE FUNCTION {schema}.job_given_up() RETURNS trigger
@@ -112,15 +133,21 @@ BEGIN
     RETURN NULL;
   ELSIF is_cancelled AND is_being_erased(NEW.id, NEW.run_count, NEW.note) THEN
     RETURN NULL;
+  -- A retry came shortly before the deadline, and has had no effect. Nothing is left to refund.
+  ELSIF is_cancelled AND NEW.note = 'expired' AND NEW.follow_up IS NOT NULL
+    AND is_followed_up(NEW.id, NEW.follow_up)
+  THEN
+    RETURN NULL;
   END IF;
   SELECT e.id INTO next_job FROM enqueue_keyed(
     next_kind,
     json_build_object('job', NEW.id, 'cancelled', is_cancelled, 'error', NEW.note,
                       'task', coalesce(NEW.payload, (SELECT p.body FROM payload p WHERE p.job_id = NEW.id))),
     NEW.priority, 0, NULL, NULL, 'independent', '*', NULL, NULL, false, true, NEW.trace) e;
-  UPDATE live follow_up
+  UPDATE live stored
   SET follows = NEW.id, origins = with_origin(NEW.origins, NEW.kind, NEW.lane)
-  WHERE follow_up.id = next_job;
+  WHERE stored.id = next_job;
+  UPDATE finished ended SET follow_up = next_job WHERE ended.id = NEW.id;
   RETURN NULL;
 END
 $venturi_job_given_up$;

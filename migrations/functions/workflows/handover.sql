@@ -183,7 +183,7 @@ BEGIN
 
   SELECT own.run_count, own.priority, own.trace, own.unique_key, own.origins, own.follows,
     own.dedup_key, coalesce(own.first_round, job) AS first_round,
-    coalesce(own.first_cause, job) AS first_cause,
+    coalesce(own.first_cause, job) AS first_cause, own.causes,
     coalesce(nullif(own.lane, ''), next_lane) AS lane,
     age_of_successor(own.kind, own.lane, own.created_at, is_of_schedule => schedules <> '{}')
       AS created_at
@@ -196,13 +196,13 @@ BEGIN
 
   INSERT INTO live AS new_job (
     state, lane, kind, priority, payload, trace, unique_key, origins, follows, created_at,
-    first_round, first_cause)
+    first_round, first_cause, causes)
   VALUES (
     CASE WHEN ending.lane IS NULL THEN {state.ready} ELSE {state.ready_in_lane} END,
     ending.lane, next_kind, ending.priority,
     CASE WHEN NOT is_large THEN next_payload END,
     ending.trace, ending.unique_key, ending.origins, ending.follows, ending.created_at,
-    ending.first_round, ending.first_cause)
+    ending.first_round, ending.first_cause, ending.causes)
   RETURNING new_job.id INTO successor;
   PERFORM link_successor(job, successor);
   IF is_large THEN

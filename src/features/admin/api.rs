@@ -43,7 +43,8 @@ impl crate::r#async::Queue {
     /// dedup key.
     ///
     /// A cancelled job can't enqueue its next round: an enqueue of its own kind fails with
-    /// [`ErrorKind::ClaimLost`](crate::ErrorKind::ClaimLost).
+    /// [`ErrorKind::ClaimLost`](crate::ErrorKind::ClaimLost). If a job that it has enqueued in its
+    /// lane brings that kind back, the new job is stored as cancelled.
     ///
     /// All descendants of the job are cancelled, too. If one is locked, that is stored, and a worker cancels it as soon as it can.
     /// If the job has [continued as a new one](crate::Context::continue_as), the call cancels the current job of its chain.
@@ -348,7 +349,8 @@ impl crate::blocking::Queue {
     /// dedup key.
     ///
     /// A cancelled job can't enqueue its next round: an enqueue of its own kind fails with
-    /// [`ErrorKind::ClaimLost`](crate::ErrorKind::ClaimLost).
+    /// [`ErrorKind::ClaimLost`](crate::ErrorKind::ClaimLost). If a job that it has enqueued in its
+    /// lane brings that kind back, the new job is stored as cancelled.
     ///
     /// All descendants of the job are cancelled, too. If one is locked, that is stored, and a worker cancels it as soon as it can.
     /// If the job has [continued as a new one](crate::Context::continue_as), the call cancels the current job of its chain.

@@ -1,2 +1,2 @@
 kind, dedup_key, payload, trace, lane, parent, unique_key, origins, follows,
-first_round, first_cause
+follow_up, first_round, first_cause, causes, cancels_all_kinds

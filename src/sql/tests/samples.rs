@@ -409,10 +409,17 @@ fn chains() -> Vec<AnyStatement> {
     vec![
         CurrentJobs(vec![1]).into(),
         OpenRounds(Touch { ids: vec![1], statuses: Vec::new(), runs: Vec::new(), patient: true, by: None }).into(),
-        CancelBatch::new(
-            Touch { ids: vec![1], statuses: JobStatus::ALL.into(), runs: Vec::new(), patient: false, by: None },
-            true,
-        )
+        CancelBatch {
+            cancel: Cancel(Touch {
+                ids: vec![1],
+                statuses: JobStatus::ALL.into(),
+                runs: Vec::new(),
+                patient: false,
+                by: None,
+            }),
+            are_alone: true,
+            takes_all_kinds: true,
+        }
         .into(),
         CancelledAlone(vec![2]).into(),
         Expired(vec![2]).into(),

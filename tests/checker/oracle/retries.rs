@@ -74,10 +74,12 @@ pub(in super::super) fn judge_follow_ups(
         // The policy is certainly stored when a job with that name has begun. An erasure may have deleted the follow-ups.
         let stored = first_claims.get(&(job.kind, job.name)).copied().flatten();
         let is_known = |time| stored.is_some_and(|stored| stored < time) && !history.is_kin_of_erased(job.id);
-        let is_owed = is_due && job.finished.is_some_and(is_known);
+        // If it has not run since its retry, the follow-up of the end before may stand.
+        let may_have_none = revived > 0 && job.note == "expired";
+        let is_owed = is_due && job.finished.is_some_and(is_known) && !may_have_none;
         // A retry cancels the follow-up of the earlier end, which retention may then delete.
         let are_all_kept = retries.on_cancel && is_known(job.created) && !history.deletes_cancelled_jobs();
-        let least = if are_all_kept { most } else { is_owed.into() };
+        let least = if are_all_kept { most.saturating_sub(may_have_none.into()) } else { is_owed.into() };
         let fits = |it: &&Obituary| {
             it.0.was_cancelled() == (job.status == Status::Cancelled)
                 && it.0.error().unwrap_or_default() == job.note

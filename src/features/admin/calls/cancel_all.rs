@@ -10,7 +10,7 @@ use super::busy::BusyWaits;
 use super::scan::Scan;
 use crate::error::Error;
 use crate::features::admin::outcomes::{CancelOutcome, CancelledAll};
-use crate::features::admin::queries::cancel::{CancelBatch, OpenRounds};
+use crate::features::admin::queries::cancel::{Cancel, CancelBatch, OpenRounds};
 use crate::features::admin::queries::find::FoundJobs;
 use crate::features::admin::queries::touch::{Touch, Touched};
 use crate::job::filter::JobFilter;
@@ -81,11 +81,13 @@ async fn cancel_batch(
     }
     let is_alone = |job: &&JobInfo| job.parent.is_some_and(|parent| parents.contains(&parent.get()));
     let alone: BTreeSet<i64> = found.jobs.iter().filter(is_alone).map(|job| job.id.get()).collect();
+    let takes_all_kinds = matches_any_new_job(&scan.filter);
     let mut answers = Answers::new();
     for are_alone in [false, true] {
         let mut touch = touch_all(queue, found, &scan.statuses);
         touch.ids.retain(|id| alone.contains(id) == are_alone);
-        answers.extend(waits.change(queue, touch, |touch| CancelBatch::new(touch, are_alone)).await?);
+        let cancel = |touch| CancelBatch { cancel: Cancel(touch), are_alone, takes_all_kinds };
+        answers.extend(waits.change(queue, touch, cancel).await?);
     }
     let is_running = |(_, answer): &&(i64, _)| matches!(answer, Touched::Outcome(CancelOutcome::Requested, _));
     let matching: BTreeSet<i64> = ids(found).collect();
@@ -93,4 +95,15 @@ async fn cancel_batch(
     let touch = Touch { ids: running, runs: Vec::new(), ..touch_all(queue, found, &scan.statuses) };
     answers.extend(waits.change(queue, touch, OpenRounds).await?);
     Ok(answers)
+}
+
+/// True if the filter matches each new job in the lane of a matching job, whatever its kind.
+fn matches_any_new_job(filter: &JobFilter) -> bool {
+    let texts = [&filter.kind, &filter.key, &filter.dedup_key, &filter.error, &filter.note];
+    texts.into_iter().all(Option::is_none)
+        && (filter.statuses.is_empty() || filter.statuses.contains(&JobStatus::Pending))
+        && filter.states.is_empty()
+        && filter.parent.is_none()
+        && filter.created.until.is_none()
+        && !filter.is_abandoned
 }

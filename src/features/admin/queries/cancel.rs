@@ -67,13 +67,9 @@ fn params(touch: &Touch, are_alone: bool) -> Vec<Param<'_>> {
 pub(crate) struct CancelBatch {
     pub(crate) cancel: Cancel,
     /// The filter does not match their parents.
-    are_alone: bool,
-}
-
-impl CancelBatch {
-    pub(crate) fn new(touch: Touch, are_alone: bool) -> Self {
-        Self { cancel: Cancel(touch), are_alone }
-    }
+    pub(crate) are_alone: bool,
+    /// The filter would match each job that their runs enqueue in their lanes.
+    pub(crate) takes_all_kinds: bool,
 }
 
 impl Operation for CancelBatch {
@@ -84,6 +80,18 @@ impl Operation for CancelBatch {
 
     fn params(&self) -> Vec<Param<'_>> {
         params(&self.cancel.0, self.are_alone)
+    }
+
+    fn commands(&self) -> Vec<Command<'_>> {
+        let mut commands = vec![Command::new(Self::TEXT, self.params())];
+        if self.takes_all_kinds {
+            commands.push(Command::new(sql!("cancel_all_kinds"), vec![param(&self.cancel.0.ids)]));
+        }
+        commands
+    }
+
+    fn read_all(&self, results: &[Vec<Row>]) -> Result<Self::Output, ReadError> {
+        self.read(results.first().ok_or_else(|| ReadError::new("no result"))?)
     }
 
     fn is_batch(&self) -> bool {
