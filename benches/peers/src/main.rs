@@ -8,6 +8,7 @@
 //! cargo run --release -- service    # the cost of single jobs, on servers of its own; parts of the names of cases may follow
 //! cargo run --release -- service features    # the price of each feature; names of cases may follow
 //! cargo run --release -- service buffers     # the buffers for a job in a lane under strain; likewise
+//! cargo run --release -- overload   # the highest rate of each queue; parts of names may follow
 //! cargo run --release -- commits    # the commits of 32 clients that enqueue
 //! cargo run --release -- night      # a restart beside millions of dead jobs; routes may follow
 //! cargo run --release -- soak       # real minutes beside an open transaction; a route may follow
@@ -20,6 +21,7 @@
 //! | `CALLS` | 500 | jobs that one producer enqueues, one at a time |
 //! | `SAMPLES` | 70 | jobs that an idle worker gets in each round |
 //! | `ROUNDS` | 3 | the table has the medians of all rounds |
+//! | `STEPS` | 6 | how often `overload` halves the range of rates |
 //! | `CHART` | none | the file for a chart |
 //! | `BASELINE` | none | this program as built with another version of venturi, which then alternates with this one in the service |
 //! | `NO_TRANSACTION` | unset | the service enqueues over each queue's own connection |
@@ -59,6 +61,8 @@ async fn main() -> Result<()> {
     match argument(1).as_str() {
         "service" => service::tables::print(&Vec::from_iter(env::args().skip(2))),
         service::run::COMMAND => service::run::print(&argument(2), &argument(3)).await,
+        "overload" => service::overload::compare(&Vec::from_iter(env::args().skip(2))),
+        service::overload::COMMAND => service::overload::print(&argument(2)).await,
         "commits" => service::commits::compare().await,
         "night" => service::night::restarts::compare(&Vec::from_iter(env::args().skip(2))).await,
         "soak" => service::night::soak::run(&argument(2)).await,

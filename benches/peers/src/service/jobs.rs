@@ -8,7 +8,7 @@ use tokio::sync::mpsc::UnboundedSender;
 use tokio::time::sleep;
 
 /// The mean time of a handler.
-const HANDLER: Duration = Duration::from_millis(100);
+pub(super) const HANDLER: Duration = Duration::from_millis(100);
 /// The mean time of a step.
 const STEP: Duration = Duration::from_millis(30);
 
@@ -29,11 +29,11 @@ pub(super) struct Payload {
 impl Payload {
     /// It is due now, and takes no time.
     pub(super) fn empty() -> Self {
-        Self { takes_ms: 0, ..Self::due_in(Duration::ZERO) }
+        Self { takes_ms: 0, ..Self::due_at(Instant::now()) }
     }
 
-    pub(super) fn due_in(delay: Duration) -> Self {
-        Self { due: Some((START.elapsed() + delay).as_micros() as u64), ..Self::untimed() }
+    pub(super) fn due_at(due: Instant) -> Self {
+        Self { due: Some(due.saturating_duration_since(*START).as_micros() as u64), ..Self::untimed() }
     }
 
     pub(super) fn untimed() -> Self {

@@ -9,6 +9,7 @@ mod jobs;
 mod kinds;
 mod meter;
 pub(crate) mod night;
+pub(crate) mod overload;
 mod requests;
 mod riverqueue;
 pub(crate) mod run;

@@ -28,13 +28,14 @@ impl Request {
         Self { kind: 0, payload: Payload::empty(), delay: Duration::ZERO }
     }
 
-    fn random(work: Work) -> Self {
+    /// The wait of its job counts from `due`, also if a busy machine makes the request late.
+    fn random(work: Work, due: Instant) -> Self {
         let kind = fastrand::usize(work.kinds());
         let is_eventful = work.is_eventful();
         let sometimes = || is_eventful && fastrand::f64() < SOME;
         let delay = Duration::from_millis(if sometimes() { fastrand::u64(500..2_000) } else { 0 });
         let lingers = is_eventful && kind == IN_BATCHES;
-        let mut payload = if lingers { Payload::untimed() } else { Payload::due_in(delay) };
+        let mut payload = if lingers { Payload::untimed() } else { Payload::due_at(due.into_std() + delay) };
         payload.fails_once = sometimes();
         Self { kind, payload, delay }
     }
@@ -55,8 +56,8 @@ pub(super) async fn produce(service: &Arc<dyn Service>, pool: &PgPool, case: Cas
     let mut timed = 0;
     while next < end {
         sleep_until(next).await;
+        let request = Request::random(case.work, next);
         next += exponential(Duration::from_secs(1).div_f64(case.rate));
-        let request = Request::random(case.work);
         timed += usize::from(request.payload.is_timed());
         let service = Arc::clone(service);
         let pool = pool.clone();

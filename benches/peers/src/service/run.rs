@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::cases::{Beside, Case, Work};
@@ -44,10 +45,14 @@ pub(super) struct Measured {
 }
 
 pub(super) fn in_process(program: &Path, queue: &str, case: Case) -> Result<Measured> {
-    let output = Command::new(program).args([COMMAND, queue, case.name]).stderr(Stdio::inherit()).output();
+    ask_process(program, &[COMMAND, queue, case.name])
+}
+
+pub(super) fn ask_process<T: DeserializeOwned>(program: &Path, arguments: &[&str]) -> Result<T> {
+    let output = Command::new(program).args(arguments).stderr(Stdio::inherit()).output();
     let output = output.map_err(|error| format!("{}: {error}", program.display()))?;
     if !output.status.success() {
-        return Err(format!("{queue} has failed with {}", case.name).into());
+        return Err(format!("{} has failed with {arguments:?}", program.display()).into());
     }
     Ok(serde_json::from_slice(&output.stdout)?)
 }
@@ -61,12 +66,7 @@ pub(crate) async fn print(queue: &str, case: &str) -> Result<()> {
 async fn measure(queue: &str, case: Case) -> Result<Measured> {
     let (time, dearest) = (seconds("SECONDS", case.time)?, count("PROFILE", 0)?);
     let meter = Meter::start().await?;
-    let database = meter.server.new_database("service").await?;
-    let service = open(queue, case, &database.url).await?;
-    if let (Work::Every(_), Some(insert)) = (case.work, service.history()) {
-        connect(&database.url).await?.execute(insert, &[&HISTORY]).await?;
-        database.tidy_up().await?;
-    }
+    let (database, service) = prepare(&meter, queue, case).await?;
     let mut fleet = Fleet::start(&*service, case.workers, NAMES.len()).await?;
     let pool = pool(&database.url, 10).await?;
     if let Some(beside) = case.beside {
@@ -106,6 +106,17 @@ async fn measure(queue: &str, case: Case) -> Result<Measured> {
 
     let busiest = busiest(&starts, case.workers);
     Ok(Measured { server_version, seconds: time.as_secs(), cost, waits_ms: waits, busiest })
+}
+
+/// The queue in a new database.
+pub(super) async fn prepare<'a>(meter: &'a Meter, queue: &str, case: Case) -> Result<(Database<'a>, Arc<dyn Service>)> {
+    let database = meter.server.new_database("service").await?;
+    let service = open(queue, case, &database.url).await?;
+    if let (Work::Every(_), Some(insert)) = (case.work, service.history()) {
+        connect(&database.url).await?.execute(insert, &[&HISTORY]).await?;
+        database.tidy_up().await?;
+    }
+    Ok((database, service))
 }
 
 async fn open(queue: &str, case: Case, url: &str) -> Result<Arc<dyn Service>> {
