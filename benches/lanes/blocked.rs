@@ -44,7 +44,7 @@ const REASONS: [(&str, &str); 5] = [
     ),
 ];
 
-const CLAIM: &str = "SELECT * FROM lanes.claim_by_turns('bench', '{900}', ('{tick}', '{4}', 0, 4, 0, '{}', true), NULL, false, NULL, NULL, 0, NULL, false)";
+const CLAIM: &str = "SELECT * FROM lanes.claim_jobs('bench', '{tick}', '{900}', '{4}', 4)";
 
 pub(crate) fn measure(server: &Server, settings: &Settings, filter: &str) -> Result<Vec<Value>> {
     let mut cases = Vec::new();

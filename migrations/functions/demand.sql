@@ -21,28 +21,6 @@ AS $venturi_lanes_with_ready_jobs$
   FROM mark_for_counts() known, scan_ready_lanes(known, of_kind, most => 1000) waiting
 $venturi_lanes_with_ready_jobs$;
 
--- How many jobs of a lane may run at once by the horizon. NULL means any number. Cheap tests guard the calls that few lanes need.
-CREATE OR REPLACE FUNCTION {schema}.capacity_of_lane(names text[], of_lane text, horizon timestamptz) RETURNS TABLE (most int)
-LANGUAGE sql STABLE
-AS $venturi_capacity_of_lane$
-  SELECT CASE
-    WHEN of_lane = '' THEN NULL
-    WHEN EXISTS (SELECT FROM cooling_lanes(names || ''::text, horizon)) AND cooldown_of(names, of_lane, horizon) IS NOT NULL THEN 0
-    WHEN r.ordered IS NOT TRUE THEN r.most
-    WHEN (r.stops AND EXISTS (
-            SELECT FROM finished f WHERE f.kind = ANY (names) AND f.lane = of_lane AND f.status = {status.dead} AND f.lane > ''
-            ORDER BY f.kind OFFSET 0)
-          OR EXISTS (
-            SELECT FROM live j
-            WHERE j.kind = ANY (names) AND j.state > {state.ready} AND j.state = (SELECT {state.scheduled})
-              AND j.lane = of_lane AND (j.run_count > 0 OR j.keeps_place)
-            ORDER BY j.kind OFFSET 0))
-      AND (next_after_promotion(names, of_lane, r.stops, horizon)).reason IS NOT NULL THEN 0
-    ELSE r.most END
-  FROM rules_of_lane(names, of_lane) r
-  OFFSET 0
-$venturi_capacity_of_lane$;
-
 -- How many more jobs of a kind could start by the horizon, up to `most`. `claimed` has the lane of each of its claimed jobs.
 -- The claims of other kinds in a shared lane don't count, because this kind needs a worker to get its turn there.
 CREATE OR REPLACE FUNCTION {schema}.startable_jobs(
@@ -99,7 +77,17 @@ BEGIN
         UNION ALL
         SELECT unnest(claimed), NULL, 0, 1) seen (lane, nth, due, claims)
       GROUP BY seen.lane) busy
-    CROSS JOIN capacity_of_lane(names, busy.lane, horizon) capacity
+    -- With no times, it counts no running job, because those of other kinds must not count here.
+    LEFT JOIN LATERAL (
+      SELECT CASE
+        WHEN room.reason IN ('cooldown of lane', 'earlier job', 'dead job') THEN 0
+        ELSE room.most
+      END
+      FROM room_of(
+        known, run_times => '{}', of_kind => names[1], names => names, of_lane => busy.lane,
+        batch => NULL, since => horizon, at => horizon, most_overdue => 1000) room
+      WHERE busy.lane > ''
+      {hint.keep_subquery}) capacity (most) ON true
     CROSS JOIN LATERAL (
       -- The jobs that were seen above often fill the lane, and then it is not read again.
       SELECT FROM generate_series(1, busy.ready + busy.due)

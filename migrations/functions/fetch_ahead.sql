@@ -9,17 +9,6 @@
 -- workers would never fail. So a job with a deadline, and one that was lost before, *needs a
 -- record*: its worker removes the mark before it starts the handler (record_starts.sql).
 
--- True if the last run of this job was lost with its worker. It is VOLATILE, so that it sees a job
--- that the calling statement has claimed, but is too old to see.
-CREATE OR REPLACE FUNCTION {schema}.was_lost(job bigint) RETURNS boolean
-LANGUAGE plpgsql VOLATILE
-SET search_path = pg_catalog, {schema}, pg_temp
-AS $venturi_was_lost$
-BEGIN
-  RETURN EXISTS (SELECT FROM live own WHERE own.id = job AND own.losses > 0);
-END
-$venturi_was_lost$;
-
 -- Those of the kinds that have a rate or an order, under any of their names and in any lane. A rate
 -- counts claims, so jobs that wait in a worker could start closer together than it allows.
 CREATE OR REPLACE FUNCTION {schema}.kinds_with_rate_or_order(kinds text[]) RETURNS text[]

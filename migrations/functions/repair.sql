@@ -186,7 +186,6 @@ BEGIN
   FROM (SELECT l.kind FROM limits l UNION SELECT s.kind FROM kind_state s WHERE s.cools_until IS NOT NULL ORDER BY 1) k;
   DELETE FROM mark;
   DELETE FROM key_mark;
-  PERFORM drop_run_list(l.kind) FROM run_list l ORDER BY l.kind;
   PERFORM note_rules(k.kind, '') FROM (SELECT DISTINCT l.kind FROM live l WHERE l.state = {state.ready_in_lane}) k;
   PERFORM note_wake(l.id) FROM live l WHERE l.state = {state.scheduled} AND l.run_count > 0;
   PERFORM wake_workers('*');

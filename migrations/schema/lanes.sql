@@ -15,12 +15,7 @@
 --   3. It marks only as many jobs as claimed as the limit allows, in the same transaction.
 --
 -- No table has a counter that a crash could leave wrong. The jobs of a dead worker count until
--- another worker takes them back. `in_all` is counted under a lock on the kind. A search waits for
--- that lock, because it could start nothing without it.
---
--- Two stored values let a count skip the ended runs that an old snapshot keeps: the time
--- `turn.running_since`, and the list in `run_list`. Only the holder of the lock writes them, from
--- what it has counted. Never change them by hand, because a count would then miss running jobs.
+-- another worker takes them back. `in_all` is counted in the same way, under a lock on the kind.
 --
 -- Why no job is forgotten: each ready job in a lane is covered by a row of `lane_change` or `turn`.
 
@@ -115,8 +110,8 @@ CREATE TABLE {schema}.kind_state (
   -- All names of a renamed kind, the current one first. They share their limits and their order.
   -- Each name has a row with the same array. NULL: the kind has one name.
   names        text[]      COLLATE "C",
-  -- True: jobs may run that were claimed before the kind's first limits. The next claim puts them
-  -- into `live_begun` before it counts.
+  -- True: jobs may run that were claimed before the kind's first limits. Only the claims of
+  -- schema 51 read it.
   unmarked     boolean,
   -- No job of the kind starts before this time, because a handler has reported a rate limit.
   cools_until  timestamptz,
@@ -275,9 +270,7 @@ COMMENT ON TABLE {schema}.rate_state IS 'The recent starts under a rate.';
 -- For retention.
 CREATE INDEX rate_state_age ON {schema}.rate_state (expires_at);
 
--- While an old snapshot is open, such as that of pg_dump, `live_begun` keeps an entry for each job
--- that has ended. To count for `in_all`, claims then list the jobs that may be running, and check
--- only those in `live`. When the snapshot has ended, the kind's row stays, with an empty list.
+-- Only the claims of schema 51 read it, and it stays empty.
 CREATE TABLE {schema}.run_list (
   -- As in `rate_state`.
   version       bigint NOT NULL,

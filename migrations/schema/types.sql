@@ -98,71 +98,12 @@ CREATE TYPE {schema}.held_kind AS (
   rate    {schema}.rate
 );
 
--- Searches through lanes (functions/lanes/claim.sql)
+-- Claims through lanes (functions/claim/README.md)
 --
--- A *queue* is the ready jobs of one kind and priority. The queues of the nth kind of a claim have
--- the `queue_index` 3n - 2 to 3n, so that plain arrays can hold a value for each queue.
---
--- Say a worker asks for 2 jobs of the kinds `mail` and `sync` (claim_request). Only `sync` has
--- jobs, of normal priority, so one queue is found, with the index 5 (claim_queue). The claim locks
--- its lane `acme` (held_lane), which has `per_lane(3)` and 2 running jobs, and so 1 permit
--- (lane_visit). It locks the oldest job there (claim_offer), takes it, and returns it (claim_row).
--- The worker keeps where the claim has ended, for its next one (claim_cursor, lane_backlog).
-
--- What the worker asks for.
-CREATE TYPE {schema}.claim_request AS (
-  kinds   text[],
-  room    int[],     -- the capacity: how many more of each kind the worker may take
-  floor   int,       -- the priority floor: 0 any priority, 1 normal or lower, 2 only low
-  want    int,       -- free slots
-  spare   int,       -- how much further to search, because the last claims came back short
-  skip    bigint[],  -- jobs to leave alone
-  suspect boolean    -- take one job that was lost with its worker twice in a row
-);
-
--- The jobs that a claim takes before more urgent ones: those of the priority `floor` or a lower one
--- that are older than `passed_at`. A priority floor of 0 or NULL favours none.
-CREATE TYPE {schema}.claim_favour AS (
-  floor     int,
-  passed_at timestamptz
-);
-
--- What a worker passes from one claim to the next, so that queues and lanes get their shares. Times
--- are seconds since 1970. The arrays have one element for each queue.
-CREATE TYPE {schema}.claim_cursor AS (
-  -- These four are always NULL. Released workers read and write the fields by their positions.
-  changes   bigint[],
-  open      bigint[],
-  turns     double precision[],
-  jobs      double precision[],
-  laneless  double precision[],  -- when the jobs without a lane were last served
-  old_ages  double precision[],  -- the age of the oldest lane, if it waits behind younger ones
-  old_turns double precision[],  -- its turn
-  unpaid    int                  -- the turns read to find those, less what slots have paid since
-);
-
--- A queue that has work, and where each sort of its work begins.
-CREATE TYPE {schema}.claim_queue AS (
-  queue_index  int,
-  kind         text COLLATE "C",
-  priority     smallint,
-  names        text[] COLLATE "C",  -- NULL: the kind has one name
-  limited      boolean,
-  first_change bigint,
-  first_turn   timestamptz,
-  first_job    timestamptz,         -- of those without a lane
-  age          timestamptz          -- of the job that is next. NULL: this claim can take none
-);
-
--- A backlog in the lanes of one queue, which claims serve without a look at the other queues. Times
--- are seconds since 1970.
-CREATE TYPE {schema}.lane_backlog AS (
-  queue_index int,
-  limited     boolean,           -- some of the worker's kinds have limits
-  surveyed_at double precision,  -- when a claim last read all queues
-  first_turn  double precision,
-  served_at   double precision   -- the turns of the last claim are due just before this time
-);
+-- Say a worker asks for 2 jobs of the kinds `mail` and `sync` (claim_terms). Only `sync` has jobs,
+-- of normal priority (queue_head), and it has no limit in all (kind_room). The claim locks its lane
+-- `acme` (held_lane), which has `per_lane(3)` and 2 running jobs, and so 1 permit (visit). It reads
+-- the oldest job there (offer), takes it, and returns it (claim_reply).
 
 -- A lane that the claim has locked.
 CREATE TYPE {schema}.held_lane AS (
@@ -174,47 +115,92 @@ CREATE TYPE {schema}.held_lane AS (
   at       timestamptz   -- when it has changed. NULL: it has its turn
 );
 
--- A turn, and the capacity of its lane.
-CREATE TYPE {schema}.lane_visit AS (
-  scope         bigint,       -- the same for all turns that share this capacity. NULL: not locked
-  was_due       timestamptz,
-  due           timestamptz,
-  since         timestamptz,
-  running_since timestamptz,
-  first_at      timestamptz,  -- in an ordered lane, the only job that may start
-  first_id      bigint,       -- without `first_at`: no job of the age `since` has a lower ID
-  queue_index   int,          -- NULL: the worker does not have the kind
-  permits       int,
-  starts        int,          -- NULL: the lane has no rate
-  tid           tid,          -- of its row in `turn`
-  priority      smallint,
-  misses        smallint,
-  kind          text COLLATE "C",
-  lane          text COLLATE "C",
-  names         text[] COLLATE "C",
-  rate          {schema}.rate,
-  rules_hash    bigint
+-- What the worker asks for. The function `claim_jobs` explains the fields.
+CREATE TYPE {schema}.claim_terms AS (
+  worker         text,
+  kinds          text[],
+  capacities     int[],
+  want           int,
+  priority_floor int,
+  boost_floor    int,
+  passed_at      timestamptz,
+  draw           bigint,
+  spare          int,
+  skip           bigint[],
+  takes_suspect  boolean,
+  lingers        json
 );
 
--- A job that the claim has locked, and may take.
-CREATE TYPE {schema}.claim_offer AS (
-  id          bigint,
-  created_at  timestamptz,
-  scope       bigint,
-  visit       int,      -- the index of its lane_visit, which gives it scope, permits and starts
-  queue_index int,
-  permits     int,
-  starts      int,
-  tid         tid,      -- of its row in `live`
-  is_suspect  boolean,
-  is_late     boolean,  -- it is only claimed to be cancelled
-  is_cut      boolean,  -- its lane may have more
-  is_last     boolean   -- of its queue
+-- A queue that has work, and where each sort of its work begins.
+CREATE TYPE {schema}.queue_head AS (
+  kind         text COLLATE "C",
+  priority     smallint,
+  names        text[] COLLATE "C",  -- NULL: the kind has one name
+  is_limited   boolean,             -- the kind has limits, or cools down
+  is_open      boolean,             -- the worker asks for its jobs
+  first_change bigint,
+  first_turn   timestamptz,
+  due_until    timestamptz,         -- the turns up to this time are due. NULL: none is
+  turn_age     timestamptz,         -- of the oldest job of the first turn
+  first_job    timestamptz          -- the age of the first job without a lane
 );
 
--- A row of the reply of `claim_by_turns`: a claimed job, or in the first row what else it has found.
--- The comment on `choose_by_turns` explains the fields from `more` on.
-CREATE TYPE {schema}.claim_row AS (
+-- The room of a kind under one of its names. NULL means any number.
+CREATE TYPE {schema}.kind_room AS (
+  kind     text COLLATE "C",
+  names    text[] COLLATE "C",
+  cap      int,  -- the same for all names that share the worker's capacity
+  capacity int,
+  permits  int,
+  starts   int,
+  opens_at timestamptz,
+  rate     {schema}.rate
+);
+
+-- A turn, and the room of its lane. `turns_to_visit` and `room_of` explain the fields.
+CREATE TYPE {schema}.visit AS (
+  kind      text COLLATE "C",
+  names     text[] COLLATE "C",
+  lane      text COLLATE "C",
+  priority  smallint,
+  scope     bigint,  -- the key of the lane's lock, which is the same for all that share its room
+  is_locked boolean,
+  tid       tid,
+  place     timestamptz,
+  since     timestamptz,
+  since_id  bigint,
+  misses    smallint,
+  permits   int,
+  starts    int,
+  opens_at  timestamptz,
+  rate      {schema}.rate,
+  next_at   timestamptz,
+  next_id   bigint
+);
+
+-- A job that the claim may take.
+CREATE TYPE {schema}.offer AS (
+  id         bigint,
+  tid        tid,
+  kind       text COLLATE "C",
+  name       text COLLATE "C",  -- the current name of its kind
+  lane       text COLLATE "C",  -- empty: it has none
+  priority   smallint,
+  created_at timestamptz,
+  urgency    int,
+  place      int,               -- among the offers of that urgency with a lane, or those without
+  cap        int,
+  visit      int,               -- the index of its visit, from which it has the next three
+  scope      bigint,
+  permits    int,
+  starts     int,
+  is_suspect boolean,
+  is_late    boolean,           -- it is only claimed to be cancelled
+  is_cut     boolean            -- further jobs of its priority could start, which were not read
+);
+
+-- A row of the reply of `claim_jobs`: a claimed job, or in the last row what is left.
+CREATE TYPE {schema}.claim_reply AS (
   id            bigint,
   run_count     int,
   kind          text,
@@ -222,21 +208,20 @@ CREATE TYPE {schema}.claim_row AS (
   created_at    timestamptz,
   visible_at    timestamptz,
   claimed_at    timestamptz,
-  too_late      boolean,
-  start_by      timestamptz,
+  too_late      boolean,           -- it should have started earlier, and must not start any more
+  needs_record  boolean,           -- if it is fetched ahead, its start has to be stored first
+  suspect       boolean,
+  batch_limit   int,               -- the most jobs in its batch. NULL: any number
   failure_count int,
-  carry         json,
   trace         text,
   lane          text,
   parent        bigint,
-  suspect       boolean,
+  carry         json,
   payload       json,
-  more          boolean,
-  busy          boolean,
-  free_in       double precision,
-  limited       boolean,
-  served        boolean,
-  wakes         text[],
-  took          double precision,
-  reached       text
+  more          boolean,           -- slots stay free, and another claim should follow at once
+  busy          boolean,           -- other transactions hold the work that it has left
+  free_in       double precision,  -- seconds until a claim may find more
+  served        boolean,           -- it has met work in kinds with lanes or limits
+  wakes         text[],            -- the kinds whose workers should hear of new turns. '*': all
+  waiting_kinds text[]             -- those in which work is left. NULL: the claim is full
 );

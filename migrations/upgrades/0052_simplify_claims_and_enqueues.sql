@@ -174,6 +174,123 @@ ALTER TABLE {schema}.finished
   ADD cancels_all_kinds boolean,
   ADD follow_up         bigint;
 
+-- One claim
+
+CREATE TYPE {schema}.claim_terms AS (
+  worker         text,
+  kinds          text[],
+  capacities     int[],
+  want           int,
+  priority_floor int,
+  boost_floor    int,
+  passed_at      timestamptz,
+  draw           bigint,
+  spare          int,
+  skip           bigint[],
+  takes_suspect  boolean,
+  lingers        json
+);
+
+CREATE TYPE {schema}.queue_head AS (
+  kind         text COLLATE "C",
+  priority     smallint,
+  names        text[] COLLATE "C",
+  is_limited   boolean,
+  is_open      boolean,
+  first_change bigint,
+  first_turn   timestamptz,
+  due_until    timestamptz,
+  turn_age     timestamptz,
+  first_job    timestamptz
+);
+
+CREATE TYPE {schema}.kind_room AS (
+  kind     text COLLATE "C",
+  names    text[] COLLATE "C",
+  cap      int,
+  capacity int,
+  permits  int,
+  starts   int,
+  opens_at timestamptz,
+  rate     {schema}.rate
+);
+
+CREATE TYPE {schema}.visit AS (
+  kind      text COLLATE "C",
+  names     text[] COLLATE "C",
+  lane      text COLLATE "C",
+  priority  smallint,
+  scope     bigint,
+  is_locked boolean,
+  tid       tid,
+  place     timestamptz,
+  since     timestamptz,
+  since_id  bigint,
+  misses    smallint,
+  permits   int,
+  starts    int,
+  opens_at  timestamptz,
+  rate      {schema}.rate,
+  next_at   timestamptz,
+  next_id   bigint
+);
+
+CREATE TYPE {schema}.offer AS (
+  id         bigint,
+  tid        tid,
+  kind       text COLLATE "C",
+  name       text COLLATE "C",
+  lane       text COLLATE "C",
+  priority   smallint,
+  created_at timestamptz,
+  urgency    int,
+  place      int,
+  cap        int,
+  visit      int,
+  scope      bigint,
+  permits    int,
+  starts     int,
+  is_suspect boolean,
+  is_late    boolean,
+  is_cut     boolean
+);
+
+CREATE TYPE {schema}.claim_reply AS (
+  id            bigint,
+  run_count     int,
+  kind          text,
+  priority      smallint,
+  created_at    timestamptz,
+  visible_at    timestamptz,
+  claimed_at    timestamptz,
+  too_late      boolean,
+  needs_record  boolean,
+  suspect       boolean,
+  batch_limit   int,
+  failure_count int,
+  trace         text,
+  lane          text,
+  parent        bigint,
+  carry         json,
+  payload       json,
+  more          boolean,
+  busy          boolean,
+  free_in       double precision,
+  served        boolean,
+  wakes         text[],
+  waiting_kinds text[]
+);
+
+-- Workers of schema 51 count for `in_all` by a list of the running jobs, if there is one. New
+-- claims add nothing to those lists, so there must be none.
+DELETE FROM {schema}.run_list;
+CREATE OR REPLACE FUNCTION {schema}.list_runs(of_kind text, starting bigint[]) RETURNS void
+LANGUAGE plpgsql VOLATILE
+AS $venturi_list_runs$
+BEGIN
+END
+$venturi_list_runs$;
+
 -- A clock that was ahead
 
 CREATE TABLE {schema}.clock_state (

@@ -13,6 +13,170 @@ DROP FUNCTION IF EXISTS
   {schema}.would_waste_start(text, text[]),
   {schema}.would_waste_start_on_node(text, text[]);
 
+-- Their claim through lanes.
+DROP FUNCTION IF EXISTS
+  {schema}.accept_offers(
+    {schema}.claim_request, {schema}.claim_offer[], boolean, {schema}.held_kind[]),
+  {schema}.accept_offers_on_node(
+    {schema}.claim_request, {schema}.claim_offer[], boolean, {schema}.held_kind[]),
+  {schema}.capacity_of_lane(text[], text, timestamp with time zone),
+  {schema}.capacity_of_lane_on_node(text[], text, timestamp with time zone),
+  {schema}.changes_that_matter({schema}.held_lane[]),
+  {schema}.changes_that_matter_on_node({schema}.held_lane[]),
+  {schema}.choose_by_turns(
+    {schema}.claim_request, {schema}.claim_favour, {schema}.held_lane[], {schema}.claim_cursor),
+  {schema}.choose_by_turns_on_node(
+    {schema}.claim_request, {schema}.claim_favour, {schema}.held_lane[], {schema}.claim_cursor),
+  {schema}.claim_by_turns(
+    text, double precision[], {schema}.claim_request, text, boolean, text[], text[],
+    double precision, {schema}.claim_favour, boolean),
+  {schema}.claim_by_turns_on_node(
+    text, double precision[], {schema}.claim_request, text, boolean, text[], text[],
+    double precision, {schema}.claim_favour, boolean),
+  {schema}.drop_run_list(text),
+  {schema}.drop_run_list_on_node(text),
+  {schema}.due_turns(text, smallint, timestamp with time zone, timestamp with time zone),
+  {schema}.due_turns_on_node(text, smallint, timestamp with time zone, timestamp with time zone),
+  {schema}.find_old_lanes(
+    {schema}.claim_cursor, {schema}.claim_queue[], integer, timestamp with time zone),
+  {schema}.find_old_lanes_on_node(
+    {schema}.claim_cursor, {schema}.claim_queue[], integer, timestamp with time zone),
+  {schema}.fits(integer, bigint[], bigint),
+  {schema}.fits_on_node(integer, bigint[], bigint),
+  {schema}.has_changes({schema}.claim_queue[], txid_snapshot),
+  {schema}.has_changes_on_node({schema}.claim_queue[], txid_snapshot),
+  {schema}.has_limit_in_all(text[]),
+  {schema}.has_limit_in_all_on_node(text[]),
+  {schema}.has_room_to_spare(text, text, timestamp with time zone, integer),
+  {schema}.has_room_to_spare_on_node(text, text, timestamp with time zone, integer),
+  {schema}.hold_kind(text[], boolean, timestamp with time zone, boolean),
+  {schema}.hold_kind_on_node(text[], boolean, timestamp with time zone, boolean),
+  {schema}.jobs_of_turn(
+    text, smallint, text, timestamp with time zone, bigint[], timestamp with time zone[]),
+  {schema}.jobs_of_turn_on_node(
+    text, smallint, text, timestamp with time zone, bigint[], timestamp with time zone[]),
+  {schema}.join_turns(
+    {schema}.claim_queue, {schema}.held_lane[], integer, timestamp with time zone),
+  {schema}.join_turns_on_node(
+    {schema}.claim_queue, {schema}.held_lane[], integer, timestamp with time zone),
+  {schema}.list_runs(text, bigint[]),
+  {schema}.list_runs_on_node(text, bigint[]),
+  {schema}.look_ahead(
+    {schema}.claim_request, {schema}.claim_queue[], integer[], {schema}.held_kind[],
+    {schema}.claim_offer[], timestamp with time zone),
+  {schema}.look_ahead_on_node(
+    {schema}.claim_request, {schema}.claim_queue[], integer[], {schema}.held_kind[],
+    {schema}.claim_offer[], timestamp with time zone),
+  {schema}.lowest_id(timestamp with time zone, bigint),
+  {schema}.lowest_id_on_node(timestamp with time zone, bigint),
+  {schema}.may_go_on(
+    {schema}.claim_request, {schema}.lane_backlog, double precision, timestamp with time zone),
+  {schema}.may_go_on_on_node(
+    {schema}.claim_request, {schema}.lane_backlog, double precision, timestamp with time zone),
+  {schema}.next_after_promotion(text[], text, boolean, timestamp with time zone),
+  {schema}.next_after_promotion_on_node(text[], text, boolean, timestamp with time zone),
+  {schema}.offer_jobs(
+    {schema}.claim_request, {schema}.claim_favour, {schema}.lane_visit[], integer[],
+    timestamp with time zone[], timestamp with time zone),
+  {schema}.offer_jobs_on_node(
+    {schema}.claim_request, {schema}.claim_favour, {schema}.lane_visit[], integer[],
+    timestamp with time zone[], timestamp with time zone),
+  {schema}.only_queue({schema}.claim_queue[]),
+  {schema}.only_queue_on_node({schema}.claim_queue[]),
+  {schema}.open_queues(
+    {schema}.claim_request, {schema}.claim_favour, {schema}.claim_queue[], {schema}.claim_cursor,
+    timestamp with time zone, integer[], {schema}.held_lane[]),
+  {schema}.open_queues_on_node(
+    {schema}.claim_request, {schema}.claim_favour, {schema}.claim_queue[], {schema}.claim_cursor,
+    timestamp with time zone, integer[], {schema}.held_lane[]),
+  {schema}.pay_rates(
+    {schema}.claim_offer[], {schema}.lane_visit[], {schema}.held_kind[], timestamp with time zone),
+  {schema}.pay_rates_on_node(
+    {schema}.claim_offer[], {schema}.lane_visit[], {schema}.held_kind[], timestamp with time zone),
+  {schema}.propose_jobs({schema}.claim_request, {schema}.claim_cursor),
+  {schema}.propose_jobs_on_node({schema}.claim_request, {schema}.claim_cursor),
+  {schema}.rank_queues(
+    {schema}.claim_favour, {schema}.claim_queue[], {schema}.claim_cursor,
+    timestamp with time zone),
+  {schema}.rank_queues_on_node(
+    {schema}.claim_favour, {schema}.claim_queue[], {schema}.claim_cursor,
+    timestamp with time zone),
+  {schema}.rate_in_claim(text, {schema}.rate),
+  {schema}.rate_in_claim_on_node(text, {schema}.rate),
+  {schema}.recall_future_turns({schema}.claim_queue[], timestamp with time zone),
+  {schema}.recall_future_turns_on_node({schema}.claim_queue[], timestamp with time zone),
+  {schema}.recall_passed_lanes({schema}.claim_request),
+  {schema}.recall_passed_lanes_on_node({schema}.claim_request),
+  {schema}.room_in_lane(text[], text, timestamp with time zone),
+  {schema}.room_in_lane_on_node(text[], text, timestamp with time zone),
+  {schema}.room_under_names(
+    text[], {schema}.limits, timestamp with time zone, timestamp with time zone),
+  {schema}.room_under_names_on_node(
+    text[], {schema}.limits, timestamp with time zone, timestamp with time zone),
+  {schema}.run_list_of(text),
+  {schema}.run_list_of_on_node(text),
+  {schema}.runs_of_kind(text, integer),
+  {schema}.runs_of_kind_on_node(text, integer),
+  {schema}.serve_laneless({schema}.claim_request, {schema}.claim_queue),
+  {schema}.serve_laneless_on_node({schema}.claim_request, {schema}.claim_queue),
+  {schema}.serve_lanes(
+    {schema}.claim_request, {schema}.claim_favour, {schema}.lane_visit[], integer[],
+    timestamp with time zone[], boolean, {schema}.held_kind[], {schema}.claim_cursor),
+  {schema}.serve_lanes_on_node(
+    {schema}.claim_request, {schema}.claim_favour, {schema}.lane_visit[], integer[],
+    timestamp with time zone[], boolean, {schema}.held_kind[], {schema}.claim_cursor),
+  {schema}.serve_round(
+    {schema}.claim_request, {schema}.lane_backlog, {schema}.held_lane[], integer,
+    timestamp with time zone),
+  {schema}.serve_round_on_node(
+    {schema}.claim_request, {schema}.lane_backlog, {schema}.held_lane[], integer,
+    timestamp with time zone),
+  {schema}.serve_short_round(
+    {schema}.claim_request, {schema}.claim_queue, integer, timestamp with time zone,
+    timestamp with time zone),
+  {schema}.serve_short_round_on_node(
+    {schema}.claim_request, {schema}.claim_queue, integer, timestamp with time zone,
+    timestamp with time zone),
+  {schema}.store_turns(
+    {schema}.lane_visit[], bigint[], bigint[], integer[], integer[], integer[],
+    timestamp with time zone),
+  {schema}.store_turns_on_node(
+    {schema}.lane_visit[], bigint[], bigint[], integer[], integer[], integer[],
+    timestamp with time zone),
+  {schema}.survey_queues({schema}.claim_request, timestamp with time zone),
+  {schema}.survey_queues_on_node({schema}.claim_request, timestamp with time zone),
+  {schema}.take_all_changes({schema}.mark, {schema}.claim_queue[], {schema}.held_lane[]),
+  {schema}.take_all_changes_on_node({schema}.mark, {schema}.claim_queue[], {schema}.held_lane[]),
+  {schema}.take_changes({schema}.mark, {schema}.claim_queue, integer),
+  {schema}.take_changes_on_node({schema}.mark, {schema}.claim_queue, integer),
+  {schema}.take_lanes_with_kept_places(
+    {schema}.claim_request, {schema}.claim_queue[], timestamp with time zone),
+  {schema}.take_lanes_with_kept_places_on_node(
+    {schema}.claim_request, {schema}.claim_queue[], timestamp with time zone),
+  {schema}.take_turns({schema}.claim_queue, integer, timestamp with time zone),
+  {schema}.take_turns_on_node({schema}.claim_queue, integer, timestamp with time zone),
+  {schema}.take_vacated_beside({schema}.lane_backlog, text[], text[]),
+  {schema}.take_vacated_beside_on_node({schema}.lane_backlog, text[], text[]),
+  {schema}.times_to_read(text, timestamp with time zone, text, integer),
+  {schema}.times_to_read_on_node(text, timestamp with time zone, text, integer),
+  {schema}.turns_of_lanes({schema}.held_lane[]),
+  {schema}.turns_of_lanes_on_node({schema}.held_lane[]),
+  {schema}.unlocked_visit(
+    {schema}.claim_queue, text, timestamp with time zone, timestamp with time zone, bigint),
+  {schema}.unlocked_visit_on_node(
+    {schema}.claim_queue, text, timestamp with time zone, timestamp with time zone, bigint),
+  {schema}.urgency({schema}.claim_favour, smallint, timestamp with time zone),
+  {schema}.urgency_on_node({schema}.claim_favour, smallint, timestamp with time zone),
+  {schema}.visit_lanes({schema}.held_lane[], text[], timestamp with time zone),
+  {schema}.visit_lanes_on_node({schema}.held_lane[], text[], timestamp with time zone),
+  {schema}.waiting_kinds({schema}.claim_request, text),
+  {schema}.waiting_kinds_on_node({schema}.claim_request, text),
+  {schema}.was_lost(bigint),
+  {schema}.was_lost_on_node(bigint);
+DROP TYPE IF EXISTS
+  {schema}.claim_cursor, {schema}.claim_favour, {schema}.claim_offer, {schema}.claim_queue,
+  {schema}.claim_request, {schema}.claim_row, {schema}.lane_backlog, {schema}.lane_visit;
+
 -- A column stays if something of the user's depends on it, such as a view with SELECT *.
 DO LANGUAGE plpgsql $venturi_columns$
 DECLARE

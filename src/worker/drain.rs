@@ -9,7 +9,6 @@
 //!
 //! | a drain | because otherwise | in `claim/` |
 //! |---|---|---|
-//! | takes no fast path through lanes | the order would depend on the machine's speed | `lanes_and_limits/lanes.rs` |
 //! | gives priorities their shares without a random start | the order would differ each time | `mod.rs` |
 //! | searches all kinds when a job becomes ready | that job could overtake older ones | `notices.rs` |
 //! | searches after each end under `in_all` | it could end without a job that waited for the permit | `results.rs` |

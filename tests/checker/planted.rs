@@ -104,8 +104,8 @@ fn each_fault_is_noticed_in_a_backlog() -> Outcomes {
     use super::backlogs::Action::{Kill, Nothing, PassDeadlines};
     let faults = [
         (Nothing, Check::Slots, "kinds_with_rate_or_order", "rule.lane_starts IS NOT NULL", "false"),
-        (Kill, Check::Attempts, "claim_by_turns", "ahead_run = CASE WHEN is_ahead", "ahead_run = CASE WHEN false"),
-        (PassDeadlines, Check::Deadline, "claim_by_turns", "job.start_by, job.fail", "NULL::timestamptz, job.fail"),
+        (Kill, Check::Attempts, "claim_jobs", "ahead_run = CASE WHEN is_ahead", "ahead_run = CASE WHEN false"),
+        (PassDeadlines, Check::Deadline, "claim_jobs", "job.start_by IS NOT NULL OR", ""),
         (Nothing, Check::RunTime, "complete_jobs", "secs => slot_wait", "secs => 0"),
     ];
     let results = side_by_side(faults.into_iter(), |(action, check, function, right, wrong)| {
@@ -125,7 +125,7 @@ fn each_fault_is_noticed_in_a_backlog() -> Outcomes {
 #[ignore = "scripts/check-random --planted plays them"]
 fn each_fault_is_noticed_with_a_postponed_job() -> Outcomes {
     let faults = [
-        (Check::LaneOrder, Verb::RunNow, "next_in_order", " OR waiting.keeps_place"),
+        (Check::LaneOrder, Verb::RunNow, "paused_in_lane", " OR waiting.keeps_place"),
         (Check::Starts, Verb::Cancel, "job_changed", " OR OLD.keeps_place"),
         (Check::Starts, Verb::Cancel, "cancel_rows", " OR gone.keeps_place"),
     ];

@@ -15,7 +15,7 @@ DECLARE
   held held_kind;
 BEGIN
   IF is_unblocked THEN
-    RETURN hold_kind(ARRAY[job.kind], limited => true, since => job.created_at, waits => false);
+    RETURN lock_kind(job.kind, since => job.created_at, batch => NULL);
   END IF;
 
   -- Without such a rule, `permits` stays NULL: any number.
@@ -27,9 +27,9 @@ BEGIN
 END
 $venturi_room_for_named$;
 
--- Counts jobs that are about to start for the limits of their kinds, as serve_lanes does. Returns
--- the time at which they start.
---   held   from hold_kind, in the order of `kinds`
+-- Counts jobs that are about to start for the rates of their kinds. Returns the time at which they
+-- start.
+--   held   from lock_kind, in the order of `kinds`
 CREATE OR REPLACE FUNCTION {schema}.count_named(
   ids bigint[], kinds text[], held {schema}.held_kind[], OUT at timestamptz)
 LANGUAGE plpgsql VOLATILE
@@ -50,8 +50,7 @@ BEGIN
     GROUP BY job.kind
     ORDER BY job.kind
   LOOP
-    kind    := held[array_position(kinds, jobs.kind)];
-    ignored := list_runs(jobs.kind, jobs.ids);
+    kind := held[array_position(kinds, jobs.kind)];
     IF kind.starts IS NOT NULL THEN
       ignored := count_starts(
         kind.names, lane => '', rate => kind.rate, jobs => cardinality(jobs.ids),

@@ -200,7 +200,7 @@ DECLARE
   names  CONSTANT text[] := ARRAY[job.kind];
   oldest CONSTANT timestamptz := changed_since(known, names, job.lane);
 BEGIN
-  -- A delayed job may be due before its transaction commits, as in visit_lanes.
+  -- A delayed job may be due before its transaction commits.
   RETURN (next_in_order(known, names, job.lane, stops, oldest)).id IS NOT DISTINCT FROM job.id
     AND (overdue_in_lane(known, names, job.lane, running_since - interval '10 s', at, most => 1)).id
       IS NULL;

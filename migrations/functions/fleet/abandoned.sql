@@ -31,14 +31,10 @@ CREATE OR REPLACE FUNCTION {schema}.counted_runs(names text[], of_lane text) RET
 LANGUAGE plpgsql STABLE
 AS $venturi_counted_runs$
 BEGIN
-  IF of_lane IS NULL THEN
-    RETURN ARRAY(SELECT unnest(runs.ids) FROM unnest(names) own (kind), runs_of_kind(own.kind, 0) runs);
-  END IF;
-
   -- The indexes by lane have no ranges, and so would read each run that an old snapshot keeps.
   RETURN ARRAY(
     SELECT run.id
     FROM complete_mark() known, runs_within(known) run
-    WHERE run.lane = of_lane AND (of_lane ^@ '/' OR run.kind = ANY (names)));
+    WHERE (of_lane IS NULL OR run.lane = of_lane) AND (of_lane ^@ '/' OR run.kind = ANY (names)));
 END
 $venturi_counted_runs$;

@@ -8,7 +8,7 @@
 -- So each write that may unblock a lane inserts a change in its own transaction: a row of
 -- `lane_change`, which says "check this lane". An import of 10,000 jobs of one kind and priority
 -- into 3 lanes stores 3 changes. The next claim deletes them, and checks those 3 lanes
--- (take_changes.sql). New limits for a kind with a million lanes store only one change for each
+-- (../claim/changes.sql). New limits for a kind with a million lanes store only one change for each
 -- priority, a sweep, which claims expand into changes for a few lanes at a time.
 --
 -- Triggers store the changes, so that this also holds for rows that are written by hand. They run

@@ -7,7 +7,7 @@
 -- A claim that meets such a lane moves its turn, its entry in the round-robin, to that time, as it
 -- does under a rate. So later claims don't read the lane at all.
 --
--- The cooldown of a whole kind is in `kind_state`, and survey_queues gives that kind no capacity.
+-- The cooldown of a whole kind is in `kind_state` (room.sql).
 --
 -- README.md explains the terms and the names that all files of this folder use.
 

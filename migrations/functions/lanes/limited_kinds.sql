@@ -7,14 +7,13 @@
 -- Example: 25 jobs of a kind without limits are running when an operator sets `in_all = 10`.
 --
 --   1. The kind gets the mark, so plain claims start no more of its jobs.
---   2. The 25 jobs go on. They have no lane, so the index that `in_all` counts does not have them.
---      mark_runs gives them the empty lane. Otherwise 10 more jobs would start at once.
+--   2. The 25 jobs go on, and count for the limit.
 --   3. The next job starts when only 9 are left.
 --
 -- README.md explains the terms and the names that all files of this folder use.
 
--- Gives the empty lane to the running jobs that plain claims have started, so that `in_all` counts
--- them. Returns how many it had to skip, as when another transaction has locked them.
+-- Gives the empty lane to the running jobs that plain claims have started, so that ordered lanes
+-- find them (missing_lanes.sql). Returns how many it had to skip, because they are locked.
 CREATE OR REPLACE FUNCTION {schema}.mark_runs(names text[]) RETURNS int
 LANGUAGE plpgsql VOLATILE
 AS $venturi_mark_runs$
@@ -57,8 +56,8 @@ BEGIN
       OR EXISTS (
         SELECT FROM kind_state state WHERE state.kind = name AND state.cools_until IS NOT NULL)
     THEN
-      -- Plain claims may start more jobs until this transaction commits. So `unmarked` asks the
-      -- next count to call mark_runs again. A higher `needs` is that of a newer release, and stays.
+      -- Plain claims may start more jobs until this transaction commits. So `unmarked` asks a
+      -- claim of schema 51 to call mark_runs again. A higher `needs` is that of a newer release.
       INSERT INTO kind_state AS state (kind, needs, unmarked)
       VALUES (name, {needs.limits}, true)
       ON CONFLICT ON CONSTRAINT kind_state_pkey DO UPDATE

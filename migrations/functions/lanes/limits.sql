@@ -126,20 +126,6 @@ BEGIN
 END
 $venturi_limits_of_kind$;
 
--- True if one of these kinds may have an `in_all` above 1. After a partial claim, the worker is
--- then told which kinds still wait. Under a limit of 1, it assumes that anyway. An overridden row
--- counts too, which only costs a needless check.
-CREATE OR REPLACE FUNCTION {schema}.has_limit_in_all(kinds text[]) RETURNS boolean
-LANGUAGE plpgsql STABLE
-SET search_path = pg_catalog, {schema}, pg_temp
-AS $venturi_has_limit_in_all$
-BEGIN
-  RETURN EXISTS (
-    SELECT FROM limits rule
-    WHERE rule.kind = ANY (kinds) AND rule.lane = '' AND rule.in_all > 1);
-END
-$venturi_has_limit_in_all$;
-
 -- The limits of a lane: its own, or else those that its kind gives each lane. It always returns one
 -- row, in which NULL means no limit.
 --   most            how many jobs of the lane may run at once. An ordered lane runs 1 at most

@@ -112,7 +112,7 @@ DECLARE
   wanted CONSTANT int := least(jobs, starts_in_linger(rate, size, linger));
   saved  double precision;
 BEGIN
-  -- The claim will use this burst, too (rate_in_claim).
+  -- The claim will use this burst, too (rate_for_batches).
   rate.burst := burst_of_batches(rate, size, linger);
   saved      := rate.burst - debt_of(starts_of(names, lane), rate, since => at, at => at);
   jobs       := least(jobs, floor(saved));
@@ -129,15 +129,14 @@ CREATE OR REPLACE FUNCTION {schema}.lingering_in_lane(
 LANGUAGE plpgsql STABLE
 AS $venturi_lingering_in_lane$
 DECLARE
-  capacity CONSTANT record := room_in_lane(names, lane, at);
-  rules    record;
+  capacity CONSTANT record := room_at(kind, lane, at);
   saved    record;
 BEGIN
   -- The lane is blocked. An open lane has NULL as its reason, and goes on below. So does a lane
-  -- that waits for its rate, because room_in_lane does not know that batches save up starts.
+  -- that waits for its rate, because `capacity` does not know that batches save up starts.
   IF capacity.reason <> 'rate of lane' THEN
     jobs := 0;
-    due  := capacity.free_at;
+    due  := capacity.opens_at;
 
     -- A shared lane may be full of the jobs of other kinds. Their ends wake this kind only if it
     -- has a turn that waits in the lane, and only a claim stores a turn. So until it has one, the
@@ -150,13 +149,12 @@ BEGIN
   END IF;
 
   -- The lane can add no more jobs to the batch than it may run at once.
-  SELECT * INTO rules FROM rules_of_lane(names, lane);
   SELECT * INTO jobs, due, urgent
   FROM lingering_jobs(
-    NULL, kind, priority, lane, since, size => least(size, rules.most), linger => linger);
+    NULL, kind, priority, lane, since, size => least(size, capacity.most), linger => linger);
 
-  IF (rules.rate).starts IS NOT NULL THEN
-    saved := saved_starts(names, lane, rules.rate, size, linger, at, jobs);
+  IF (capacity.rate).starts IS NOT NULL THEN
+    saved := saved_starts(names, lane, capacity.rate, size, linger, at, jobs);
     jobs  := saved.jobs;
     due   := greatest(due, saved.due);
   END IF;

@@ -222,6 +222,71 @@ BEGIN
 END
 $venturi_next_in_order$;
 
+-- The job of an ordered lane that is next, whether or not a worker has made it ready yet.
+--   known           from complete_mark
+--   since           an age that the changes and turns of the lane may not name any more
+--   most_overdue    as in overdue_in_lane
+--   reason          'earlier job' if that job is not due yet, or 'dead job'. The rest is then NULL
+--   kind, priority  NULL unless the job is ready
+CREATE OR REPLACE FUNCTION {schema}.next_in_lane(
+  known {schema}.mark, names text[], lane text, stops boolean, since timestamptz, at timestamptz,
+  most_overdue int,
+  OUT reason text, OUT kind text, OUT priority smallint, OUT created_at timestamptz, OUT id bigint)
+LANGUAGE plpgsql STABLE
+AS $venturi_next_in_lane$
+#variable_conflict use_variable
+DECLARE
+  oldest  CONSTANT timestamptz := least(since, ready_since(names, lane));
+  overdue CONSTANT record := overdue_in_lane(known, names, lane, '-infinity', at, most_overdue);
+  next    record;
+BEGIN
+  SELECT * INTO next
+  FROM (
+    -- The index has the ready jobs of each name and priority apart.
+    SELECT job.*
+    FROM (SELECT unnest(names)) own (kind),
+      (VALUES (0::smallint), (1::smallint), (2::smallint)) level (priority)
+    CROSS JOIN LATERAL (
+      SELECT job.created_at, job.id, job.visible_at, job.kind, job.priority
+      FROM live job
+      WHERE job.state = {state.ready_in_lane}
+        AND job.kind = own.kind AND job.priority = level.priority AND job.lane = lane
+        AND job.created_at >= oldest
+      ORDER BY job.created_at, job.id
+      LIMIT 1) job
+    UNION ALL
+    SELECT waiting.*, NULL, NULL FROM paused_in_lane(known, names, lane) waiting) job
+  ORDER BY job.created_at, job.id
+  LIMIT 1;
+
+  -- If the list of overdue jobs is cut short, it may lack an older one. Those that became due after
+  -- a ready job don't count, because a stream of them would hold up the lane for ever.
+  IF overdue.id IS NOT NULL
+    AND (overdue.is_cut OR next.id IS NULL
+      OR (overdue.created_at, overdue.id) < (next.created_at, next.id))
+    AND (next.kind IS NULL OR overdue.first_due <= next.visible_at)
+  THEN
+    -- With '-infinity', no claim finds the job, even if it has just become ready.
+    next.created_at := CASE WHEN overdue.is_cut THEN '-infinity' ELSE overdue.created_at END;
+    next.id         := overdue.id;
+    next.visible_at := overdue.first_due;
+    next.kind       := NULL;
+    next.priority   := NULL;
+  END IF;
+
+  IF next.kind IS NULL AND next.visible_at > at THEN
+    reason := 'earlier job';
+  ELSIF stops AND last_death(names, lane) > resumed_at(names, lane) THEN
+    reason := 'dead job';
+  ELSE
+    kind       := next.kind;
+    priority   := next.priority;
+    created_at := next.created_at;
+    id         := next.id;
+  END IF;
+END
+$venturi_next_in_lane$;
+
 -- The oldest delayed job of a lane that is due, although no worker has made it ready yet. Workers
 -- make jobs ready in no particular order, so the lane has to wait for such a job.
 --   known      from complete_mark

@@ -16,8 +16,7 @@
 --     the delayed jobs of an ordered lane.
 --   * The ready jobs of a lane: at the oldest age that its changes and turns name (coverage.sql). A
 --     turn also has the ID of its first job, because the jobs of an import have one age.
---   * The running jobs of a lane: at the oldest run of the last count, which the turn keeps until
---     the names or the order of its kind change. From there on, in the ranges of the mark.
+--   * The running jobs of a lane or a kind: in the ranges of the mark.
 --   * The lanes that wait for a claim that may take a suspect: at the misses of the last minute.
 --
 -- README.md explains the terms and the names that all files of this folder use.
@@ -78,24 +77,6 @@ BEGIN
       FROM time_ranges(known, index, kind, priority) span) joined (times));
 END
 $venturi_possible_times$;
-
--- The same for a scan that begins at `since`. It reads the mark only if that can save much.
-CREATE OR REPLACE FUNCTION {schema}.times_to_read(
-  index text, since timestamptz, kind text DEFAULT '', priority int DEFAULT 0)
-RETURNS tstzmultirange
-LANGUAGE plpgsql STABLE STRICT
-AS $venturi_times_to_read$
-DECLARE
-  onwards CONSTANT tstzmultirange := multirange(tstzrange(since, 'infinity', '[]'));
-BEGIN
-  IF since > clock_timestamp() - interval '10 s' THEN
-    RETURN onwards;
-  ELSIF has_few_dead_rows() THEN
-    RETURN onwards;
-  END IF;
-  RETURN onwards * possible_times(complete_mark(), index, kind, priority);
-END
-$venturi_times_to_read$;
 
 -- The ranges of `live_ready` that have the jobs of a queue, from the age `since` on. The jobs of
 -- one import have the same age, so only their IDs can tell the ended ones from the rest.

@@ -204,20 +204,19 @@ AS $venturi_burst_of_batches$
       starts_in_linger(rate, size, linger) + floor(0.1 * rate.starts / rate.period)))::int
 $venturi_burst_of_batches$;
 
--- A rate as it applies to this claim: with burst_of_batches if the kind lingers. The claim puts the
--- size and the linger of such kinds into the setting `venturi.lingers`, as in {"mail": [100, 0.5]}.
-CREATE OR REPLACE FUNCTION {schema}.rate_in_claim(kind text, INOUT rate {schema}.rate)
-LANGUAGE plpgsql STABLE
-AS $venturi_rate_in_claim$
-DECLARE
-  batch CONSTANT json := nullif(current_setting('venturi.lingers', true), '')::json -> kind;
-BEGIN
-  IF batch IS NOT NULL AND rate.starts IS NOT NULL THEN
-    rate.burst := burst_of_batches(
-      rate, size => (batch ->> 0)::int, linger => (batch ->> 1)::double precision);
-  END IF;
-END
-$venturi_rate_in_claim$;
+-- A rate as it applies to a kind whose batches have this size and linger, as in [100, 0.5].
+CREATE OR REPLACE FUNCTION {schema}.rate_for_batches(rate {schema}.rate, batch json)
+RETURNS {schema}.rate
+LANGUAGE sql STABLE
+AS $venturi_rate_for_batches$
+  SELECT CASE
+    WHEN batch IS NULL OR rate.starts IS NULL THEN rate
+    ELSE (
+      rate.starts, rate.period,
+      burst_of_batches(rate, size => (batch ->> 0)::int, linger => (batch ->> 1)::float8),
+      rate.windows)::rate
+  END
+$venturi_rate_for_batches$;
 
 -- Checks the count, the pace and the cooldown of a lane.
 --   since    since when the first job has waited, for debt_of
@@ -231,8 +230,7 @@ LANGUAGE plpgsql STABLE
 AS $venturi_room_in_rate$
 DECLARE
   state  CONSTANT record := starts_of(names, lane);
-  pace   CONSTANT rate := rate_in_claim(names[1], rate);
-  tokens CONSTANT double precision := pace.burst - debt_of(state, pace, since, at);
+  tokens CONSTANT double precision := rate.burst - debt_of(state, rate, since, at);
   -- The unused starts of the fullest window.
   fewest bigint := rate.starts;
   period interval;
@@ -281,7 +279,6 @@ AS $venturi_count_starts$
 #variable_conflict use_variable
 DECLARE
   name    CONSTANT text := CASE WHEN lane ^@ '/' THEN '' ELSE names[1] END;
-  pace    CONSTANT rate := rate_in_claim(names[1], rate);
   period  CONSTANT interval := make_interval(secs => rate.period);
   state   recent_starts;
   stored  tid;
@@ -293,12 +290,12 @@ BEGIN
 
   IF state.times[1] > clock_timestamp() + interval '5 s' THEN
     state.times := ARRAY(SELECT least(bucket.last, at) FROM unnest(state.times) bucket (last));
-    state.debt  := debt_of(starts_of(names, lane), pace, since, at) + jobs;
+    state.debt  := debt_of(starts_of(names, lane), rate, since, at) + jobs;
   -- The buckets belong to one name, but the debt to all names together.
   ELSIF names[2] IS NULL THEN
-    state.debt := debt_of(state, pace, since, at) + jobs;
+    state.debt := debt_of(state, rate, since, at) + jobs;
   ELSE
-    state.debt := debt_of(starts_of(names, lane), pace, since, at) + jobs;
+    state.debt := debt_of(starts_of(names, lane), rate, since, at) + jobs;
   END IF;
 
   -- Starts are kept for the longest period that has counted any, because the kinds of a shared lane

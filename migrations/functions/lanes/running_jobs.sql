@@ -8,10 +8,9 @@
 -- those 2 is killed, their permits come back when their leases have expired and they are recovered.
 --
 -- The functions for a lane return the times of the claims, the earliest first. The length of that
--- array is the count. Its first element is the `since` of the next count: a time before which no
--- running job was claimed. The scan begins there, and so skips the index entries of ended jobs,
--- which no vacuum can remove while an old snapshot is open. Behind a long run, and in a lane
--- without such a bound, only the ranges of the mark can skip them (ranges.sql).
+-- array is the count. Their scans read the ranges of the mark (ranges.sql), and so skip the index
+-- entries of ended jobs, which no vacuum can remove while an old snapshot is open. A whole kind is
+-- counted by counted_runs.
 --
 -- README.md explains the terms and the names that all files of this folder use.
 
@@ -104,47 +103,3 @@ AS $venturi_runs_in_lane$
   END
   FROM runs_in_own_lane(names[1], of_lane, since, times) usual
 $venturi_runs_in_lane$;
-
--- The free capacity of a whole kind. In `permits` and `starts`, NULL means any number.
---   rule     the limits of the kind
---   since    since when the first of its jobs has waited, as in room_in_rate
---   permits  the free permits of `in_all`. Negative if more jobs run than it allows
---   starts   how many jobs its rate lets start now. Not computed if there is no free permit
---   free_at  if the rate allows no start now, when it allows the next one
--- If its count has had to step over many ended jobs, the kind should get a run list: the IDs of its
--- running jobs, for cheaper counts (run_lists.sql). It notes that in the setting `venturi.listed`.
-CREATE OR REPLACE FUNCTION {schema}.room_under_names(
-  names text[], rule {schema}.limits, since timestamptz, at timestamptz,
-  OUT permits int, OUT starts int, OUT free_at timestamptz)
-LANGUAGE plpgsql STABLE
-AS $venturi_room_under_names$
-DECLARE
-  name text;
-  runs record;
-BEGIN
-  IF rule.in_all IS NOT NULL THEN
-    permits := rule.in_all;
-    FOREACH name IN ARRAY names LOOP
-      -- Even without an old snapshot, the index returns the ended jobs of the last few claims. So
-      -- the threshold for a run list grows with the limit: it is 220 for an `in_all` of 40.
-      runs    := runs_of_kind(name, most_ended => 100 + 3 * least(rule.in_all, 1000));
-      permits := permits - cardinality(runs.ids);
-      IF runs.wants_list THEN
-        PERFORM set_config(
-          'venturi.listed', array_append(array_remove(listed.names, name), name)::text, true)
-        FROM (SELECT nullif(current_setting('venturi.listed', true), '')::text[]) listed (names);
-      END IF;
-    END LOOP;
-  END IF;
-
-  IF rule.kind_starts IS NOT NULL AND coalesce(permits > 0, true) THEN
-    SELECT * INTO starts, free_at
-    FROM room_in_rate(
-      names,
-      lane => '',
-      rate => rate_of(rule.kind_starts, rule.kind_period, rule.kind_burst, rule.kind_windows),
-      since => since,
-      at => at);
-  END IF;
-END
-$venturi_room_under_names$;

@@ -6,13 +6,12 @@
 --   * A worker that has tried a job passes over it while another has yet to try it.
 --   * A lane with a backlog is always full, and the worker that frees a permit takes the next job
 --     itself. So a worker that has tried a job stops at it, until the lane has been due for 2 s
---     (offer_jobs). The lane keeps its turn, so the other workers hear of it, and one of them takes
---     the job. The wait has an end because they may all be busy or gone.
+--     (offers_in_lanes). The lane keeps its turn, so the other workers hear of it, and one of them
+--     takes the job. The wait has an end because they may all be busy or gone.
 --   * A try in which no handler has begun gives its start back to the lane's rate. A start under
 --     `rate_in_all` stays used, because storing a result must not hold the lock of a kind.
 --
--- The fast paths and the claims by ID leave such a job to a search. A search through lanes puts the
--- name of its worker into the setting `venturi.reader`.
+-- A claim by ID leaves such a job to a search.
 --
 -- README.md explains the terms and the names that all files of this folder use.
 

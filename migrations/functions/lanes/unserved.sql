@@ -67,12 +67,13 @@ BEGIN
 END
 $venturi_unserved_with_changes$;
 
--- True if this transaction has left changes in these queues, each of which is a kind and priority.
--- Changes that came after the snapshot `before` don't count, because a busy queue always has some.
-CREATE OR REPLACE FUNCTION {schema}.has_changes(queues {schema}.claim_queue[], before txid_snapshot)
+-- True if this transaction has left changes in these queues. Changes that came after the snapshot
+-- `before` don't count, because a busy queue always has some.
+CREATE OR REPLACE FUNCTION {schema}.has_left_changes(
+  queues {schema}.queue_head[], before txid_snapshot)
 RETURNS boolean
 LANGUAGE plpgsql VOLATILE
-AS $venturi_has_changes$
+AS $venturi_has_left_changes$
 BEGIN
   RETURN EXISTS (
     SELECT
@@ -84,7 +85,7 @@ BEGIN
       -- A sweep is one change for many lanes. This transaction stores its rest as a new change.
       OR oldest.xid = txid_current_if_assigned());
 END
-$venturi_has_changes$;
+$venturi_has_left_changes$;
 
 -- Replaces some changes of the kinds without workers with turns. Returns true if more may be left.
 -- Locks: advisory, on the lanes that it checks, to the end of the transaction.
@@ -96,44 +97,35 @@ DECLARE
   most_kinds CONSTANT int := 20;
   kinds      CONSTANT text[] := unserved_with_changes(most_kinds);
   before     CONSTANT txid_snapshot := txid_current_snapshot();
-  all_queues record;
-  queues     claim_queue[];
+  -- It checks the lanes as a claim does that has no free slot.
+  claim      CONSTANT claim_terms := terms_for(kinds, capacity => 0);
+  known      mark;
+  queues     queue_head[];
   changed    record;
+  visits     visit[];
 BEGIN
   IF kinds = '{}' THEN
     RETURN false;
   END IF;
 
-  -- Read the queues as a claim does that has no free slot.
-  all_queues := survey_queues(
-    claim => (
-      kinds,
-      array_fill(0, ARRAY[cardinality(kinds)]),  -- room: no capacity for any kind
-      0,                                         -- floor: any priority
-      0,                                         -- want: no free slot
-      0,                                         -- spare: search no further
-      '{}',                                      -- skip: no job
-      false),                                    -- suspect: take none
-    at => clock_timestamp());
-
   -- Leave out the changes of shared lanes, which have the empty kind. Each worker takes those.
-  queues  := ARRAY(SELECT queue FROM unnest(all_queues.queues) queue WHERE queue.kind > '');
-  changed := take_all_changes(all_queues.known, queues, lanes => '{}');
+  known  := replace_future_mark(current_mark());
+  queues := ARRAY(
+    SELECT head
+    FROM find_heads(claim, kinds, known, clock_timestamp()) heads, unnest(heads.queues) head
+    WHERE head.kind > '');
+  changed := collect_changes(queues, known);
+  visits  := (visit_turns(claim, changed.lanes, '{}', NULL, clock_timestamp())).visits;
 
-  -- Store the turns. Through a shared lane or another name, a kind that has workers may get a
-  -- turn, too. Those workers have to hear of it.
-  IF changed.lanes <> '{}' THEN
-    PERFORM wake_workers(woken.kind)
-    FROM
-      store_turns(
-        visit_lanes(changed.lanes, kinds, at => clock_timestamp()),
-        ids => '{}', scopes => '{}', served => '{}', missed => NULL, passed => NULL,
-        at => clock_timestamp()) stored,
-      LATERAL (SELECT DISTINCT unnest(stored.wakes)) woken (kind)
-    WHERE woken.kind <> ALL (kinds);
-  END IF;
+  -- Through a shared lane or another name, a kind that has workers may get a turn, too. Those
+  -- workers have to hear of it.
+  PERFORM wake_workers(woken.kind)
+  FROM move_turns(claim, visits, taken => NULL, missed => NULL, at => clock_timestamp()) turns,
+    LATERAL (SELECT DISTINCT unnest(turns.wakes)) woken (kind)
+  WHERE woken.kind <> ALL (kinds);
 
   -- If it could take nothing, as when the lanes are locked, another call at once would not help.
-  RETURN changed.has_taken AND (cardinality(kinds) = most_kinds OR has_changes(queues, before));
+  RETURN changed.has_taken
+    AND (cardinality(kinds) = most_kinds OR has_left_changes(queues, before));
 END
 $venturi_check_unserved_lanes$;

@@ -99,7 +99,7 @@ DECLARE
   most_lanes CONSTANT int := 200;
   at         CONSTANT timestamptz := clock_timestamp();
   names      CONSTANT text[] := names_of(of_kind);
-  rule       limits;
+  room       record;
   has_slots  boolean;
   due        record;
 BEGIN
@@ -117,14 +117,9 @@ BEGIN
   END IF;
 
   -- A limit on the whole kind is to blame if the workers have free slots, or if it is used up.
-  SELECT * INTO rule FROM limits_of(names, of_lane => '');
+  room      := room_at(of_kind, of_lane => '', at => at);
   has_slots := has_free_slots(names);
-  IF coalesce(rule.in_all, rule.kind_starts) IS NOT NULL
-    AND (
-      has_slots
-      OR (SELECT least(capacity.permits, capacity.starts) <= 0
-          FROM room_under_names(names, rule, since => at, at => at) capacity))
-  THEN
+  IF num_nonnulls(room.most, (room.rate).starts) > 0 AND (has_slots OR room.reason IS NOT NULL) THEN
     RETURN NULL;
   END IF;
 
@@ -137,7 +132,7 @@ BEGIN
     CONTINUE WHEN due.lane > '' AND (
       has_slots
         AND (SELECT num_nonnulls(own.most, own.rate) > 0 FROM rules_of_lane(names, due.lane) own)
-      OR (room_in_lane(names, due.lane, at)).reason IS NOT NULL);
+      OR (room_at(of_kind, due.lane, at)).reason IS NOT NULL);
     RETURN due.since;
   END LOOP;
   RETURN NULL;

@@ -60,9 +60,8 @@ BEGIN
         AND NOT own.keys <@ known.times
       {hint.keep_subquery}) own
     GROUP BY own.part) noted;
-  IF late IS NOT NULL THEN
-    known.older := known.older || late;
-  END IF;
+  -- This also decompresses it. Otherwise each lookup of a part would do so.
+  known.older := known.older || coalesce(late, '{}');
 END
 $venturi_current_mark$;
 

@@ -217,8 +217,15 @@ fn inquiries() -> Vec<AnyStatement> {
         ListWorkers.into(),
         Diagnose.into(),
         TakeInventory.into(),
-        NextReady { kinds: vec!["a".into()], priority_floor: 0, skip: vec![1], suspect: true, in_lanes: false }.into(),
-        NextReady { kinds: vec!["a".into()], priority_floor: 0, skip: vec![1], suspect: true, in_lanes: true }.into(),
+        NextReady { kinds: vec!["a".into()], priority_floor: 0, skip: vec![1], suspect: true, in_lanes: None }.into(),
+        NextReady {
+            kinds: vec!["a".into()],
+            priority_floor: 0,
+            skip: vec![1],
+            suspect: true,
+            in_lanes: Some(("w".into(), 1)),
+        }
+        .into(),
         ListPeers(ME.into()).into(),
         HoldRank { worker: ME.into(), has_rank: true, channel: "channel".to_owned() }.into(),
         BatchDue { names: vec!["a"], size: 5, linger: Duration::from_secs(1), ids: Some(vec![1]) }.into(),

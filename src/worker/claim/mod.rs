@@ -224,7 +224,7 @@ impl Claimer {
         let undeclared = rules.kinds.iter().enumerate().filter(|(_, rule)| rule.needs_declaration());
         Self {
             readiness: Readiness::new(rules.kinds.len(), cx.now),
-            lanes: Lanes::default(),
+            lanes: Lanes::new(phase),
             limits: KindLimits::new(rules.kinds.len()),
             lingering: Lingering::new(rules),
             announcer: Announcer::default(),

@@ -121,7 +121,6 @@ impl Claimer {
 
     /// This job may be ready, and has to be checked by `due`.
     pub(super) fn add_known_id(&mut self, cx: &WorkerContext, kind: usize, job: i64, due: Instant) {
-        self.lanes.must_read_all_queues = true;
         let due = self.lingering.next_question(cx, kind).unwrap_or(due);
         let fits = self.readiness.add_known_id(kind, job, due);
         if !fits {
@@ -131,7 +130,6 @@ impl Claimer {
 
     /// This kind may have any number of jobs, of any age.
     pub(super) fn expect_jobs_of(&mut self, cx: &WorkerContext, kind: usize) {
-        self.lanes.must_read_all_queues = true;
         self.lingering.forget_jobs(kind);
         let at = if let Some(question) = self.lingering.next_question(cx, kind) {
             question

@@ -143,7 +143,6 @@ impl Claimer {
             // The lock usually ends with the next commit, and another try by ID is cheap.
             self.add_known_id(cx, kind, job.id, cx.after(RETRY_LANE));
         } else {
-            self.lanes.must_read_all_queues = true;
             self.readiness.search_at(kind, cx.now);
         }
     }

@@ -19,12 +19,11 @@ use std::time::Duration;
 
 use super::Claimer;
 use super::readiness::State;
-use crate::job::journal::JournalEvent;
 use crate::sql::notification::ALL;
 use crate::worker::notice::{Stop, Stopped};
 use crate::worker::prelude::*;
 use crate::worker::queries::settle::Settlement;
-use crate::worker::runs::result::{CountsAs, RunResult};
+use crate::worker::runs::result::RunResult;
 use crate::worker::time_slices::TIME_SLICE;
 
 /// A result that frees a permit waits for a tenth of its run at most, so that the limit stays in
@@ -129,10 +128,6 @@ impl Claimer {
         {
             self.expect_jobs_of(cx, kind);
         }
-        // The fast path only checks the lanes of the jobs that its own exchange completes.
-        if result.counts_as != CountsAs::Settled || result.settlement.outcome != JournalEvent::Completed {
-            self.lanes.must_read_all_queues = true;
-        }
     }
 
     /// The server says that jobs with these names have waited in the lanes of the results that it
@@ -146,10 +141,8 @@ impl Claimer {
             };
             self.use_lanes(kind);
             self.limits.expect_queued_jobs(kind);
-            self.lanes.must_read_all_queues = true;
             self.announcer.keep_kind(cx, kind);
-            // A search in the same exchange has seen the freed lane, unless it has taken the fast
-            // path. Then another one follows anyway.
+            // A search in the same exchange has seen the freed lane.
             if connection == ConnectionId::Second || !self.is_searching(kind) {
                 self.readiness.search_at(kind, self.limits.of(kind).refill_at(cx, kind));
             }

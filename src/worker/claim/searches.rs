@@ -18,7 +18,7 @@
 
 use std::time::{Duration, Instant};
 
-use super::lanes_and_limits::lanes::{FAST_PATH_LASTS, indexes};
+use super::lanes_and_limits::lanes::indexes;
 use super::lanes_and_limits::limits::has_left_jobs;
 use super::priorities::priority_floor::PriorityFloor;
 use super::readiness::State;
@@ -41,6 +41,9 @@ pub(super) const BACKLOG_AGE: Duration = Duration::from_millis(100);
 
 /// The pause after a search that only such young jobs have filled.
 const OUTBOX_PAUSE: Duration = Duration::from_millis(40);
+
+/// The pause of a kind with lanes that has had no job in a search which other kinds have filled.
+const STEP_ASIDE: Duration = Duration::from_millis(100);
 
 /// What a search means for all its kinds.
 #[derive(Clone, Copy)]
@@ -147,7 +150,7 @@ impl Claimer {
 
         let mut again_in = None;
         if let Some(seen) = &reply.lanes {
-            self.lanes.searched(sent, reply, seen);
+            self.lanes.searched(reply, seen);
             self.pass_on_wakes(cx, scope, seen, surplus);
         } else {
             again_in = self.contention.searched(sent, reply);
@@ -191,8 +194,7 @@ impl Claimer {
         let keeps_shared_lane = tries_again && seen.wakes.iter().any(|name| name == ALL);
         if keeps_shared_lane {
             self.announcer.keep_shared_lane(cx);
-        } else if !seen.one_backlog {
-            // This search has read the shared lanes, which the fast path does not.
+        } else {
             self.announcer.forget_shared_lane();
         }
 
@@ -237,10 +239,6 @@ impl Claimer {
 
         let may_be_more = rest == Rest::Unread || end.again_in == Some(Duration::ZERO);
         self.lingering.searched(searched, &jobs, may_be_more);
-        // It has stopped before an announced job, which the fast path might never reach.
-        if may_be_more && searched.known_ids.iter().any(|known| jobs.iter().all(|job| job.id.job != *known)) {
-            self.lanes.must_read_all_queues = true;
-        }
         let next_search = if rest == Rest::Unread && end.surplus == Surplus::Outbox && end.again_in.is_none() {
             // New jobs keep coming. They would fill each next search, and searches would never end.
             Some(cx.after(OUTBOX_PAUSE))
@@ -288,7 +286,7 @@ impl Claimer {
         // Other transactions have held its lanes.
         let backoff = if has_left_jobs(cx, kind, seen) { self.lanes.backoff } else { None };
         // Without limits, `served` says nothing of its jobs without a lane.
-        let pause = (steps_aside && !limit.is_limited).then_some(FAST_PATH_LASTS);
+        let pause = (steps_aside && !limit.is_limited).then_some(STEP_ASIDE);
         let shortest_wait = backoff.into_iter().chain(pause).min();
         let retry_at = shortest_wait.map(|wait| cx.after(wait).max(limit.refill_at(cx, kind)));
         Rest::passed_over_until(sooner(free_at, retry_at))

@@ -1,7 +1,7 @@
 //! Claiming ready jobs.
 
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use serde_json::{Value, json};
 
@@ -46,7 +46,7 @@ impl Method {
         match self {
             Self::ById => 10,
             Self::Plain | Self::Locking => 14,
-            Self::InLanes => 17,
+            Self::InLanes => 16,
         }
     }
 
@@ -72,9 +72,7 @@ impl Method {
             ("{mark_claimed}", include_str!("parts/mark_claimed.sql")),
             ("{locked}", &locked),
             ("{is_free}", include_str!("parts/is_free.sql")),
-            ("{batch_limit}", include_str!("parts/batch_limit.sql")),
             ("{limited_kinds}", include_str!("parts/limited_kinds.sql")),
-            ("{for_fetch_ahead}", include_str!("parts/for_fetch_ahead.sql")),
             ("{is_declared}", &is_declared),
         ];
         parts.iter().fold(template.to_owned(), |sql, (placeholder, part)| with_part(&sql, placeholder, part))
@@ -142,23 +140,20 @@ pub(crate) struct ById {
     pub(crate) unblocked: Vec<&'static str>,
 }
 
-/// What a claim through lanes takes over from the last one.
+/// What only a claim through lanes needs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Round {
-    /// As `lane_cursor.rs` writes it.
-    pub(crate) cursor: Option<String>,
-    /// For so long after a read of all queues, a claim with a cursor may go on with the only
-    /// backlog.
-    pub(crate) fast_path_lasts: Duration,
+    /// Decides which kinds go first. With 0, that is the one that has waited longest.
+    pub(crate) draw: i64,
     pub(crate) boost: Option<Boost>,
     /// The names whose batches linger. A rate saves its starts for them.
     pub(crate) lingers: Vec<(&'static str, Batch)>,
 }
 
 impl Round {
-    fn lingers_as_json(&self) -> String {
+    fn lingers_as_json(&self) -> Option<String> {
         let each = self.lingers.iter().map(|(name, batch)| (*name, json!([batch.jobs, batch.linger.as_secs_f64()])));
-        each.collect::<Value>().to_string()
+        (!self.lingers.is_empty()).then(|| each.collect::<Value>().to_string())
     }
 }
 
@@ -189,6 +184,11 @@ impl Claim {
             None if self.locks_at_once() => Method::Locking,
             None => Method::Plain,
         }
+    }
+
+    /// The row of a reply that has no job, and the others.
+    pub(super) fn split<'a>(&self, rows: &'a [Row]) -> Option<(&'a Row, &'a [Row])> {
+        if self.method() == Method::InLanes { rows.split_last() } else { rows.split_first() }
     }
 
     pub(super) fn text(&self) -> Text {
@@ -245,8 +245,7 @@ impl Claim {
         ]);
         if let Some(round) = &self.round {
             params.extend([
-                param(round.cursor.as_deref()),
-                param(round.fast_path_lasts.as_secs_f64()),
+                param(round.draw),
                 param(round.boost.map(|it| it.priority_floor)),
                 param(round.boost.map(|it| Stamp::from(it.passed_at))),
                 param(round.lingers_as_json()),

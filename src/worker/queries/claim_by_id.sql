@@ -15,8 +15,8 @@
 --   $9 unblocked text[]         the kinds with limits in which the worker knows of no waiting job
 --   $10 declared text[]         the kinds whose rules have to be stored
 -- Rows: those of the function.
--- Locks: FOR NO KEY UPDATE SKIP LOCKED, and advisory ones for the outbox, lanes and limits; waits
---   only as list_runs does.
+-- Locks: FOR NO KEY UPDATE SKIP LOCKED, and advisory ones for the outbox, lanes and limits; never
+--   waits.
 -- Index: live_pkey, then TIDs; kind_state_pkey; relay_pkey, outbox_pkey;
 --   payload_pkey for large payloads only;
 --   live_begun and the keys of limits, run_list and rate_state for kinds with limits only;

@@ -6,7 +6,6 @@ use std::time::Duration;
 use log::Level;
 
 use super::claim::{Claim, Method, Purpose};
-use super::lane_cursor::BEFORE_BACKLOG;
 use super::relay::OutboxState;
 use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
@@ -76,9 +75,6 @@ pub(crate) struct LanesReply {
     pub(crate) served: bool,
     /// Kinds whose workers should hear of new turns.
     pub(crate) wakes: Vec<String>,
-    /// All work of the kinds is in the lanes of one kind and priority.
-    pub(crate) one_backlog: bool,
-    pub(crate) cursor: Option<String>,
     /// The kinds that have a rate or an order. Only a probe asks for them.
     pub(crate) with_rate_or_order: Vec<String>,
 }
@@ -106,13 +102,13 @@ impl ClaimReply {
     /// Never fails, because the rows are claimed whether they can be read or not.
     pub(super) fn read(claim: &Claim, rows: &[Row]) -> Self {
         let mut reply = Self::default();
-        let Some((first, jobs)) = rows.split_first() else { return reply };
+        let Some((report, jobs)) = claim.split(rows) else { return reply };
         match claim.method() {
-            Method::ById => reply.outbox = get(first, "outbox_state").ok().map(OutboxState::parse),
-            Method::InLanes => reply.lanes = lanes(first).ok(),
+            Method::ById => reply.outbox = get(report, "outbox_state").ok().map(OutboxState::parse),
+            Method::InLanes => reply.lanes = lanes(report).ok(),
             Method::Plain | Method::Locking => {
-                reply.looked = count(first, "looked").unwrap_or(0);
-                reply.lane_kinds = get(first, "lane_kinds").unwrap_or_default();
+                reply.looked = count(report, "looked").unwrap_or(0);
+                reply.lane_kinds = get(report, "lane_kinds").unwrap_or_default();
             }
         }
         for row in jobs {
@@ -156,7 +152,6 @@ fn left_job(row: &Row, reason: i32) -> Result<LeftJob, ReadError> {
 }
 
 fn lanes(row: &Row) -> Result<LanesReply, ReadError> {
-    let cursor: Option<String> = get(row, "reached")?;
     let waiting: Option<Vec<String>> = get(row, "waiting_kinds")?;
     Ok(LanesReply {
         free_in: wait(row, "free_in")?,
@@ -169,8 +164,6 @@ fn lanes(row: &Row) -> Result<LanesReply, ReadError> {
         served: get(row, "served")?,
         busy: get(row, "busy")?,
         wakes: get::<Option<_>>(row, "wakes")?.unwrap_or_default(),
-        one_backlog: cursor.as_ref().is_some_and(|cursor| cursor.contains(BEFORE_BACKLOG)),
-        cursor,
         with_rate_or_order: get::<Option<_>>(row, "with_rate_or_order")?.unwrap_or_default(),
     })
 }

@@ -1,5 +1,6 @@
 //! Settling and claiming in one transaction, and in one statement where that is possible.
 
+use std::slice;
 use std::time::SystemTime;
 
 use crate::job::id::RunId;
@@ -94,7 +95,7 @@ impl Operation for SettleAndClaim {
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         let (settled, claimed) = match (&self.settle, &self.claim) {
-            (Some(_), Some(_)) => (rows.get(..1).unwrap_or_default(), rows),
+            (Some(_), Some(claim)) => (claim.split(rows).map_or(&[][..], |(report, _)| slice::from_ref(report)), rows),
             (Some(_), None) => (rows, [].as_slice()),
             (None, _) => ([].as_slice(), rows),
         };

@@ -7,25 +7,22 @@
 --
 -- The parameters are those of claim_in_lanes.sql, which explains them:
 --   $1 worker  $2 leases  $3 kinds  $4 capacities  $5 priority_floor  $6 want  $7 spare
---   $8 skip  $9 suspect  $10 cursor  $11 fast_path_lasts  $12 boost_floor
---   $13 passed_at  $14 lingers  $15 is_ahead  $16 is_probe  $17 declared
+--   $8 skip  $9 takes_suspect  $10 draw  $11 boost_floor  $12 passed_at  $13 lingers
+--   $14 is_ahead  $15 is_probe  $16 declared
 -- Those of the settlement follow, without the worker. exchange.rs renumbers them.
--- Rows: those of claim_in_lanes. The first also has the columns of settle_completed.
+-- Rows: those of claim_in_lanes. The last also has the columns of settle_completed.
 -- Locks: as settle_completed and claim_in_lanes.
 -- Index: as these.
 WITH
 {settled}
 
--- Only the first row, which has no job, carries the arrays of the settlement.
+-- Only the last row, which has no job, carries the arrays of the settlement.
 SELECT CASE WHEN claim.id IS NULL THEN settled.ids END AS ids,
   CASE WHEN claim.id IS NULL THEN settled.runs END AS runs,
   settled.unread, settled.freed_kinds, claim.*,
-  {batch_limit},
-  {limited_kinds},
-  {for_fetch_ahead}
+  {limited_kinds}
 FROM (
-  SELECT set_config('venturi.lingers', $14::text, true),
-    array_agg(id) AS ids,
+  SELECT array_agg(id) AS ids,
     array_agg(run_count) AS runs,
     -- The claim gets the vacated lanes of the kinds that it searches.
     array_agg(kind) FILTER (WHERE lane > '' AND kind = ANY ($3::text[])) AS kinds,
@@ -40,23 +37,22 @@ FROM (
   -- the lanes. It has to be made before `done` is read.
   WHERE (SELECT set_config('venturi.exchange', 'on', true)) = 'on') settled,
   -- It takes arguments from `settled`, so its statements see what the settlement has written.
-  {schema}.claim_by_turns(
-    worker        => $1::text,
-    leases        => $2::float8[],
-    claim         => (
-      $3::text[],    -- kinds
-      $4::int[],     -- capacities
-      $5::int,       -- priority_floor
-      $6::int,       -- want
-      $7::int,       -- spare
-      $8::bigint[],  -- skip
-      $9::bool),     -- suspect
-    start         => $10::text,
-    bounded       => $10::text IS NOT NULL,
-    vacated_kinds => settled.kinds,
-    vacated_lanes => settled.lanes,
-    survey_lasts  => $11::float8,
-    favour        => ($12::int, $13::timestamptz),  -- boost_floor, passed_at
-    is_ahead      => $15::bool) claim
+  {schema}.claim_jobs(
+    worker         => $1::text,
+    leases         => $2::float8[],
+    kinds          => $3::text[],
+    capacities     => $4::int[],
+    priority_floor => $5::int,
+    want           => $6::int,
+    spare          => $7::int,
+    skip           => $8::bigint[],
+    takes_suspect  => $9::bool,
+    draw           => $10::bigint,
+    boost_floor    => $11::int,
+    passed_at      => $12::timestamptz,
+    lingers        => $13::text::json,
+    is_ahead       => $14::bool,
+    vacated_kinds  => settled.kinds,
+    vacated_lanes  => settled.lanes) claim
 WHERE
   {is_declared}

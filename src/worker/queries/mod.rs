@@ -7,7 +7,6 @@ pub(crate) mod cancellations;
 pub(crate) mod claim;
 pub(crate) mod claim_reply;
 pub(crate) mod exchange;
-pub(crate) mod lane_cursor;
 pub(crate) mod next_ready;
 pub(crate) mod next_work;
 pub(crate) mod own_claims;

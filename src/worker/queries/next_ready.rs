@@ -1,5 +1,7 @@
 //! The job that a claim of one would take, for a claim that fails.
 
+use std::sync::Arc;
+
 use super::claim::Claim;
 use crate::sql::prelude::*;
 
@@ -11,8 +13,8 @@ pub(crate) struct NextReady {
     pub(crate) priority_floor: i32,
     pub(crate) skip: Vec<i64>,
     pub(crate) suspect: bool,
-    /// A claim through lanes would take it.
-    pub(crate) in_lanes: bool,
+    /// The worker and the draw, if a claim through lanes would take it.
+    pub(crate) in_lanes: Option<(Arc<str>, i64)>,
 }
 
 impl NextReady {
@@ -24,7 +26,7 @@ impl NextReady {
             priority_floor: claim.priority_floor,
             skip,
             suspect: claim.suspect,
-            in_lanes: claim.round.is_some(),
+            in_lanes: claim.round.as_ref().map(|round| (Arc::clone(&claim.worker), round.draw)),
         }
     }
 }
@@ -37,7 +39,10 @@ impl Operation for NextReady {
     const WRITES: bool = true;
 
     fn commands(&self) -> Vec<Command<'_>> {
-        vec![Command::new(if self.in_lanes { IN_LANES } else { Self::TEXT }, self.params())]
+        let mut params = self.params();
+        let Some((worker, draw)) = &self.in_lanes else { return vec![Command::new(Self::TEXT, params)] };
+        params.extend([param(&**worker), param(*draw)]);
+        vec![Command::new(IN_LANES, params)]
     }
 
     fn params(&self) -> Vec<Param<'_>> {

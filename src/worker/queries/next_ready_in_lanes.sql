@@ -5,18 +5,13 @@
 -- the next lane. So this asks the functions that make the claim's own choice.
 --
 --   $1 kinds text[]  $2 priority_floor int  $3 skip bigint[]  $4 suspect bool   as next_ready.sql
+--   $5 worker text  $6 draw bigint   those of the claim
 -- Rows: id, at most one.
 -- Locks: as claim_in_lanes.
 -- Index: as claim_in_lanes.
 SELECT proposed.id
-FROM {schema}.propose_jobs(
-  claim => (
-    $1::text[],                                     -- kinds
-    array_fill(1, ARRAY[cardinality($1::text[])]),  -- a capacity of 1 for each
-    $2::int,                                        -- priority_floor
-    1,                                              -- want
-    0,                                              -- spare
-    $3::bigint[],                                   -- skip
-    $4::bool),                                      -- suspect
-  start => NULL) proposed
+FROM
+  {schema}.propose_job(
+    kinds => $1::text[], priority_floor => $2::int, skip => $3::bigint[], takes_suspect => $4::bool,
+    worker => $5::text, draw => $6::bigint) proposed (id)
 WHERE proposed.id IS NOT NULL

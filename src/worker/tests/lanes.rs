@@ -4,12 +4,11 @@ use std::time::Duration;
 
 use super::server::new_job;
 use super::world::{Behaviour, World, config, kind, ms};
-use crate::handler::report::RunEnd;
 use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
+use crate::worker::Input;
 use crate::worker::kinds::KindRule;
 use crate::worker::settings::Config;
-use crate::worker::{ConnectionId, Input};
 
 const S: fn(u64) -> Duration = Duration::from_secs;
 
@@ -323,35 +322,6 @@ fn a_lock_under_one_of_several_names_is_tried_about_once_a_second() {
         world.server.locked.clear();
         assert!(world.run_while(S(72), |world| !world.all_finished()), "{name}");
     }
-}
-
-#[test]
-fn the_fast_path_lasts_until_a_notification_comes_and_less_long_without_notifications() {
-    let lasts_after = |event: fn(&mut World)| {
-        let mut world = World::new(1);
-        world.behave(|_, _| Behaviour::takes(ms(100)));
-        world.enqueue_in("x", 20);
-        world.add(config(1), vec![limited(Limits::none().per_lane(2))]);
-        world.run_until(ms(550));
-        world.server.rounds.clear();
-        event(&mut world);
-        world.run_until(ms(850));
-        world.server.rounds.iter().map(|round| round.fast_path_lasts.as_millis()).collect::<Vec<_>>()
-    };
-    assert_eq!(lasts_after(|_| ()), [100, 100, 100]);
-    assert_eq!(lasts_after(|world| world.enqueue_in("y", 1)), [0, 100, 100]);
-    let lose_watch = |world: &mut World| {
-        world.unreachable.insert(0);
-        world.cut(0, ConnectionId::Watch);
-    };
-    assert_eq!(lasts_after(lose_watch), [20, 20, 20]);
-    let pause = |world: &mut World| {
-        world.behave(|_, _| Behaviour {
-            end: RunEnd::Paused { resume_in: S(60), note: None },
-            ..Behaviour::takes(ms(100))
-        });
-    };
-    assert_eq!(lasts_after(pause), [100, 100, 0]);
 }
 
 #[test]

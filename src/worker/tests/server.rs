@@ -35,7 +35,6 @@ use crate::sql::statement::{AnyStatement, Reply};
 use crate::text::Json;
 use crate::worker::promotion::queries::{Promote, Promoted};
 use crate::worker::queries::advance_mark::AdvanceMark;
-use crate::worker::queries::claim::Round;
 use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
 use crate::worker::queries::next_work::{NextWork, WorkAhead};
 use crate::worker::queries::own_claims::OwnClaims;
@@ -176,7 +175,6 @@ pub(crate) struct Server {
     /// The conditions of some kinds that a worker must know to claim them.
     pub(crate) kind_needs: BTreeMap<String, i32>,
     pub(crate) claims: Vec<(Duration, RunId, String, Priority)>,
-    pub(crate) rounds: Vec<Round>,
     /// The jobs that the next claim finds in the outbox.
     pub(crate) relayed: Vec<i64>,
     pub(crate) marks: marks::Marks,

@@ -10,7 +10,6 @@ mod names;
 mod nights;
 mod order;
 mod rates;
-mod short_rounds;
 mod snapshots;
 mod turns;
 
@@ -19,7 +18,6 @@ use std::time::{Duration, Instant};
 
 use crate::job::info::WaitsFor;
 use crate::sql::tests::*;
-use crate::worker::queries::lane_cursor::LaneCursor;
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -32,15 +30,8 @@ fn of_both() -> Claim {
     Claim { round: Some(Round::default()), spare: 0, ..claim(ME) }
 }
 
-fn from(cursor: Option<String>, want: i32) -> Claim {
-    Claim { want, round: Some(Round { cursor, fast_path_lasts: SECOND / 50, ..Round::default() }), ..in_lanes(ME) }
-}
-
-/// A full search of these kinds, which keeps what the last one has learned about the round.
-fn round_after(cursor: Option<String>, kinds: &[&'static str]) -> Round {
-    let mut known = LaneCursor::default();
-    known.read(kinds, &cursor.unwrap_or_default());
-    Round { cursor: Some(known.write(kinds)), ..Round::default() }
+fn for_slots(want: i32) -> Claim {
+    Claim { want, ..in_lanes(ME) }
 }
 
 /// A claim by ID of a worker that knows of no waiting job in the kind "a".
@@ -294,14 +285,12 @@ fn several_kinds_share_the_permits_of_a_shared_lane() {
 }
 
 #[test]
-fn priority_and_age_decide_between_kinds_with_and_without_lanes() {
+fn after_the_urgent_ones_jobs_with_and_without_lanes_alternate() {
     let mut db = Db::new();
-    let old = db.enqueue(vec![job("b"); 2]);
+    let old = db.enqueue(vec![job("b"); 4]);
     let lanes = db.enqueue(vec![in_lane("x"), in_lane("x"), in_lane("y")]);
-    db.enqueue(vec![job("b"); 2]);
     let urgent = db.enqueue(vec![NewJob { priority: Priority::High, ..in_lane("z") }])[0];
-    let both = Claim { want: 5, ..of_both() };
-    let mut jobs = ids(&db.claim(both));
+    let mut jobs = ids(&db.claim(Claim { want: 5, ..of_both() }));
     jobs.sort_unstable();
     assert_eq!(jobs, [old[0], old[1], lanes[0], lanes[2], urgent], "two slots for the lanes, one for each");
 }
@@ -411,15 +400,16 @@ fn a_claim_that_has_too_many_lanes_to_lock_says_that_there_is_more() {
     for limits in [Limits::none().per_lane(1), Limits::none().ordered()] {
         let mut db = Db::new();
         db.limit("a", "", limits.clone());
-        db.enqueue((0..300).map(|nth| in_lane(&nth.to_string())).collect());
+        db.enqueue((0..600).map(|nth| in_lane(&nth.to_string())).collect());
         let reply = db.claim(in_lanes(ME));
-        assert!(reply.jobs.len() < 300 && reply.lanes.unwrap().more, "{limits}");
+        assert!(reply.jobs.len() < 600 && reply.lanes.unwrap().more, "{limits}");
     }
 }
 
 #[test]
 fn a_job_waits_for_a_run_that_was_locked_when_its_kind_got_its_first_limit() {
     let mut db = Db::new();
+    db.ask(declaration(ME, &["other"], Limits::none()));
     db.enqueue(vec![job("a")]);
     assert_eq!(db.claim(claim(ME)).jobs.len(), 1);
     let mut other = session();

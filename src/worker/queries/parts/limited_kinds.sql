@@ -1,4 +1,4 @@
--- What the worker has to know about limits to plan its next claim. Only the first row has it.
+-- What the worker has to know about limits to plan its next claim. Only the last row has it.
 -- A claim for 10 slots comes back with 3 jobs. Is the queue empty, or does a limit hold jobs back?
 -- Without these columns, the worker could not tell which kinds to search again.
 -- Trap: a subquery costs its setup in each claim, even if it does not run. So those that a backlog
@@ -31,17 +31,8 @@ END AS permits,
 -- Only together with `free_in`, the seconds until a claim may find more.
 CASE WHEN claim.free_in IS NOT NULL THEN {schema}.gaps_between_starts($3::text[]) END AS gaps,
 
--- The kinds that `free_in` and `busy` are about, or that a limit in all may hold back. NULL: all.
-CASE
-  WHEN claim.id IS NOT NULL THEN NULL
-  -- With a single kind, it is clear which one has to wait.
-  WHEN (claim.busy OR claim.free_in IS NOT NULL) AND cardinality($3::text[]) > 1
-    -- It has met work, but has taken fewer jobs than it wants. In the first row, `run_count` is the
-    -- number of jobs.
-    OR claim.served AND NOT claim.more AND claim.run_count < $6::int
-      AND {schema}.has_limit_in_all($3::text[])
-  THEN {schema}.waiting_kinds(
-    -- kinds, capacities, priority_floor, want, spare, skip, suspect
-    ($3::text[], $4::int[], $5::int, $6::int, $7::int, $8::bigint[], $9::bool),
-    claim.reached)
-END AS waiting_kinds
+-- In a probe ($15): the kinds that must not be fetched ahead. Jobs that a rate lets be claimed 1 s
+-- apart could wait in the worker, and then start at the same moment.
+CASE WHEN $15::bool AND claim.id IS NULL
+  THEN {schema}.kinds_with_rate_or_order($3::text[])
+END AS with_rate_or_order

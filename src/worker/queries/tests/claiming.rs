@@ -69,7 +69,7 @@ fn a_worker_skips_kinds_that_need_more_than_it_knows() {
         priority_floor: 0,
         skip: Vec::new(),
         suspect: true,
-        in_lanes: false,
+        in_lanes: None,
     };
     assert!(db.ask(next("b")).is_empty());
     assert_eq!(ids(&db.claim(claim(ME))), [ours]);

@@ -29,7 +29,6 @@ impl Server {
     pub(super) fn claim(&mut self, claim: &Claim) -> ClaimReply {
         self.offered.retain(|id| self.live.get(id).is_some_and(Row::is_offered));
         let claim = &self.with_skips(claim);
-        self.rounds.extend(claim.round.clone());
         self.live.queue_ready();
         let mut reply = ClaimReply::default();
         if let Some(by_id) = &claim.by_id {
@@ -165,7 +164,7 @@ impl Server {
 
     pub(super) fn next_ready(&self, search: &NextReady) -> Option<i64> {
         let ready = search.kinds.iter().flat_map(|kind| self.ready(kind, search.priority_floor, &search.skip));
-        let ready = ready.filter(|(_, row)| search.in_lanes || !self.needs_lanes(row));
+        let ready = ready.filter(|(_, row)| search.in_lanes.is_some() || !self.needs_lanes(row));
         let free = ready.filter(|(id, row)| !self.locked.contains(id) && (search.suspect || row.losses < 2));
         free.map(|(id, row)| (row.priority, row.created, id)).min().map(|(_, _, id)| id)
     }

@@ -1,84 +1,55 @@
-//! The fast path: claims that go on with a backlog without a read of all queues.
+//! Backlogs: the shares of kinds and lanes, and the order within a lane.
+
+use std::collections::BTreeMap;
 
 use super::*;
 
-/// A backlog of 20 lanes under `per_lane(2)`, and the cursor of a claim that has served the first two.
-fn with_backlog() -> (Db, String) {
+/// Each lane has 40 jobs and a turn, and one job runs.
+fn with_lanes(lanes: &[&str], limits: Limits) -> Db {
     let mut db = Db::new();
-    db.limit("a", "", Limits::none().per_lane(2));
-    db.enqueue((0..80).map(|nth| in_lane(&(nth % 20).to_string())).collect());
-    db.claim(Claim { want: 1, ..in_lanes(ME) });
-    let cursor = db.claim(Claim { want: 2, ..in_lanes(ME) }).lanes.unwrap().cursor.unwrap();
-    (db, cursor)
-}
-
-impl Db {
-    /// How many of two jobs the next claim gets after this change, if it comes in time. It changes nothing.
-    fn goes_on(&mut self, cursor: &str, change: &str, vacated: &str) -> i32 {
-        let backlog = cursor.split_once("//").unwrap().1;
-        self.run(&format!("BEGIN; SET LOCAL search_path = pg_catalog, {{schema}}; {change}"));
-        let jobs = self.value(&format!(
-            "SELECT coalesce(cardinality(tids), 0)
-             FROM (SELECT array_agg('a'::text), array_agg(v.lane) FROM ({vacated}) v) v (kinds, lanes),
-               LATERAL (SELECT take_vacated_beside('{backlog}', v.kinds, v.lanes)) h (held),
-               serve_round(('{{a}}', '{{2}}', 0, 2, 0, '{{}}', false), '{backlog}', h.held, 2, clock_timestamp())"
-        ));
-        self.run("ROLLBACK");
-        jobs
+    if limits != Limits::none() {
+        db.limit("a", "", limits);
     }
+    db.enqueue(lanes.iter().cycle().take(40 * lanes.len()).map(|lane| in_lane(lane)).collect());
+    db.lanes(1);
+    db
 }
 
-const RUNNING: &str = "SELECT lane FROM live WHERE state = 2";
-
 #[test]
-fn the_fast_path_obeys_each_change_that_holds_jobs_back() {
-    test_support::not_on_citus!("it calls a function on the coordinator that is meant for the node");
-    let (mut db, cursor) = with_backlog();
-    assert_eq!(db.goes_on(&cursor, "", RUNNING), 2);
-    for change in [
-        "UPDATE kind_state SET paused_at = now()",
-        "UPDATE kind_state SET cools_until = 'infinity'",
-        "UPDATE kind_state SET needs = 2",
-        "UPDATE kind_state SET names = '{b,a}'",
-        "UPDATE limits SET per_lane = 0",
-        "UPDATE limits SET in_all = 3",
-        "UPDATE limits SET ordered = true",
-        "INSERT INTO limits (kind, lane, per_lane) SELECT 'a', lane, 0 FROM turn",
-        "INSERT INTO lane (kind, lane, cools_until) SELECT 'a', lane, 'infinity' FROM turn",
-        "UPDATE live SET losses = 2",
-        // Another claim has checked the lanes, and may have given them turns for other priorities.
-        "UPDATE turn SET checked_at = clock_timestamp()",
-    ] {
-        assert_eq!(db.goes_on(&cursor, change, RUNNING), 0, "{change}");
+fn lanes_keep_equal_shares_and_their_order_when_a_claim_takes_several_jobs_of_each() {
+    let mut db = with_lanes(&["x", "y", "z"], Limits::none());
+    for _ in 0..14 {
+        assert_eq!(db.lanes(8).len(), 8);
+        let uneven = "SELECT max(jobs) - min(jobs) FROM (
+            SELECT count(*) FILTER (WHERE state = 2) FROM {schema}.live GROUP BY lane) lane (jobs)";
+        assert!(db.value::<i64>(uneven) <= 1);
+        let overtaken = "SELECT count(*) FROM {schema}.live run JOIN {schema}.live other USING (lane)
+            WHERE run.state = 2 AND other.state < 0 AND other.id < run.id";
+        assert_eq!(db.value::<i64>(overtaken), 0);
     }
+    assert_eq!(db.start().len(), 120 - 1 - 14 * 8);
 }
 
 #[test]
-fn the_fast_path_gives_way_if_one_of_its_ended_jobs_has_blocked_a_lane() {
-    test_support::not_on_citus!("it calls a function on the coordinator that is meant for the node");
-    let (mut db, cursor) = with_backlog();
-    let newest = "SELECT lane FROM live WHERE state = 2 ORDER BY claimed_at DESC, id LIMIT 1";
-    let block = format!("UPDATE turn SET due = NULL WHERE lane = ({newest})");
-    assert_eq!(db.goes_on(&cursor, &block, newest), 0);
-    assert_eq!(db.goes_on(&cursor, &block, &format!("{RUNNING} AND lane <> ({newest})")), 2);
+fn a_new_lane_gets_its_share_of_the_next_claim() {
+    let mut db = with_lanes(&["import"], Limits::none());
+    db.lanes(8);
+    db.enqueue(vec![in_lane("new"); 8]);
+    assert_eq!(db.lanes(8).iter().filter(|lane| *lane == "new").count(), 4);
 }
 
 #[test]
-fn a_job_of_the_last_claim_that_ends_while_another_claim_fills_its_lane_is_not_missed() {
-    let mut db = Db::new();
-    db.limit("a", "", Limits::none().per_lane(3));
-    db.enqueue(vec![in_lane("x"); 5]);
-    db.claim(Claim { want: 1, ..in_lanes(ME) });
-    let last = db.claim(Claim { want: 1, ..in_lanes(ME) });
-    let mut other = session();
-    other.batch_execute("BEGIN").unwrap();
-    ask_inside(&mut other, &db.texts, &SettleAndClaim { settle: None, claim: Some(in_lanes(OTHER)) }).unwrap();
-    let exchange = brief(vec![bare(last.jobs[0].id, JournalEvent::Completed)], false);
-    let seen = last.lanes.unwrap();
-    assert!(seen.one_backlog);
-    assert!(db.ask(SettleAndClaim { claim: Some(from(seen.cursor, 1)), ..exchange }).claim.unwrap().jobs.is_empty());
-    other.batch_execute("COMMIT").unwrap();
-    assert_eq!(db.start().len(), 1);
+fn a_lane_whose_last_jobs_are_taken_at_once_comes_back_with_its_next_job() {
+    let mut db = with_lanes(&["import"], Limits::none());
+    assert_eq!([13, 13, 13, 13].map(|want| db.lanes(want).len()), [13, 13, 13, 0]);
+    db.enqueue(vec![in_lane("import")]);
+    assert_eq!(db.lanes(13), ["import"]);
+}
+
+#[test]
+fn several_jobs_at_a_turn_stay_within_the_limit_of_the_lane() {
+    let mut db = with_lanes(&["import"], Limits::none().per_lane(20));
+    assert_eq!([8, 8, 8, 8].map(|want| db.lanes(want).len()), [8, 8, 3, 0]);
 }
 
 #[test]
@@ -90,133 +61,84 @@ fn a_backlog_keeps_the_order_of_a_lane_whatever_the_gaps_between_its_jobs_are() 
     for (id, age) in all.iter().zip(ages.split(',')) {
         db.run(&format!("UPDATE {{schema}}.live SET created_at = '{age}' WHERE id = {id}"));
     }
-    let mut order = ids(&db.claim(Claim { want: 1, ..in_lanes(ME) }));
-    for _ in 1..all.len() {
-        let reply = db.claim(Claim { want: 1, ..in_lanes(ME) });
-        order.extend(ids(&reply));
-        assert!(reply.lanes.unwrap().one_backlog, "after {order:?}");
-    }
+    let order: Vec<_> = all.iter().flat_map(|_| ids(&db.claim(for_slots(1)))).collect();
     assert_eq!(order, all);
 }
 
-#[test]
-fn a_reply_tells_of_one_backlog_only_while_no_other_job_waits() {
-    let is_one = |db: &mut Db| db.claim(Claim { want: 1, ..in_lanes(ME) }).lanes.unwrap().one_backlog;
-    for other in [job("a"), in_lane("0")] {
-        let (mut db, _) = with_backlog();
-        assert!(is_one(&mut db));
-        db.enqueue(vec![NewJob { priority: Priority::Low, ..other }]);
-        assert_eq!([is_one(&mut db), is_one(&mut db)], [false; 2]);
-    }
-}
-
-#[test]
-fn the_worker_decides_how_long_the_fast_path_lasts() {
-    for (fast_path_lasts, sees_urgent) in [(Duration::ZERO, true), (3_600 * SECOND, false)] {
-        let (mut db, _) = with_backlog();
-        db.run("UPDATE {schema}.turn SET due = now() - interval '1 s'");
-        let cursor = db.claim(Claim { want: 1, ..in_lanes(ME) }).lanes.unwrap().cursor;
-        let urgent = db.enqueue(vec![NewJob { priority: Priority::High, ..job("a") }]);
-        let reply =
-            db.claim(Claim { round: Some(Round { cursor, fast_path_lasts, ..Round::default() }), ..from(None, 1) });
-        assert_eq!((reply.jobs.len(), ids(&reply) == urgent), (1, sees_urgent));
-    }
-}
-
-#[test]
-fn a_backlog_keeps_its_round_and_a_late_claim_sees_other_work() {
-    let (mut db, cursor) = with_backlog();
-    let (mut cursor, mut lanes) = (Some(cursor), Vec::new());
-    let mut claim = |db: &mut Db, want| {
-        let reply = db.claim(from(cursor.take(), want));
-        cursor.clone_from(&reply.lanes.as_ref().unwrap().cursor);
-        reply
-    };
-    for _ in 0..17 {
-        lanes.extend(claim(&mut db, 1).jobs.into_iter().map(|job| job.lane));
-    }
-    assert_eq!(std::collections::BTreeSet::from_iter(lanes).len(), 17);
-    let urgent = db.enqueue(vec![NewJob { priority: Priority::High, ..job("a") }]);
-    thread::sleep(SECOND / 40);
-    assert_eq!(ids(&claim(&mut db, 1)), urgent);
-}
-
-/// The waiting jobs of a lane whose turn lists the first of them. Four others run.
-fn with_list() -> (Db, Vec<i64>) {
-    let mut db = Db::new();
-    db.limit("a", "", Limits::none().per_lane(100));
-    let mut all: Vec<_> = (0..30).flat_map(|_| db.enqueue(vec![in_lane("x")])).collect();
-    for job in all.drain(..4) {
-        assert_eq!(ids(&db.claim(Claim { want: 1, ..in_lanes(ME) })), [job]);
-    }
-    assert_eq!(db.value::<Vec<i64>>("SELECT job_ids[:6] FROM {schema}.turn"), all[..6]);
-    (db, all)
-}
-
 impl Db {
-    fn one_by_one(&mut self) -> Vec<i64> {
-        (0..32).flat_map(|_| ids(&self.claim(Claim { want: 1, ..in_lanes(ME) }))).collect()
-    }
-
-    /// Makes claims that see no change, as in the time between two reads of all queues.
-    fn without_changes<T>(&mut self, claims: impl FnOnce(&mut Self) -> T) -> T {
-        let rows: String = self.value("SELECT json_agg(c)::text FROM {schema}.lane_change c");
-        self.run("DELETE FROM {schema}.lane_change");
-        let result = claims(self);
-        for row in serde_json::from_str::<Vec<serde_json::Map<_, _>>>(&rows).unwrap() {
-            let columns = row.keys().cloned().collect::<Vec<_>>().join(", ");
-            let values = row.values().map(|it| it.to_string().replace('"', "'")).collect::<Vec<_>>().join(", ");
-            self.run(&format!("INSERT INTO {{schema}}.lane_change ({columns}) VALUES ({values})"));
+    /// How many jobs with each kind and lane so many claims take, if each has another draw.
+    fn shares(&mut self, claims: i64, want: i32) -> BTreeMap<String, i64> {
+        let mut shares = BTreeMap::new();
+        for draw in 1..=claims {
+            let round = Some(Round { draw, ..Round::default() });
+            let jobs = self.claim(Claim { want, round, ..of_both() }).jobs;
+            for job in &jobs {
+                *shares.entry(format!("{} {}", job.kind, job.lane.as_deref().unwrap())).or_default() += 1;
+            }
+            self.settle(ME, jobs.iter().map(|job| bare(job.id, JournalEvent::Completed)).collect());
         }
-        result
+        shares
     }
 }
 
 #[test]
-fn a_job_that_commits_between_the_listed_ones_gets_its_position_or_follows_when_its_change_is_seen() {
-    for unaware_claims in [0, 8] {
-        let (mut db, mut all) = with_list();
-        let age: String = db.value(&format!("SELECT created_at::text FROM {{schema}}.live WHERE id = {}", all[2]));
-        let late = db.enqueue(vec![in_lane("x")])[0];
-        db.run(&format!("UPDATE {{schema}}.live SET created_at = '{age}' WHERE id = {late}"));
-        let mut order: Vec<_> = db.without_changes(|db| {
-            (0..unaware_claims).flat_map(|_| ids(&db.claim(Claim { want: 1, ..in_lanes(ME) }))).collect()
-        });
-        order.extend(db.one_by_one());
-        all.insert(unaware_claims.max(3), late);
-        assert_eq!(order, all);
+fn an_old_backlog_in_many_lanes_holds_up_no_other_kind() {
+    for (claims, want) in [(60, 1), (4, 15)] {
+        let mut db = Db::new();
+        db.enqueue((0..7_000).map(|nth| in_lane(&nth.to_string())).collect());
+        db.enqueue(vec![NewJob { lane: Some("x".into()), ..job("b") }; 100]);
+        let shares = db.shares(claims, want);
+        assert!((20..=40).contains(&shares["b x"]) && shares.values().sum::<i64>() == 60, "{shares:?}");
     }
 }
 
 #[test]
-fn a_listed_job_that_has_left_its_lane_is_not_started_and_hides_no_other() {
-    let moves = ["state = 1, visible_at = 'infinity'", "lane = 'y'", "kind = 'z'", "priority = 2"];
-    let updates = moves.map(|to| format!("UPDATE {{schema}}.live SET {to}"));
-    for change in updates.iter().map(String::as_str).chain(["DELETE FROM {schema}.live"]) {
-        let (mut db, mut all) = with_list();
-        db.run(&format!("{change} WHERE id = {}", all.remove(2)));
-        assert_eq!(db.without_changes(Db::one_by_one), all, "{change}");
+fn jobs_with_and_without_a_lane_each_get_about_half_of_the_slots_or_permits() {
+    for (claims, want, limits) in [(60, 1, Limits::none()), (4, 15, Limits::none()), (60, 9, Limits::none().in_all(1))]
+    {
+        let mut db = Db::new();
+        db.limit("a", "", limits);
+        db.enqueue([job("a"), in_lane("x"), in_lane("y")].map(|job| vec![job; 100]).concat());
+        let shares = db.shares(claims, want);
+        assert!((20..=40).contains(&shares["a "]) && shares["a x"].abs_diff(shares["a y"]) <= 1, "{shares:?}");
     }
 }
 
 #[test]
-fn a_lane_that_a_lowered_limit_fills_keeps_its_job_and_the_others_of_its_claim_start() {
-    let (mut db, all) = with_list();
-    let others = db.enqueue(vec![in_lane("y"); 2]);
-    db.lanes(2);
-    db.limit("a", "", Limits::none().per_lane(5));
-    db.run("DELETE FROM {schema}.lane_change");
-    assert_eq!(ids(&db.claim(Claim { want: 2, ..in_lanes(ME) })), others[1..]);
-    assert!(db.start().is_empty());
-    db.run(&format!("DELETE FROM {{schema}}.live WHERE id = {}", all[0]));
-    assert_eq!(numbers(&db.start()), all[1..2]);
+fn no_less_urgent_job_overtakes_a_long_lane_among_short_ones() {
+    let mut db = Db::new();
+    db.enqueue((0..9).map(|nth| in_lane(&nth.to_string())).chain(vec![in_lane("long"); 30]).collect());
+    db.enqueue(vec![NewJob { priority: Priority::Low, ..job("a") }; 9]);
+    let reply = db.claim(for_slots(16));
+    assert!(reply.jobs.iter().all(|job| job.priority == Priority::Normal), "{reply:?}");
+    assert!(reply.size() == 16 || reply.lanes.unwrap().more);
 }
 
 #[test]
-fn turns_without_a_list_of_jobs_are_served() {
-    let (mut db, all) = with_list();
-    db.run("UPDATE {schema}.turn SET job_ids = NULL, job_ages = NULL");
-    for job in all {
-        assert_eq!(ids(&db.claim(from(None, 1))), [job]);
+fn a_claim_gets_past_thousands_of_locked_jobs_and_says_that_they_are_left() {
+    for job in [job("a"), in_lane("x")] {
+        let mut db = Db::new();
+        db.enqueue(vec![job.clone(); 5_000]);
+        let mut other = session();
+        other.batch_execute(&db.render("BEGIN; SELECT FROM {schema}.live FOR UPDATE")).unwrap();
+        let free = db.enqueue(vec![job]);
+        assert_eq!(numbers(&db.start()), free);
+        let seen = db.claim(for_slots(1)).lanes.unwrap();
+        assert!(seen.busy || seen.more || seen.free_in.is_some(), "{seen:?}");
     }
+}
+
+#[test]
+fn a_claim_does_not_wait_for_another_one_that_holds_its_kind() {
+    let mut db = Db::new();
+    db.limit("a", "", Limits::none().in_all(9));
+    db.enqueue(vec![job("a"); 2]);
+    let mut other = session();
+    other.batch_execute("BEGIN").unwrap();
+    let claim = Some(Claim { want: 1, ..in_lanes(OTHER) });
+    ask_inside(&mut other, &db.texts, &SettleAndClaim { settle: None, claim }).unwrap();
+    let of_other_kind = db.enqueue(vec![job("b")]);
+    let reply = db.claim(of_both());
+    assert_eq!(ids(&reply), of_other_kind);
+    assert!(reply.lanes.unwrap().free_in.is_some_and(|wait| wait < 1.0));
 }

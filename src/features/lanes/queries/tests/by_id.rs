@@ -59,26 +59,3 @@ fn a_search_says_whether_a_limit_in_all_holds_jobs_back() {
         assert_eq!(db.claim(in_lanes(ME)).lanes.unwrap().waiting, Some(waiting));
     }
 }
-
-#[test]
-fn a_job_that_comes_while_a_search_waits_for_its_lock_asks_for_no_further_search() {
-    test_support::not_on_citus!("it looks for the node's statements or locks on the coordinator");
-    let mut db = Db::new();
-    db.limit("a", "", Limits::none().in_all(9));
-    let jobs = db.enqueue(vec![job("a"); 2]);
-    let (mut holder, mut searcher, texts) = (session(), session(), db.texts.clone());
-    let pid: i32 = searcher.query_one("SELECT pg_backend_pid()", &[]).unwrap().get(0);
-    holder.batch_execute("BEGIN").unwrap();
-    ask_inside(&mut holder, &texts, &SettleAndClaim { settle: None, claim: Some(unblocked(&jobs[..1])) }).unwrap();
-    let search = thread::spawn(move || {
-        searcher.batch_execute("SET lock_timeout = 0; SET statement_timeout = 0").unwrap();
-        ask_inside(&mut searcher, &texts, &SettleAndClaim { settle: None, claim: Some(of_both()) }).unwrap()
-    });
-    while !db.value::<bool>(&format!("SELECT pg_blocking_pids({pid}) <> '{{}}'")) {
-        assert!(!search.is_finished());
-    }
-    db.enqueue_one("b");
-    holder.batch_execute("COMMIT").unwrap();
-    let reply = search.join().unwrap().claim.unwrap();
-    assert_eq!((ids(&reply), reply.saw_more()), (jobs[1..].to_vec(), false));
-}

@@ -119,6 +119,7 @@ fn the_decisions_of_an_operator_are_stored_under_each_name() {
 #[test]
 fn a_job_waits_for_a_run_that_was_locked_when_its_name_became_a_former_one() {
     let mut db = Db::new();
+    db.ask(declaration(ME, &["other"], Limits::none()));
     db.limit("a", "", Limits::none().in_all(1));
     db.enqueue(vec![job("b")]);
     assert_eq!(db.claim(claim(ME)).jobs.len(), 1);

@@ -6,8 +6,7 @@ use super::*;
 /// Each test leaves over 1,000 pages of dead rows in the way.
 const FEW_BUFFERS: i64 = 400;
 
-const SEARCH: &str = "SELECT id FROM {schema}.claim_by_turns(
-    'w', '{3600}', ('{a}', '{9}', 0, 9, 0, '{}', true), NULL, false, NULL, NULL, 0, NULL, false) WHERE id > 0";
+const SEARCH: &str = "SELECT id FROM {schema}.claim_jobs('w', '{a}', '{3600}', '{9}', 9) WHERE id > 0";
 
 fn by_id(job: i64) -> String {
     format!(

@@ -121,23 +121,6 @@ fn no_period_sees_more_starts_than_its_rate_however_many_workers_there_are() {
 }
 
 #[test]
-fn a_turn_that_becomes_due_during_a_claim_is_announced() {
-    test_support::not_on_citus!("it calls a function on the coordinator that is meant for the node");
-    let mut db = Db::new();
-    db.limit("a", "", Limits::none().rate_per_lane(1, 3_600 * SECOND));
-    db.enqueue(vec![in_lane("x"); 2]);
-    assert_eq!(db.start().len(), 1);
-    db.run("SET search_path = {schema}");
-    let is_announced: bool = db.value(
-        "SELECT a.has_rest OR a.free_at IS NOT NULL \
-         FROM survey_queues(('{a}', '{9}', 0, 9, 0, '{}', true), now()) s, \
-           look_ahead(NULL, s.queues, s.room, NULL, '{}', now() + interval '2 h') a",
-    );
-    db.run("SET search_path = pg_catalog");
-    assert!(is_announced);
-}
-
-#[test]
 fn one_claim_counts_the_starts_of_two_kinds_in_a_shared_lane() {
     let mut db = Db::new();
     for kind in ["a", "b"] {

@@ -18,8 +18,7 @@ pub(super) fn buffers_of<S: Operation>(db: &mut Db, statement: &S) -> (i64, S::O
 /// A server of its own, because the transactions of other tests would keep row versions, too.
 pub(super) struct Dump {
     pub(super) db: Db,
-    snapshot: Client,
-    cursor: Option<String>,
+    _snapshot: Client,
     server: cluster::Cluster,
 }
 
@@ -32,7 +31,7 @@ impl Dump {
         db.limit("a", "", limits);
         let mut snapshot = Client::connect(&server.url(), NoTls).unwrap();
         snapshot.batch_execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT txid_current()").unwrap();
-        Self { db, snapshot, cursor: None, server }
+        Self { db, _snapshot: snapshot, server }
     }
 
     /// Stores marks until all that has been written so far is no longer recent.
@@ -48,7 +47,7 @@ impl Dump {
         let db = &mut self.db;
         let mut buffers = 0;
         for nth in 0..claims {
-            let claim = Some(Claim { leases: vec![3_600.0], ..from(self.cursor.take(), 2) });
+            let claim = Some(Claim { leases: vec![3_600.0], ..for_slots(2) });
             db.run("BEGIN");
             buffers -= db.value::<i64>(FETCHED);
             let reply = ask_inside(&mut db.client, &db.texts, &SettleAndClaim { settle: None, claim });
@@ -57,7 +56,6 @@ impl Dump {
             let reply = reply.unwrap().claim.unwrap();
             assert_eq!(reply.jobs.len(), 2);
             db.ask(brief(reply.jobs.iter().map(|job| bare(job.id, JournalEvent::Completed)).collect(), false));
-            self.cursor = reply.lanes.unwrap().cursor;
             if nth % 10 == 0 {
                 db.run("UPDATE {schema}.live SET claim_expires_at = now() + '1 h' WHERE state = 2");
             }
@@ -76,10 +74,6 @@ impl Dump {
 
     fn buffers<S: Operation>(&mut self, statement: &S) -> (i64, S::Output) {
         buffers_of(&mut self.db, statement)
-    }
-
-    fn has_list(&mut self) -> bool {
-        self.db.value("SELECT EXISTS (SELECT FROM {schema}.run_list WHERE job_ids IS NOT NULL)")
     }
 }
 
@@ -158,47 +152,18 @@ fn a_question_for_a_lingering_batch_reads_no_dead_rows_once_its_jobs_are_known()
     assert!(by_id < 30 && of_search > 300, "{by_id} buffers by ID, and {of_search} in a search");
 }
 
-#[test]
-fn a_run_list_has_the_jobs_that_were_claimed_by_id() {
-    let mut dump = with_list(|_| job("a"));
-    let job = dump.db.value::<i64>("SELECT max(id) FROM {schema}.live");
-    assert_eq!(ids(&dump.db.claim(unblocked(&[job]))), [job]);
-    assert!(dump.has_list());
-    assert_eq!((dump.db.start().len(), dump.db.start().len()), (2, 0));
-}
-
-/// Leaves a kind with `in_all(4)`, a run list, one running job and many ready ones.
-fn with_list(jobs: impl Fn(usize) -> NewJob) -> Dump {
+/// Leaves a kind with `in_all(4)`, one running job, and many ended and ready ones.
+fn with_long_run(jobs: impl Fn(usize) -> NewJob) -> Dump {
     let mut dump = Dump::begin(Limits::none().in_all(4));
     dump.db.enqueue((0..200).map(jobs).collect());
     dump.db.lanes(1);
     dump.work(70);
-    assert!(dump.has_list());
     dump
 }
 
 #[test]
-fn a_run_list_counts_each_running_job_once_and_ends_with_the_snapshot() {
-    let mut dump = with_list(|_| job("a"));
-    let runs = dump.db.start();
-    assert_eq!((runs.len(), dump.db.start().len()), (3, 0));
-    dump.db.ended(runs[0], JournalEvent::Retried, 0.0);
-    dump.db.run("SELECT {schema}.propose_jobs(('{a}', '{1}', 0, 1, 0, '{}', true), NULL)");
-    assert_eq!(dump.db.start().len(), 1, "a job that was only proposed takes no capacity");
-    dump.db.run("VACUUM FULL {schema}.live");
-    assert!(dump.db.start().is_empty(), "jobs count wherever their rows have moved");
-    dump.db.ended(runs[1], JournalEvent::Completed, 0.0);
-    dump.db.ended(runs[2], JournalEvent::Completed, 0.0);
-    dump.snapshot.batch_execute("COMMIT").unwrap();
-    dump.db.run("VACUUM {schema}.live");
-    dump.work(10);
-    assert!(!dump.has_list());
-    assert_eq!(dump.db.start().len(), 2);
-}
-
-#[test]
 fn jobs_that_plain_claims_start_between_two_limits_are_counted() {
-    let mut dump = with_list(|_| job("a"));
+    let mut dump = with_long_run(|_| job("a"));
     dump.db.ask(ResetLimits { kind: "a".into(), lane: String::new() });
     assert_eq!(dump.db.claim(Claim { want: 2, ..claim(OTHER) }).jobs.len(), 2);
     dump.db.limit("a", "", Limits::none().in_all(4));
@@ -207,7 +172,7 @@ fn jobs_that_plain_claims_start_between_two_limits_are_counted() {
 
 #[test]
 fn a_claim_that_commits_after_in_all_has_come_back_is_counted() {
-    let mut dump = with_list(|nth| in_lane(&(nth % 10).to_string()));
+    let mut dump = with_long_run(|nth| in_lane(&(nth % 10).to_string()));
     dump.db.limit("a", "", Limits::none().per_lane(9));
     assert_eq!(dump.db.lanes(1).len(), 1);
     let mut late = connect_to(&dump.server);
@@ -218,7 +183,6 @@ fn a_claim_that_commits_after_in_all_has_come_back_is_counted() {
     assert_eq!(dump.db.lanes(1).len(), 1);
     late.batch_execute("COMMIT").unwrap();
     assert_eq!((dump.db.start().len(), dump.db.start().len()), (1, 0));
-    assert!(dump.has_list());
 }
 
 /// The same for jobs without lanes.
@@ -259,20 +223,5 @@ fn the_buffers_of_claims_by_id_stay_flat_in_a_lane() {
         }
         let [first, last] = [&buffers[30..60], &buffers[170..]].map(|part| part.iter().sum::<i64>());
         assert!(2 * last <= 3 * first, "{lane}: {buffers:?}");
-    }
-}
-
-#[test]
-fn a_cursor_hides_no_job_whatever_the_server_has_set() {
-    for setting in ["extra_float_digits = -15", "array_nulls = off"] {
-        let mut db = Db::new();
-        db.client.batch_execute(&format!("SET {setting}; {SESSION}")).unwrap();
-        let mut cursor = Some(r#"("{0,NULL,0,0}",,,,,,,)"#.to_owned());
-        for _ in 0..3 {
-            db.enqueue(vec![job("a")]);
-            let reply = db.claim(from(cursor, 2));
-            assert_eq!(reply.jobs.len(), 1, "{setting}");
-            cursor = reply.lanes.unwrap().cursor;
-        }
     }
 }

@@ -102,9 +102,7 @@ fn a_slot_that_a_locked_job_leaves_goes_to_the_next_lane_of_the_round() {
     let mut other = session();
     other.batch_execute(&db.render("BEGIN; SELECT FROM {schema}.live WHERE lane = '1' FOR UPDATE")).unwrap();
     db.ended(first, JournalEvent::Completed, 0.0);
-    let reply = db.claim(Claim { want: 2, spare: 0, ..in_lanes(ME) });
-    let lanes: Vec<_> = reply.jobs.iter().map(|job| job.lane.as_deref().unwrap()).collect();
-    assert_eq!((lanes, reply.lanes.as_ref().unwrap().more), (vec!["2"], true));
+    assert!(db.lanes(2).contains(&"2".to_owned()));
     assert_eq!(db.lanes(1), ["3"]);
 }
 
@@ -135,18 +133,6 @@ fn each_priority_has_its_own_round() {
 }
 
 #[test]
-fn jobs_without_a_lane_get_one_turn_in_each_round() {
-    let mut db = Db::new();
-    db.enqueue([job("a"), in_lane("x"), in_lane("y")].into_iter().flat_map(|job| vec![job; 3]).collect());
-    let mut cursor = None;
-    for expected in ["", "x", "y"].repeat(3) {
-        let reply = db.claim(Claim { want: 1, round: Some(round_after(cursor, &["a"])), ..in_lanes(ME) });
-        assert_eq!(reply.jobs[0].lane.as_deref(), Some(expected));
-        cursor = reply.lanes.unwrap().cursor;
-    }
-}
-
-#[test]
 fn a_mark_passes_no_transaction_that_commits_late() {
     let mut db = Db::new();
     db.limit("a", "", Limits::none().ordered());
@@ -159,7 +145,7 @@ fn a_mark_passes_no_transaction_that_commits_late() {
     }
     let newer = db.enqueue(vec![in_lane("x"); 9]);
     let next = |db: &mut Db| {
-        let reply = db.claim(from(None, 1));
+        let reply = db.claim(for_slots(1));
         db.ended(reply.jobs[0].id, JournalEvent::Completed, 0.0);
         db.run("SELECT {schema}.advance_mark('{a}', true, false)");
         reply.jobs[0].id.job
@@ -284,14 +270,16 @@ fn cleanup_goes_on_while_old_lanes_are_left_and_keeps_the_turns_of_waiting_jobs(
     let mut db = Db::new();
     let [_, rate, ..] = blocks();
     db.block(1, rate);
-    db.enqueue((0..5).map(|nth| in_lane(&nth.to_string())).collect());
+    db.enqueue((0..6).map(|nth| in_lane(&nth.to_string())).collect());
+    // The other five have to wait, and so get turns.
+    db.lanes(1);
     db.start();
     let clean = |db: &mut Db| [0; 3].map(|_| db.ask(CleanupOnce { from: f64::NEG_INFINITY, most: 4 }).jobs);
     assert_eq!(clean(&mut db), [0, 0, 0]);
     db.run("UPDATE {schema}.turn SET checked_at = 'epoch'");
     assert_eq!(clean(&mut db), [4, 1, 0]);
     db.run("UPDATE {schema}.rate_state SET expires_at = 'epoch'");
-    assert_eq!(clean(&mut db), [4, 2, 0]);
+    assert_eq!(clean(&mut db), [4, 3, 0]);
 }
 
 /// Runs retention until it rests, and returns the number of changes of each kind.
@@ -354,36 +342,6 @@ fn the_names_of_a_kind_have_one_round_and_hear_of_each_others_capacity() {
 }
 
 #[test]
-fn young_lanes_put_no_old_one_behind_another_kind() {
-    for want in [1, 4] {
-        let mut db = Db::new();
-        db.enqueue(vec![in_lane("old"); 30]);
-        db.enqueue(vec![job("b"); 30]);
-        db.enqueue((0..8).map(|nth| in_lane(&nth.to_string())).collect());
-        for _ in 0..5 {
-            let jobs = db.claim(Claim { want, ..of_both() }).jobs;
-            assert!(jobs.iter().any(|job| job.kind == "a"), "{want}: {jobs:?}");
-        }
-    }
-}
-
-#[test]
-fn many_young_lanes_put_no_old_one_behind_another_kind_for_a_worker_with_a_cursor() {
-    let mut db = Db::new();
-    db.enqueue(vec![in_lane("old"); 30]);
-    db.enqueue(vec![job("b"); 200]);
-    db.enqueue((0..200).map(|nth| in_lane(&(nth % 100).to_string())).collect());
-    let (mut cursor, mut lanes) = (None, Vec::new());
-    for _ in 0..120 {
-        let reply = db.claim(Claim { want: 1, round: Some(round_after(cursor, &["a", "b"])), ..of_both() });
-        lanes.extend(reply.jobs.iter().map(|job| job.lane.as_deref().unwrap().to_owned()));
-        cursor = reply.lanes.unwrap().cursor;
-    }
-    let count = |lane| lanes.iter().filter(|it| *it == lane).count();
-    assert!(count("old") == 2 && count("") <= 11, "{lanes:?}");
-}
-
-#[test]
 fn a_choice_between_queues_reads_few_turns_for_each_job() {
     test_support::not_on_citus!("it reads counters or sizes on the coordinator");
     let low = || NewJob { priority: Priority::Low, ..job("a") };
@@ -402,14 +360,12 @@ fn a_choice_between_queues_reads_few_turns_for_each_job() {
         // Deleted rows don't count here, because the snapshots of other tests may keep them.
         let read = "SELECT pg_stat_get_xact_tuples_fetched(to_regclass(E'{schema_in_text}.turn_due'))";
         db.run("BEGIN");
-        let (before, mut cursor) = (db.value::<i64>(read), None);
-        for _ in 0..100 {
-            let round = Some(round_after(cursor, &["a", "b"]));
+        let before = db.value::<i64>(read);
+        for draw in 0..100 {
+            let round = Some(Round { draw, ..Round::default() });
             let claim = Some(Claim { want, capacities: vec![1, 1], round, ..of_both() });
             let reply = ask_inside(&mut db.client, &db.texts, &SettleAndClaim { settle: None, claim });
-            let reply = reply.unwrap().claim.unwrap();
-            assert_eq!(reply.size(), 1);
-            cursor = reply.lanes.unwrap().cursor;
+            assert_eq!(reply.unwrap().claim.unwrap().size(), 1);
         }
         let reads = db.value::<i64>(read) - before;
         db.run("COMMIT");
@@ -436,33 +392,17 @@ fn a_first_limit_counts_the_jobs_that_started_before_its_commit_although_they_ar
 fn suspects_keep_their_round_and_their_priority_beside_locked_ones() {
     let mut db = Db::new();
     let low = NewJob { priority: Priority::Low, ..job("a") };
-    db.enqueue([job("a"), in_lane("locked"), in_lane("x"), in_lane("y"), low].map(|job| vec![job; 3]).concat());
+    db.enqueue([in_lane("locked"), in_lane("x"), in_lane("y"), low].map(|job| vec![job; 3]).concat());
     db.run("UPDATE {schema}.live SET losses = 2");
     let mut other = session();
     other.batch_execute(&db.render("BEGIN; SELECT FROM {schema}.live WHERE lane = 'locked' FOR UPDATE")).unwrap();
-    let mut cursor = None;
-    for expected in ["", "x", "y"].repeat(3) {
-        let round = Some(round_after(cursor, &["a"]));
-        let reply = db.claim(Claim { round, suspect: true, ..in_lanes(ME) });
+    for expected in ["x", "y"].repeat(3) {
+        let reply = db.claim(Claim { suspect: true, ..in_lanes(ME) });
         let jobs: Vec<_> = reply.jobs.iter().map(|job| (job.lane.as_deref().unwrap(), job.priority)).collect();
         assert_eq!(jobs, [(expected, Priority::Normal)]);
-        cursor = reply.lanes.unwrap().cursor;
         for _ in 0..2 {
             assert!(db.claim(Claim { suspect: false, ..in_lanes(OTHER) }).jobs.is_empty());
         }
         db.run("UPDATE {schema}.turn SET due = '3000-01-01' WHERE misses > 0 AND lane <> 'locked'");
     }
-}
-
-/// Workers of the last release send the bounds that a claim has returned before the upgrade.
-#[test]
-fn the_bounds_in_a_cursor_hide_no_job_and_are_not_returned() {
-    let mut db = Db::new();
-    db.enqueue(vec![in_lane("x"); 2]);
-    db.lanes(1);
-    db.enqueue(vec![in_lane("y"), job("a")]);
-    let late = r#""{9000000000,9000000000,9000000000,9000000000}""#;
-    let reply = db.claim(from(Some(format!("({late},{{}},{late},{late},,,,)")), 4));
-    assert_eq!(reply.jobs.len(), 3);
-    assert!(reply.lanes.unwrap().cursor.unwrap().starts_with("(,,,,"));
 }
