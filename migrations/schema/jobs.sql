@@ -160,7 +160,8 @@ CREATE INDEX live_due_groups ON {schema}.live
 
 -- The running jobs, among which workers look for expired leases. The end of the lease would be a
 -- bad key: each renewal would add an entry, and those of ended jobs would lie ahead of any mark.
-CREATE INDEX live_running ON {schema}.live ((coalesce(claimed_at, '-infinity')), id)
+-- With the kind, a count for `in_all` fetches no row of another kind.
+CREATE INDEX live_running ON {schema}.live ((coalesce(claimed_at, '-infinity')), id, kind)
   WHERE state = 2;
 
 -- Jobs that have ended a run, so that lists find retries and waits behind a backlog. A first claim

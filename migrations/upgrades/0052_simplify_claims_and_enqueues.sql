@@ -1,4 +1,4 @@
--- Safe while workers and queues run. It reads no jobs.
+-- Safe while workers and queues run. It reads the unfinished jobs, and no others.
 --
 -- The files in schema/ explain the new columns.
 
@@ -280,6 +280,10 @@ CREATE TYPE {schema}.claim_reply AS (
   wakes         text[],
   waiting_kinds text[]
 );
+
+DROP INDEX {schema}.live_running;
+CREATE INDEX live_running ON {schema}.live ((coalesce(claimed_at, '-infinity')), id, kind)
+  WHERE state = 2;
 
 -- Workers of schema 51 count for `in_all` by a list of the running jobs, if there is one. New
 -- claims add nothing to those lists, so there must be none.

@@ -235,7 +235,7 @@ pub trait Task: Serialize + DeserializeOwned + Send + Sync + 'static {
     }
 }
 
-/// The priority of a job. Jobs are claimed by priority, and then by age or by the turns of their lanes.
+/// The priority of a job. Jobs are claimed by priority, and then by age or by their lanes' turns.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 #[expect(clippy::exhaustive_enums, reason = "three tiers are part of the model")]
 pub enum Priority {

@@ -41,9 +41,10 @@ DECLARE
   turns   record;
   rest    record;
   report  claim_reply;
-  -- The kinds in which work may be left, and whether this claim has changed anything.
+  -- The kinds in which work may be left.
   unsure  text[];
-  is_busy boolean;
+  -- This claim has changed nothing.
+  in_vain boolean;
   at      timestamptz;
   -- An assignment costs much less than PERFORM.
   ignored text;
@@ -97,13 +98,13 @@ BEGIN
     WHEN choice.leaves_shared THEN '{*}'
   END;
   unsure  := choice.unsure;
-  is_busy := choice.tids IS NULL AND NOT choice.has_taken_changes;
+  in_vain := choice.tids IS NULL AND NOT choice.has_taken_changes;
   IF choice.visits <> '{}' THEN
     turns         := move_turns(claim, choice.visits, choice.taken, choice.missed, at);
     report.wakes  := report.wakes || turns.wakes;
     report.served := report.served OR turns.has_moved;
     unsure        := unsure || turns.in_round;
-    is_busy       := is_busy AND NOT turns.has_moved;
+    in_vain       := in_vain AND NOT turns.has_moved;
   END IF;
 
   report.more := false;
@@ -114,8 +115,8 @@ BEGIN
   ELSIF unsure <> '{}' THEN
     rest := find_rest(claim, unsure, choice.rooms, choice.taken, at);
     -- If work is left although the claim has changed nothing, other transactions hold that work.
-    report.more          := rest.may_start AND NOT is_busy;
-    report.busy          := rest.may_start AND is_busy;
+    report.more          := rest.may_start AND NOT in_vain;
+    report.busy          := rest.may_start AND in_vain;
     report.waiting_kinds := rest.kinds;
     -- Subtracted as numbers, because the time may be infinite.
     report.free_in := date_part('epoch', rest.opens_at) - date_part('epoch', clock_timestamp());

@@ -31,10 +31,14 @@ CREATE OR REPLACE FUNCTION {schema}.counted_runs(names text[], of_lane text) RET
 LANGUAGE plpgsql STABLE
 AS $venturi_counted_runs$
 BEGIN
+  IF of_lane IS NULL THEN
+    RETURN runs_in_kind(names);
+  END IF;
+
   -- The indexes by lane have no ranges, and so would read each run that an old snapshot keeps.
   RETURN ARRAY(
     SELECT run.id
     FROM complete_mark() known, runs_within(known) run
-    WHERE (of_lane IS NULL OR run.lane = of_lane) AND (of_lane ^@ '/' OR run.kind = ANY (names)));
+    WHERE run.lane = of_lane AND (of_lane ^@ '/' OR run.kind = ANY (names)));
 END
 $venturi_counted_runs$;

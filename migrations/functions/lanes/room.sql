@@ -71,7 +71,7 @@ AS $venturi_room_of$
   CROSS JOIN LATERAL (
     SELECT rule.most - CASE
       WHEN rule.most IS NULL OR rule.reason IS NOT NULL THEN NULL
-      WHEN of_lane = '' THEN cardinality(counted_runs(names, of_lane => NULL))
+      WHEN of_lane = '' THEN cardinality(runs_in_kind(names))
       ELSE (
         SELECT cardinality(runs.claims)
         FROM runs_in_lane(names, of_lane, since => '-infinity', times => run_times) runs)

@@ -9,8 +9,7 @@
 --
 -- The functions for a lane return the times of the claims, the earliest first. The length of that
 -- array is the count. Their scans read the ranges of the mark (ranges.sql), and so skip the index
--- entries of ended jobs, which no vacuum can remove while an old snapshot is open. A whole kind is
--- counted by counted_runs.
+-- entries of ended jobs, which no vacuum can remove while an old snapshot is open.
 --
 -- README.md explains the terms and the names that all files of this folder use.
 
@@ -103,3 +102,24 @@ AS $venturi_runs_in_lane$
   END
   FROM runs_in_own_lane(names[1], of_lane, since, times) usual
 $venturi_runs_in_lane$;
+
+-- The running jobs of a whole kind, under all its names.
+CREATE OR REPLACE FUNCTION {schema}.runs_in_kind(names text[]) RETURNS bigint[]
+LANGUAGE plpgsql STABLE
+AS $venturi_runs_in_kind$
+DECLARE
+  known CONSTANT mark := complete_mark();
+BEGIN
+  RETURN ARRAY(
+    SELECT run.id
+    FROM unnest(names) own (kind), time_ranges(known, 'running') span
+    CROSS JOIN LATERAL (
+      SELECT run.id
+      FROM live run, {hint.in_index_order}
+      WHERE run.state = {state.claimed} AND run.kind = own.kind
+        AND (coalesce(run.claimed_at, '-infinity'), run.id) >= (span.first_at, span.first_id)
+        AND (coalesce(run.claimed_at, '-infinity'), run.id) <= (span.last_at, span.last_id)
+      ORDER BY coalesce(run.claimed_at, '-infinity'), run.id
+      LIMIT {hint.all_rows}) run);
+END
+$venturi_runs_in_kind$;

@@ -22,6 +22,7 @@ pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("limits", 51),
     ("lane", 52),
     ("rate_state", 51),
+    ("run_list", 52),
     ("shared_rule", 37),
     ("worker", 51),
     ("declaration", 51),
