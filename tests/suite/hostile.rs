@@ -94,7 +94,9 @@ fn spoil(stage: &Stage<'_>) {
     stage.fixture.run(NO_RULES);
     let jobs = |count: usize| (0..count).map(|nth| job(format!("odd {nth}"))).collect::<Vec<_>>();
     for (id, change) in stage.enqueue_many(Kind::Plain, jobs(NONSENSE.len())).into_iter().zip(NONSENSE) {
-        stage.fixture.run(&format!("UPDATE live SET {change} WHERE id = {id}"));
+        // The trigger for old jobs would refuse some of these changes.
+        let renewal = format!("UPDATE live SET created_at = now() WHERE id = {id}");
+        stage.fixture.run(&format!("{renewal}; UPDATE live SET {change} WHERE id = {id}"));
     }
     for (id, addition) in stage.enqueue_many(Kind::Plain, jobs(BESIDE.len())).into_iter().zip(BESIDE) {
         stage.fixture.run(&addition.replace("{id}", &id.to_string()));

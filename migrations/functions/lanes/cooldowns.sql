@@ -31,7 +31,7 @@ BEGIN
 END
 $venturi_cooldown_of$;
 
--- Has a row if any lane of these kinds cools down. A claim asks this once, so that kinds without
+-- Has a row if any lane of these kinds cools down. Estimates ask this once, so that kinds without
 -- cooldowns need no lookup for each lane. Callers add the empty kind to include shared lanes.
 CREATE OR REPLACE FUNCTION {schema}.cooling_lanes(kinds text[], at timestamptz)
 RETURNS TABLE (kind text)

@@ -56,9 +56,12 @@ AS $venturi_room_of$
       cooling.until
     FROM rules_of_lane(names, of_lane) own,
       LATERAL (
-        -- Shared lanes have the empty kind.
+        -- A lane of one name needs no call, unless it has a row.
         SELECT CASE
-          WHEN EXISTS (SELECT FROM cooling_lanes(names || ''::text, at))
+          WHEN of_lane ^@ '/' OR names[2] IS NOT NULL OR EXISTS (
+            SELECT FROM lane stored
+            WHERE stored.kind = names[1] AND stored.lane = of_lane
+            {hint.keep_subquery})
           THEN cooldown_of(names, of_lane, at)
         END
         {hint.keep_subquery}) cooling (until)
