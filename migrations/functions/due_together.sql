@@ -8,7 +8,7 @@
 -- *group*: the jobs with the same priority, due time and lane. The index `live_due_groups` gets
 -- from one group to the next with one probe, however large they are.
 --
--- Ordered lanes need no care here, because they wait for their due jobs (lanes/visits.sql).
+-- Ordered lanes need no care here, because they wait for their due jobs (lanes/order.sql).
 
 -- The groups of one priority that come before a position in the index, from there backwards.
 --   times  the due times to read

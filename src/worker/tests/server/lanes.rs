@@ -1,4 +1,4 @@
-//! Claims through lanes, roughly like the SQL function `claim_by_turns`. Nothing runs at the same time here.
+//! Claims through lanes, roughly like the SQL function `claim_jobs`. Nothing runs at the same time.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -23,7 +23,7 @@ impl Server {
         in_lane.filter(|((lane, kind), _)| row.is_in(kind, lane)).map(|((_, kind), turn)| (*kind, *turn))
     }
 
-    /// Like `store_turns`, after a search. Returns the kinds whose lanes have joined the round.
+    /// Like `move_turns`, after a search. Returns the kinds whose lanes have joined the round.
     pub(super) fn store_turns(&mut self, claim: &Claim) -> Vec<String> {
         let before = std::mem::take(&mut self.turns);
         let is_visited = |(lane, kind): &(String, &str)| claim.kinds.contains(kind) || lane.starts_with('/');
