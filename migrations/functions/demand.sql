@@ -77,7 +77,7 @@ BEGIN
         UNION ALL
         SELECT unnest(claimed), NULL, 0, 1) seen (lane, nth, due, claims)
       GROUP BY seen.lane) busy
-    -- With no times, it counts no running job, because those of other kinds must not count here.
+    -- Empty `run_times` make it count no running job, because only this kind's count here.
     LEFT JOIN LATERAL (
       SELECT CASE
         WHEN room.reason IN ('cooldown of lane', 'earlier job', 'dead job') THEN 0

@@ -21,6 +21,8 @@ DROP FUNCTION IF EXISTS
     {schema}.claim_request, {schema}.claim_offer[], boolean, {schema}.held_kind[]),
   {schema}.capacity_of_lane(text[], text, timestamp with time zone),
   {schema}.capacity_of_lane_on_node(text[], text, timestamp with time zone),
+  {schema}.changed_lanes({schema}.mark, text[]),
+  {schema}.changed_lanes_on_node({schema}.mark, text[]),
   {schema}.changes_that_matter({schema}.held_lane[]),
   {schema}.changes_that_matter_on_node({schema}.held_lane[]),
   {schema}.choose_by_turns(

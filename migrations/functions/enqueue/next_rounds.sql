@@ -54,7 +54,7 @@ $venturi_is_cancelled_run$;
 
 -- Lets new jobs continue the line of an earlier one, if they have its kind or its lane. Any other
 -- job is no round of it, and a filter for the one need not have matched the other.
--- Cancels those that a cancel of their causes has meant.
+-- It then cancels each new job that would bring back a kind which was cancelled in that line.
 CREATE OR REPLACE FUNCTION {schema}.link_rounds(earlier bigint, jobs bigint[]) RETURNS void
 LANGUAGE plpgsql VOLATILE
 AS $venturi_link_rounds$
@@ -70,7 +70,7 @@ BEGIN
       SELECT given.id
       FROM unnest(line.causes) given (id), round_of(given.id) own
       WHERE own.kind <> ALL (line.names COLLATE "C")
-        -- Who has brought a cancelled job back wants its line to go on.
+        -- If a job was cancelled and then retried, its line begins again.
         AND NOT EXISTS (
           SELECT FROM journal entry
           WHERE entry.job_id = earlier AND entry.event {hint.no_index} = {event.cancelled}

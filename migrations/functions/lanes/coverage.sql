@@ -43,27 +43,6 @@ AS $venturi_changes_of_queue$
     {hint.keep_subquery}) change
 $venturi_changes_of_queue$;
 
--- The lanes of these kinds that have changes which no claim has taken. NULL means that any lane may
--- have one: there are 500 changes or more, there is a walk, or the mark does not tell.
-CREATE OR REPLACE FUNCTION {schema}.changed_lanes(known {schema}.mark, kinds text[]) RETURNS text[]
-LANGUAGE plpgsql STABLE
-AS $venturi_changed_lanes$
-BEGIN
-  IF NOT bounds_changes(known, kinds) THEN
-    RETURN NULL;
-  END IF;
-  RETURN (
-    SELECT coalesce(array_agg(untaken.lane), '{}')
-    FROM (
-      SELECT change.*
-      FROM unnest(kinds) own (kind),
-        unnest('{0,1,2}'::smallint[]) level (priority),
-        changes_of_queue(known, own.kind, level.priority) change
-      LIMIT 500) untaken
-    HAVING count(*) < 500 AND bool_or(is_walk(untaken.sweeps, untaken.since)) IS NOT TRUE);
-END
-$venturi_changed_lanes$;
-
 -- No ready job of a lane is older than this, unless a turn covers it. 'infinity': there is none.
 CREATE OR REPLACE FUNCTION {schema}.changed_since(known {schema}.mark, names text[], of_lane text)
 RETURNS timestamptz

@@ -224,7 +224,7 @@ $venturi_next_in_order$;
 
 -- The job of an ordered lane that is next, whether or not a worker has made it ready yet.
 --   known           from complete_mark
---   since           an age that the changes and turns of the lane may not name any more
+--   since           the age of the oldest job whose change the caller has deleted
 --   most_overdue    as in overdue_in_lane
 --   reason          'earlier job' if that job is not due yet, or 'dead job'. The rest is then NULL
 --   kind, priority  NULL unless the job is ready
