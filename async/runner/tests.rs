@@ -85,6 +85,8 @@ impl AsyncHandler<Arc<Drops>> for Mine {
 fn start(payload: &str, drops: &Arc<Drops>) -> Run {
     let job = ClaimedJob {
         suspect: false,
+        has_key: false,
+        fills_limit: false,
         expired: false,
         needs_record: false,
         slot_wait: std::time::Duration::ZERO,

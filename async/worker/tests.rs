@@ -104,6 +104,8 @@ fn new_run(worker_loop: &WorkerLoop<String>, job: i64) -> WorkerMessage {
     let at = std::time::SystemTime::UNIX_EPOCH;
     let job = ClaimedJob {
         suspect: false,
+        has_key: false,
+        fills_limit: false,
         expired: false,
         needs_record: false,
         slot_wait: std::time::Duration::ZERO,

@@ -83,7 +83,7 @@ impl Probe {
 type Params = Vec<Box<dyn ToSql + Sync>>;
 
 fn claim_params(kinds: &[String], want: i32) -> Params {
-    let (passes_busy, is_ahead) = (false, false);
+    let (draw, is_ahead, is_probe) = (0_i64, false, false);
     vec![
         Box::new(WORKER),
         Box::new(vec![LEASE; kinds.len()]),
@@ -94,10 +94,12 @@ fn claim_params(kinds: &[String], want: i32) -> Params {
         Box::new(SPARE),
         Box::new(Vec::<i64>::new()),
         Box::new(true),
-        Box::new(0),
-        Box::new(true),
-        Box::new(passes_busy),
+        Box::new(draw),
+        Box::new(None::<i32>),
+        Box::new(None::<std::time::SystemTime>),
+        Box::new(None::<String>),
         Box::new(is_ahead),
+        Box::new(is_probe),
         Box::new(Vec::<String>::new()),
     ]
 }

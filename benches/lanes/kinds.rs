@@ -47,7 +47,7 @@ impl Worker {
              SELECT n % {kinds}, n / {kinds} % 100, -1, 'null', clock_timestamp() FROM generate_series(1, {jobs}) n"
         ))?;
         let mut client = session::open(server)?;
-        let exchange = client.prepare(&statements::text("exchange_in_lanes", &schema)?)?;
+        let exchange = client.prepare(&statements::text("exchange_completed", &schema)?)?;
         let kinds = (0..kinds).map(|nth| nth.to_string()).collect();
         let mut it = Self { client, exchange, kinds, running: Vec::new(), times: Vec::new() };
         while !it.client.query(&format!("SELECT FROM {schema}.lane_change LIMIT 1"), &[])?.is_empty() {
@@ -70,12 +70,13 @@ impl Worker {
     fn exchange(&mut self) -> Result<usize> {
         let (leases, capacities) = (vec![900.0; self.kinds.len()], vec![16; self.kinds.len()]);
         let (runs, none) = (vec![1; self.running.len()], Vec::<i64>::new());
-        let (cursor, notes, attachments) = (None::<&str>, Vec::<&str>::new(), Vec::<Value>::new());
+        let (lingers, notes, attachments) = (None::<&str>, Vec::<&str>::new(), Vec::<Value>::new());
         let (is_ahead, is_probe, slot_waits) = (false, false, None::<Vec<f64>>);
+        let (draw, declared) = (self.running.first().copied().unwrap_or(0), Vec::<&str>::new());
         #[rustfmt::skip]
         let rows = self.client.query(&self.exchange, &[
-            &"bench", &leases, &self.kinds, &capacities, &0, &16, &0, &none, &true, &cursor, &0.0,
-            &None::<i32>, &None::<SystemTime>, &"{}", &is_ahead, &is_probe,
+            &"bench", &leases, &self.kinds, &capacities, &0, &16, &0, &none, &true, &draw,
+            &None::<i32>, &None::<SystemTime>, &lingers, &is_ahead, &is_probe, &declared,
             &self.running, &runs, &none, &notes, &attachments, &slot_waits,
         ])?;
         self.running = rows.iter().filter_map(|row| row.get("id")).collect();

@@ -27,13 +27,13 @@ DECLARE
   -- Our functions that run as their owner, without the triggers. The schema may hold such functions
   -- of the application, too, and no role must get those.
   definers   CONSTANT text[] := ARRAY[
-    'advance_mark', 'bounds_of_counts', 'cleanup_start', 'current_mark', 'done_with_children',
-    'earlier_run', 'end_of_erasure_step', 'follow_clock', 'follows_earlier_task',
-    'forget_key_notes', 'has_due_schedules', 'has_wakes', 'is_attended', 'is_followed_in_order',
-    'is_lock_wanted', 'jobs_in_waiting_lanes', 'kind_expires', 'kind_replaces', 'missing_key',
-    'noted_lanes', 'ready_since', 'renew_key_marks', 'setup_problems', 'stay_home', 'stop_wanting',
-    'store_cleanup_position', 'take_id', 'take_notifications', 'take_notifications_at_home', 'tell',
-    'times_of_key', 'total_with_children', 'want_lock'];
+    'advance_mark', 'announce_jobs', 'bounds_of_counts', 'cleanup_start', 'current_mark',
+    'done_with_children', 'earlier_run', 'end_of_erasure_step', 'follow_clock',
+    'follows_earlier_task', 'forget_key_notes', 'has_due_schedules', 'has_wakes', 'is_attended',
+    'is_followed_in_order', 'is_lock_wanted', 'jobs_in_waiting_lanes', 'kind_expires',
+    'kind_replaces', 'missing_key', 'noted_lanes', 'ready_since', 'renew_key_marks',
+    'setup_problems', 'stay_home', 'stop_wanting', 'store_cleanup_position', 'take_id', 'tell',
+    'times_of_key', 'total_with_children', 'want_lock', 'watch_busy_kinds'];
   -- The one schema that the role gets to use.
   opened     CONSTANT regnamespace := (
     SELECT named.oid FROM pg_namespace named WHERE named.nspname = coalesce(wrappers, own_name));

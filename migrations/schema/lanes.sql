@@ -26,7 +26,7 @@ CREATE INDEX live_lanes ON {schema}.live (kind, priority, lane, created_at, id)
 -- Jobs that have begun. Limits count the running ones, and those that wait for their next try hold
 -- up an ordered lane. The time is the one for which the mark has ranges, so a scan can step over
 -- the entries that an old snapshot keeps. Statements write it as `begun_key`.
--- A claim gives a job without a lane the empty one if its kind has limits, so that it is counted.
+-- A claim gives a job without a lane the empty one, so that an ordered lane finds it.
 CREATE INDEX live_begun ON {schema}.live (
   kind, state, lane, (CASE WHEN state = 1 THEN visible_at ELSE claimed_at END))
   WHERE lane IS NOT NULL AND state > 0 AND (run_count > 0 OR keeps_place);
@@ -105,7 +105,8 @@ CREATE TABLE {schema}.kind_state (
   kind         text        COLLATE "C" NOT NULL,
   -- An operator has paused the kind, so its jobs stay pending.
   paused_at    timestamptz,
-  -- 1: the kind has limits or cools down. Claims that would check neither leave its jobs alone.
+  -- 1: the kind has limits or cools down. More: it uses a feature of a newer release, so these
+  -- workers leave its jobs alone, and go on with all other kinds.
   needs        int         NOT NULL DEFAULT 0,
   -- All names of a renamed kind, the current one first. They share their limits and their order.
   -- Each name has a row with the same array. NULL: the kind has one name.
@@ -189,21 +190,14 @@ CREATE TABLE {schema}.turn (
   due           timestamptz,
   -- The age of its oldest ready job. NULL: it is empty.
   since         timestamptz,
-  -- No running job of the lane was claimed before this time, so a count may begin there.
-  running_since timestamptz NOT NULL,
   checked_at    timestamptz NOT NULL,
   priority      smallint    NOT NULL,
   -- How many claims in a row could take none of its jobs, as when those are locked.
   misses        smallint    NOT NULL,
   kind          text        COLLATE "C" NOT NULL,
   lane          text        COLLATE "C" NOT NULL,
-  -- The last of `job_ages`. A change up to this time outdates the list.
-  next_by       timestamptz,
-  -- Of the kind's names and order, for which `running_since` holds. NULL: one name, and no order.
-  rules_hash    bigint,
-  -- Its oldest ready jobs and their ages, which spare a backlog its searches. A claim checks each.
+  -- Its first element is the oldest ready job, from which a claim reads the lane.
   job_ids       bigint[],
-  job_ages      timestamptz[],
   -- Its position in the round-robin, kept for a claim that may take a suspect.
   passed_at     timestamptz,
   -- Its position in the round-robin, kept while another priority uses up the lane's capacity.

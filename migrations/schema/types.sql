@@ -1,8 +1,8 @@
 -- The values that the functions pass to each other. No table stores any of them.
 --
--- An enqueue with a key and a claim through lanes each consist of many small functions. Without
--- these types, each would need dozens of parameters, or a temporary table, which every call would
--- have to write. So the functions pass rows, and arrays of rows.
+-- An enqueue with a key and a claim each consist of many small functions. Without these types, each
+-- would need dozens of parameters, or a temporary table, which every call would have to write. So
+-- the functions pass rows, and arrays of rows.
 --
 -- They build most rows by position, as in `(starts, period, burst, windows)::rate`. So the order of
 -- the fields matters, and a new field goes at the end, where an upgrade can add it.
@@ -53,23 +53,11 @@ CREATE TYPE {schema}.stored_task AS (
   wakes  boolean       -- workers have to hear of it
 );
 
--- All claims
+-- Limits
 --
 -- Two numbers say how many more jobs of a kind or a lane may start. *Permits* are what a
 -- concurrency limit leaves, and *starts* what a rate allows now. With `in_all(10)`, 7 running jobs
 -- and a rate that allows 2 starts, a kind has 3 permits and 2 starts, so a claim takes 2 jobs.
-
--- An announced job: a ready job that a claim by ID has been told of.
-CREATE TYPE {schema}.named_job AS (
-  id           bigint,
-  kind         text COLLATE "C",
-  priority     smallint,
-  lane         text COLLATE "C",  -- NULL: it is in none
-  created_at   timestamptz,
-  visible_at   timestamptz,
-  is_limited   boolean,           -- its kind has limits, or cools down
-  needs_search boolean            -- whatever capacity there is
-);
 
 -- A rate, as in the table `limits`.
 CREATE TYPE {schema}.rate AS (
@@ -98,7 +86,7 @@ CREATE TYPE {schema}.held_kind AS (
   rate    {schema}.rate
 );
 
--- Claims through lanes (functions/claim/README.md)
+-- The claim (functions/claim/README.md)
 --
 -- Say a worker asks for 2 jobs of the kinds `mail` and `sync` (claim_terms). Only `sync` has jobs,
 -- of normal priority (queue_head), and it has no limit in all (kind_room). The claim locks its lane
@@ -211,6 +199,8 @@ CREATE TYPE {schema}.claim_reply AS (
   too_late      boolean,           -- it should have started earlier, and must not start any more
   needs_record  boolean,           -- if it is fetched ahead, its start has to be stored first
   suspect       boolean,
+  has_key       boolean,
+  fills_limit   boolean,           -- it has taken the last permit of its lane or its kind
   batch_limit   int,               -- the most jobs in its batch. NULL: any number
   failure_count int,
   trace         text,
@@ -218,10 +208,14 @@ CREATE TYPE {schema}.claim_reply AS (
   parent        bigint,
   carry         json,
   payload       json,
-  more          boolean,           -- slots stay free, and another claim should follow at once
-  busy          boolean,           -- other transactions hold the work that it has left
-  free_in       double precision,  -- seconds until a claim may find more
-  served        boolean,           -- it has met work in kinds with lanes or limits
-  wakes         text[],            -- the kinds whose workers should hear of new turns. '*': all
-  waiting_kinds text[]             -- those in which work is left. NULL: the claim is full
+  -- What is left, as find_rest says. A kind may be in several lists, and an empty one is NULL.
+  ready_kinds   text[],
+  are_locked    boolean,           -- other transactions hold the work of the ready kinds
+  full_kinds    text[],
+  timed_kinds   text[],
+  opens_in      double precision[],
+  gaps          double precision[],
+  moved_turns   boolean,
+  used_rates    boolean,           -- some of the jobs have counted for a rate
+  wakes         text[]             -- the kinds whose workers should hear of new turns. '*': all
 );

@@ -266,6 +266,8 @@ CREATE TYPE {schema}.claim_reply AS (
   too_late      boolean,
   needs_record  boolean,
   suspect       boolean,
+  has_key       boolean,
+  fills_limit   boolean,
   batch_limit   int,
   failure_count int,
   trace         text,
@@ -273,13 +275,26 @@ CREATE TYPE {schema}.claim_reply AS (
   parent        bigint,
   carry         json,
   payload       json,
-  more          boolean,
-  busy          boolean,
-  free_in       double precision,
-  served        boolean,
-  wakes         text[],
-  waiting_kinds text[]
+  ready_kinds   text[],
+  are_locked    boolean,
+  full_kinds    text[],
+  timed_kinds   text[],
+  opens_in      double precision[],
+  gaps          double precision[],
+  moved_turns   boolean,
+  used_rates    boolean,
+  wakes         text[]
 );
+
+CREATE TABLE {schema}.busy_kinds (
+  written_at timestamptz   NOT NULL,
+  kinds      text[]        COLLATE "C" NOT NULL,
+  until      timestamptz[] NOT NULL,
+  CONSTRAINT busy_kinds_pkey PRIMARY KEY (written_at)
+) WITH (vacuum_truncate = false);
+
+COMMENT ON TABLE {schema}.busy_kinds IS
+  'One row: the kinds whose enqueues send no notification, because workers look for them anyway';
 
 DROP INDEX {schema}.live_running;
 CREATE INDEX live_running ON {schema}.live ((coalesce(claimed_at, '-infinity')), id, kind)
@@ -294,6 +309,9 @@ AS $venturi_list_runs$
 BEGIN
 END
 $venturi_list_runs$;
+
+-- They begin to count the running jobs of a lane at this time, which new claims don't store.
+ALTER TABLE {schema}.turn ALTER running_since SET DEFAULT '-infinity';
 
 -- A clock that was ahead
 

@@ -179,6 +179,80 @@ DROP TYPE IF EXISTS
   {schema}.claim_cursor, {schema}.claim_favour, {schema}.claim_offer, {schema}.claim_queue,
   {schema}.claim_request, {schema}.claim_row, {schema}.lane_backlog, {schema}.lane_visit;
 
+-- Their plain claim, their claim by ID, their linger and their outbox.
+DROP FUNCTION IF EXISTS
+  {schema}.announce_ids(text, bigint[]),
+  {schema}.announce_ids_on_node(text, bigint[]),
+  {schema}.announce_wanted({schema}.new_task),
+  {schema}.announce_wanted_on_node({schema}.new_task),
+  {schema}.check_lane({schema}.named_job, bigint[], boolean, timestamp with time zone, boolean),
+  {schema}.check_lane_on_node(
+    {schema}.named_job, bigint[], boolean, timestamp with time zone, boolean),
+  {schema}.choose_named(bigint[], text[], integer[], integer, bigint[], text[], boolean),
+  {schema}.choose_named_on_node(bigint[], text[], integer[], integer, bigint[], text[], boolean),
+  {schema}.claim_named(
+    text, double precision[], text[], integer[], integer, bigint[], bigint[], boolean, text[],
+    bigint[]),
+  {schema}.claim_named_on_node(
+    text, double precision[], text[], integer[], integer, bigint[], bigint[], boolean, text[],
+    bigint[]),
+  {schema}.count_named(bigint[], text[], {schema}.held_kind[]),
+  {schema}.count_named_on_node(bigint[], text[], {schema}.held_kind[]),
+  {schema}.enter_lane({schema}.named_job, {schema}.named_job[], boolean, boolean),
+  {schema}.enter_lane_on_node({schema}.named_job, {schema}.named_job[], boolean, boolean),
+  {schema}.gaps_between_starts(text[]),
+  {schema}.gaps_between_starts_on_node(text[]),
+  {schema}.has_lingered_in_shared_lane(text[], integer, double precision, bigint[]),
+  {schema}.has_lingered_in_shared_lane_on_node(text[], integer, double precision, bigint[]),
+  {schema}.hash_of_rules(text[], boolean),
+  {schema}.hash_of_rules_on_node(text[], boolean),
+  {schema}.insert_jobs(
+    text, boolean, text[], smallint[], json[], text[], double precision[],
+    timestamp with time zone[], text[], double precision[], text[]),
+  {schema}.insert_jobs_on_node(
+    text, boolean, text[], smallint[], json[], text[], double precision[],
+    timestamp with time zone[], text[], double precision[], text[]),
+  {schema}.is_first_in_lane({schema}.mark, {schema}.named_job, bigint[]),
+  {schema}.is_first_in_lane_on_node({schema}.mark, {schema}.named_job, bigint[]),
+  {schema}.is_next_in_order(
+    {schema}.mark, {schema}.named_job, boolean, timestamp with time zone, timestamp with time zone),
+  {schema}.is_next_in_order_on_node(
+    {schema}.mark, {schema}.named_job, boolean, timestamp with time zone, timestamp with time zone),
+  {schema}.kinds_with_work_in_lanes({schema}.mark, text[]),
+  {schema}.kinds_with_work_in_lanes_on_node({schema}.mark, text[]),
+  {schema}.lane_entries_read(),
+  {schema}.lane_entries_read_on_node(),
+  {schema}.lock_named({schema}.named_job),
+  {schema}.lock_named_on_node({schema}.named_job),
+  {schema}.named_jobs(bigint[], text[]),
+  {schema}.named_jobs_on_node(bigint[], text[]),
+  {schema}.next_batch(text[], integer, double precision, bigint[]),
+  {schema}.next_batch_on_node(text[], integer, double precision, bigint[]),
+  {schema}.next_in_order({schema}.mark, text[], text, boolean, timestamp with time zone),
+  {schema}.next_in_order_on_node({schema}.mark, text[], text, boolean, timestamp with time zone),
+  {schema}.outbox_key(text),
+  {schema}.outbox_key_on_node(text),
+  {schema}.relay_notifications(boolean),
+  {schema}.relay_notifications_on_node(boolean),
+  {schema}.room_for_named({schema}.named_job, boolean),
+  {schema}.room_for_named_on_node({schema}.named_job, boolean),
+  {schema}.send_notifications(bigint[], text[], bigint[]),
+  {schema}.send_notifications_on_node(bigint[], text[], bigint[]),
+  {schema}.start_in_lanes({schema}.named_job[], {schema}.rate[], tid[], timestamp with time zone),
+  {schema}.start_in_lanes_on_node(
+    {schema}.named_job[], {schema}.rate[], tid[], timestamp with time zone),
+  {schema}.store_bound({schema}.named_job, timestamp with time zone, bigint),
+  {schema}.store_bound_on_node({schema}.named_job, timestamp with time zone, bigint),
+  {schema}.take_notifications(boolean),
+  {schema}.take_notifications_on_node(boolean),
+  {schema}.take_notifications_at_home(boolean),
+  {schema}.take_notifications_at_home_on_node(boolean),
+  {schema}.turn_of(text, text, smallint),
+  {schema}.turn_of_on_node(text, text, smallint),
+  {schema}.turns_in_lane(text, text),
+  {schema}.turns_in_lane_on_node(text, text);
+DROP TYPE IF EXISTS {schema}.named_job;
+
 -- A column stays if something of the user's depends on it, such as a view with SELECT *.
 DO LANGUAGE plpgsql $venturi_columns$
 DECLARE
@@ -188,7 +262,11 @@ BEGIN
   FOR command IN
     SELECT pg_catalog.format('ALTER TABLE %s DROP COLUMN %I', own.oid::regclass, unused.column_name)
     FROM (VALUES
-      ('schedule', 'confirmed_at')) unused (table_name, column_name)
+      ('schedule', 'confirmed_at'),
+      ('turn', 'job_ages'),
+      ('turn', 'next_by'),
+      ('turn', 'rules_hash'),
+      ('turn', 'running_since')) unused (table_name, column_name)
     JOIN pg_catalog.pg_class own
       ON own.relnamespace = home AND own.relname = unused.table_name
     JOIN pg_catalog.pg_attribute field
@@ -197,7 +275,8 @@ BEGIN
       SELECT FROM pg_catalog.pg_depend need
       WHERE need.refclassid = 'pg_catalog.pg_class'::regclass
         AND need.refobjid = own.oid
-        AND need.refobjsubid = field.attnum)
+        AND need.refobjsubid = field.attnum
+        AND need.classid <> 'pg_catalog.pg_attrdef'::regclass)
   LOOP
     EXECUTE command;
   END LOOP;

@@ -19,8 +19,12 @@ pub(crate) struct ClaimedJob {
     pub(crate) claimed_at: SystemTime,
     /// Failures before this run.
     pub(crate) failure_count: i32,
-    /// `true` when this job may have ended a worker, or made its batch panic. `claim.sql` has the rule.
+    /// `true` when this job may have ended a worker, or made its batch panic.
     pub(crate) suspect: bool,
+    /// It has a dedup key, so the next job with that key may wait for its end.
+    pub(crate) has_key: bool,
+    /// It has taken the last permit of its lane or its kind.
+    pub(crate) fills_limit: bool,
     /// `true` when the job should have started earlier. It must not start any more.
     pub(crate) expired: bool,
     /// If it was fetched ahead, the server has to store its start before its handler begins.
@@ -30,7 +34,7 @@ pub(crate) struct ClaimedJob {
     /// The most jobs in its batch, after a call has failed as a whole.
     pub(crate) batch_limit: Option<usize>,
     pub(crate) trace: Option<Arc<str>>,
-    /// Empty means that it has no lane, and counts for the limits of its kind.
+    /// Empty means that it has none.
     pub(crate) lane: Option<Arc<str>>,
     /// The job that waits for the end of this one.
     pub(crate) parent: Option<i64>,

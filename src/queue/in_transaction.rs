@@ -81,7 +81,7 @@ where
             return Some(if self.is_chain { EnqueueChain(keyed).into() } else { keyed.into() });
         }
         let Some(Request::Enqueue(jobs)) = self.requests.pop_front() else { return None };
-        Some(InsertJobs { calls: vec![jobs], notify: self.notify, keeps_ids: false }.into())
+        Some(InsertJobs { calls: vec![jobs], notify: self.notify }.into())
     }
 
     /// Gets the next requests when all are answered. Calls `merge` for each task that has met a pending job.
@@ -134,7 +134,7 @@ pub(crate) fn failed(error: ClientError) -> Error {
 /// The statement for the request of a raw job, which needs no second round.
 pub(crate) fn raw_statement(request: Request, notify: bool) -> Result<AnyStatement, Error> {
     match request {
-        Request::Enqueue(jobs) => Ok(InsertJobs { calls: vec![jobs], notify, keeps_ids: false }.into()),
+        Request::Enqueue(jobs) => Ok(InsertJobs { calls: vec![jobs], notify }.into()),
         Request::Keyed(it) => Ok(EnqueueKeyed { rows: vec![it.keyed], wait: true, notify }.into()),
         _ => Err(Error::defect("enqueueing: the request stores no job")),
     }

@@ -84,7 +84,7 @@ impl QueueEngine {
                 continue;
             }
             for (job, id) in jobs.rows().iter().zip(own).filter(|_| !told) {
-                self.notifications.add_with_id(&job.kind, id.id, id.due_in.unwrap_or_default());
+                self.notifications.add_one_job(&job.kind, id.due_in.unwrap_or_default());
             }
             self.done.push((call, response));
         }

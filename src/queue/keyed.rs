@@ -285,10 +285,8 @@ impl QueueEngine {
             });
         }
         let notifies = wakes && self.settings.notify;
-        if notifies && effect == Effect::Inserted {
-            self.notifications.add_with_id(&job.kind, id, due_in);
-        } else if notifies {
-            self.notifications.add_job(&job.kind, due_in);
+        if notifies {
+            self.notifications.add_one_job(&job.kind, due_in);
         }
         notifies
     }

@@ -52,7 +52,7 @@ use crate::queue::queries::keyed::EnqueueKeyed;
 use crate::queue::queries::{InsertJobs, ReserveIds};
 use crate::schema::check::CheckVersion;
 use crate::schema::setup::CheckSetup;
-use crate::sql::notify::{Naming, Notify};
+use crate::sql::notify::Notify;
 use crate::sql::pending_notifications::PendingNotifications;
 use crate::sql::session::LockWait;
 use crate::sql::statement::{AnyStatement, Reply};
@@ -382,8 +382,7 @@ impl QueueEngine {
             return self.next_alone();
         }
         let jobs = calls.iter().map(|call| call.request.clone()).collect();
-        let keeps_ids = self.may_notify_behind() && notifying::naming_of(&calls) == Naming::KeptIds;
-        Some((InsertJobs { calls: jobs, notify: false, keeps_ids }.into(), QueuePurpose::Enqueue(calls, None)))
+        Some((InsertJobs { calls: jobs, notify: false }.into(), QueuePurpose::Enqueue(calls, None)))
     }
 
     /// A call that shares its statement with no other. `gather` stopped at it.
@@ -461,7 +460,7 @@ impl QueueEngine {
             QueuePurpose::Want => {}
             QueuePurpose::Wake => {
                 let woken = reply.take::<Wake>()?;
-                woken.jobs.iter().for_each(|(job, kind)| self.notifications.add_with_id(kind, *job, 0.0));
+                woken.jobs.iter().for_each(|(_, kind)| self.notifications.add_one_job(kind, 0.0));
                 woken.kinds.iter().for_each(|kind| self.notifications.add_job(kind, 0.0));
                 self.notifications.cancelled.extend(woken.cancelled);
             }

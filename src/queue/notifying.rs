@@ -11,14 +11,12 @@ use std::time::Instant;
 
 use crate::connection::state::StatementId;
 use crate::handler::queries::wake::Wake;
-use crate::job::submit::NewJobs;
-use crate::sql::notification::FEW_JOBS;
-use crate::sql::notify::{Naming, Notify};
+use crate::sql::notify::Notify;
 use crate::sql::pending_notifications::PendingNotifications;
 use crate::sql::session::LockWait;
 use crate::sql::statement::AnyStatement;
 
-use super::call::{Call, CallId, Response};
+use super::call::{CallId, Response};
 use super::{QueueEngine, QueuePurpose};
 
 /// A notification that was sent behind new jobs.
@@ -34,7 +32,7 @@ impl QueueEngine {
     }
 
     /// A pooler could give the two transactions to two sessions.
-    pub(super) fn may_notify_behind(&self) -> bool {
+    fn may_notify_behind(&self) -> bool {
         self.settings.notify && !self.settings.pooled
     }
 
@@ -48,9 +46,9 @@ impl QueueEngine {
                     if job.delay > 0.0 || job.due_at.is_some() {
                         return QueuePurpose::Enqueue(calls, None);
                     }
-                    notifications.add_job(&job.kind, 0.0);
+                    notifications.add_one_job(&job.kind, 0.0);
                 }
-                let notify = Notify { naming: naming_of(&calls), ..notifications.take_notification(&self.channel) };
+                let notify = notifications.take_notification(&self.channel);
                 let id = self.execute(notify.clone().into(), LockWait::Long);
                 QueuePurpose::Enqueue(calls, Some((id, notify)))
             }
@@ -90,7 +88,7 @@ impl QueueEngine {
     /// the right to take locks, or the server the memory. If that fails too, workers find the jobs when they poll.
     pub(super) fn notification_failed(&mut self, answers: Vec<(CallId, Response)>, notify: Notify) {
         if self.connection.is_up() && !notify.keys.is_empty() {
-            let notify = Notify { keys: Vec::new(), naming: Naming::None, ..notify };
+            let notify = Notify { keys: Vec::new(), ..notify };
             self.refused_notification = Some((notify.clone().into(), QueuePurpose::Notify(answers, notify)));
         } else {
             self.answer_all(answers);
@@ -104,15 +102,5 @@ impl QueueEngine {
         } else {
             self.done.push((id, response));
         }
-    }
-}
-
-/// How the notification behind these calls names their jobs.
-pub(super) fn naming_of(calls: &[Call<NewJobs>]) -> Naming {
-    let kinds = calls.iter().flat_map(|call| call.request.rows()).map(|job| &job.kind);
-    match Vec::from_iter(kinds.take(FEW_JOBS + 1)).as_slice() {
-        [_] => Naming::LastId,
-        all @ [first, ..] if all.len() <= FEW_JOBS && all.iter().all(|kind| kind == first) => Naming::KeptIds,
-        _ => Naming::None,
     }
 }

@@ -260,29 +260,24 @@ fn a_call_is_answered_when_its_notification_has_been_sent() {
 fn new_jobs_and_their_notification_are_sent_together() {
     let mut queue = TestQueue::ready();
     queue.enqueue(1, 0.0);
-    assert!(
-        matches!(queue.in_flight[1].1.get::<Notify>(), Some(it) if it.naming == Naming::LastId && it.payload == "v1;a;0")
-    );
+    assert!(matches!(queue.in_flight[1].1.get::<Notify>(), Some(it) if it.has_lot && it.payload == "v1;a;0"));
     queue.store();
     queue.reply(Reply::new::<Notify>(true));
     queue.enqueue_many(2, 3);
-    assert!(queue.in_flight[0].1.get::<InsertJobs>().unwrap().keeps_ids);
-    assert_eq!(queue.in_flight[1].1.get::<Notify>().unwrap().naming, Naming::KeptIds);
+    assert!(queue.in_flight[1].1.get::<Notify>().unwrap().has_lot);
     queue.store();
     queue.reply(Reply::new::<Notify>(true));
     queue.enqueue_many(3, 17);
-    assert_eq!(queue.in_flight[1].1.get::<Notify>().unwrap().naming, Naming::None);
+    assert!(!queue.in_flight[1].1.get::<Notify>().unwrap().has_lot);
 }
 
 #[test]
-fn behind_a_pooler_a_few_jobs_are_announced_by_id_and_leave_nothing_in_the_session() {
-    for (jobs, announced) in [(16, Some(16)), (17, None)] {
+fn behind_a_pooler_a_few_jobs_are_announced_with_a_lot() {
+    for (jobs, has_lot) in [(16, true), (17, false)] {
         let mut queue = TestQueue::ready_with(QueueSettings { pooled: true, ..QueueSettings::default() });
         queue.enqueue_many(1, jobs);
-        assert!(!queue.sent().get::<InsertJobs>().unwrap().keeps_ids);
         queue.store();
-        let notification = crate::sql::notification::parse(&queue.sent().get::<Notify>().unwrap().payload);
-        assert_eq!(notification.jobs.map(|(_, ids)| ids.len()), announced);
+        assert_eq!(queue.sent().get::<Notify>().unwrap().has_lot, has_lot);
     }
 }
 
@@ -295,7 +290,7 @@ fn a_notification_follows_the_answer_if_it_depends_on_it_or_if_there_is_a_pooler
     queue.enqueue(1, 0.0);
     assert_eq!(queue.in_flight.len(), 1);
     queue.store();
-    assert!(matches!(queue.sent().get::<Notify>(), Some(it) if it.naming == Naming::None));
+    assert!(queue.sent().is::<Notify>());
 }
 
 #[test]
@@ -372,7 +367,7 @@ fn ready_and_scheduled_jobs_of_one_insert_are_announced_apart() {
     let jobs = vec![job("a", 0.0), job("a", 2.0), job("b", 1.5)];
     queue.tell(QueueInput::Call(1, Request::Enqueue(NewJobs::new(jobs))));
     queue.store();
-    for payload in ["v1;a;0;job=1", "v1;a,b;1500"] {
+    for payload in ["v1;a;0", "v1;a,b;1500"] {
         assert!(queue.answers.is_empty(), "the program may end when it has its result");
         assert_eq!(notified(&queue), payload);
         queue.reply(Reply::new::<Notify>(true));

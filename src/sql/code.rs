@@ -29,7 +29,7 @@ fn literals() -> HashMap<String, String> {
     all.extend([("needs", "nothing", 0), ("needs", "limits", 1)]);
     // `live.losses`: a job that was lost with its worker so often in a row is a suspect.
     all.push(("losses", "of_suspect", 2));
-    // The milliseconds in a notification that is about no jobs, and the most IDs in one that is.
+    // The milliseconds in a notification that is about no jobs, and the most jobs that get a lot.
     all.push(("notification", "never", i64::try_from(NEVER.as_millis()).unwrap_or(i64::MAX)));
     all.push(("notification", "few_jobs", i64::try_from(FEW_JOBS).unwrap_or(i64::MAX)));
     let placeholder = |group, name: &str| format!("{group}.{}", name.to_lowercase().replace('-', "_"));
@@ -153,14 +153,6 @@ groups! {
         AGAIN = 3,
     }
 
-    /// Why the function `claim_named` has left a job.
-    left: i32 {
-        LOCKED = 0,
-        NEEDS_SEARCH = 1,
-        NEEDS_LANES = 2,
-        QUEUED_IN_LANE = 3,
-        LANE_LOCKED = 4,
-    }
     /// The answers of the function `wake_jobs`.
     wake: i32 {
         MAY_START = 0,

@@ -16,13 +16,12 @@
 //!
 //! `;wake=17` names a job of these kinds that has a row in the table `wake`. With `;wakes`, a worker that stops leaves some rows there to the others.
 //!
-//! `;job=17,18` names all new jobs. The worker whose rank owns a job claims it at once
-//! (`src/worker/time_slices.rs`). With `;left=17,18`, a worker names jobs that it could not start,
-//! and with `;passed=17,18` jobs that it has no slot for. `;peers` says that a worker has gained or
-//! lost its rank.
+//! `;lot=17` says that the jobs are few. The worker whose rank owns that number claims them at once
+//! (`src/worker/time_slices.rs`). `;peers` says that a worker has gained or lost its rank.
 //!
-//! `;commits=1` counts transactions that have enqueued jobs. If they are frequent, a worker opens
-//! the outbox, and says so with `;relay=` (`src/worker/notify/outbox.rs`).
+//! `;commit` says that the notification has come with the commit of its jobs. If those are
+//! frequent, a worker makes their kinds busy, and says so with `;busy`
+//! (`src/worker/notify/busy_kinds.rs`).
 
 use std::time::{Duration, SystemTime};
 
@@ -36,8 +35,8 @@ const CANCEL: &str = "cancel=";
 /// Begins the part that tells when the jobs are due by the server's clock.
 const AT: &str = "at=";
 
-/// Begins the part that names all new jobs.
-const JOB: &str = "job=";
+/// Begins the number that says which worker claims a few jobs. The server draws it.
+const LOT: &str = "lot=";
 
 /// Says that someone has changed a schedule. `schedule_changed` in `migrations/functions/schedules.sql` sends it.
 const SCHEDULES: &str = "schedules";
@@ -48,23 +47,17 @@ const WAKE: &str = "wake=";
 /// Says that a worker has left rows in the table `wake`.
 const WAKES: &str = "wakes";
 
-/// Begins the part that names jobs that a worker could not start.
-const LEFT: &str = "left=";
-
-/// Begins the part that names jobs for which a worker has no slot.
-const PASSED: &str = "passed=";
-
 /// Says that a worker has gained or lost its rank.
 const PEERS: &str = "peers";
 
-/// Begins the number of transactions that the notification stands for.
-const COMMITS: &str = "commits=";
+/// Says that the notification has come with the commit of its jobs.
+const COMMIT: &str = "commit";
 
-/// Says that the outbox is in use. Whatever follows in this part is ignored.
-const RELAY: &str = "relay=";
+/// Says that the enqueues of these kinds are silent from now on.
+const BUSY: &str = "busy";
 
-/// More ready jobs than this are not announced by their IDs, because they are for all workers at
-/// once. SQL has it as `{notification.few_jobs}`.
+/// More ready jobs than this get no lot, because they are for all workers at once. SQL
+/// has it as `{notification.few_jobs}`.
 pub(crate) const FEW_JOBS: usize = 16;
 
 /// Instead of kinds that are too many or cannot be written.
@@ -94,15 +87,6 @@ pub(crate) enum CancelledJobs {
     These(Vec<i64>),
 }
 
-/// The workers that claim an announced job at once. The others check it with their next call.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Claimant {
-    /// The one whose rank the ID gives.
-    ByRank,
-    None,
-    All,
-}
-
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Notification {
     pub(crate) kinds: Kinds,
@@ -117,14 +101,14 @@ pub(crate) struct Notification {
     pub(crate) wake: Option<i64>,
     /// A worker has left rows in the table `wake`.
     pub(crate) wakes: bool,
-    /// All jobs that it is about, if it names them.
-    pub(crate) jobs: Option<(Claimant, Vec<i64>)>,
+    /// Only few jobs have one.
+    pub(crate) lot: Option<u64>,
     /// A worker has gained or lost its rank.
     pub(crate) peers: bool,
-    /// How many transactions of applications have enqueued jobs.
-    pub(crate) commits: usize,
-    /// The outbox is in use.
-    pub(crate) relay: bool,
+    /// It has come with the commit of its jobs.
+    pub(crate) is_commit: bool,
+    /// The enqueues of its kinds are silent from now on.
+    pub(crate) is_busy: bool,
 }
 
 impl Notification {
@@ -141,10 +125,10 @@ impl Notification {
             schedules: false,
             wake: None,
             wakes: false,
-            jobs: None,
+            lot: None,
             peers: false,
-            commits: 0,
-            relay: false,
+            is_commit: false,
+            is_busy: false,
         }
     }
 
@@ -180,27 +164,6 @@ pub(crate) fn encode_all(kinds: &[&str], due_in: Duration, cancelled: &[i64]) ->
     let named = format!("{text};{CANCEL}{}", ids.join(","));
     // Still less than PostgreSQL takes.
     if named.len() < MAX_BYTES + MAX_BYTES / 2 { named } else { format!("{text};{CANCEL}{ALL}") }
-}
-
-/// The same text, with the only new job, as `notify.sql` writes it.
-#[cfg(test)]
-pub(crate) fn with_job(text: &str, job: i64) -> String {
-    with_jobs(text, Claimant::ByRank, &[job])
-}
-
-/// The same text, with the jobs that it is about, unless they are too many.
-pub(crate) fn with_jobs(text: &str, claimant: Claimant, jobs: &[i64]) -> String {
-    let ids: Vec<String> = jobs.iter().map(i64::to_string).collect();
-    let named = format!("{text};{}{}", part_for(claimant), ids.join(","));
-    if named.len() < MAX_BYTES { named } else { text.to_owned() }
-}
-
-fn part_for(claimant: Claimant) -> &'static str {
-    match claimant {
-        Claimant::ByRank => JOB,
-        Claimant::None => LEFT,
-        Claimant::All => PASSED,
-    }
 }
 
 /// The text that says only that a worker has gained or lost its rank.
@@ -242,17 +205,16 @@ fn parts(text: &str) -> Option<Notification> {
     let due_in = Duration::from_millis(parts.next()?.parse().ok()?).min(MAX_DELAY);
     let part = |name| parts.clone().find_map(|part| part.strip_prefix(name));
     let cancelled = part(CANCEL).map_or(CancelledJobs::These(Vec::new()), cancelled);
-    let jobs = |claimant| Some((claimant, ids(part(part_for(claimant))?)?));
     Some(Notification {
         due_at: part(AT).and_then(instant),
         cancelled,
         schedules: parts.clone().any(|part| part == SCHEDULES),
         wake: part(WAKE).and_then(|job| job.parse().ok()),
         wakes: parts.clone().any(|part| part == WAKES),
-        jobs: [Claimant::ByRank, Claimant::None, Claimant::All].into_iter().find_map(jobs),
+        lot: part(LOT).and_then(|lot| lot.parse().ok()),
         peers: parts.clone().any(|part| part == PEERS),
-        commits: part(COMMITS).and_then(|count| count.parse().ok()).unwrap_or(0),
-        relay: part(RELAY).is_some(),
+        is_commit: parts.clone().any(|part| part == COMMIT),
+        is_busy: parts.clone().any(|part| part == BUSY),
         ..Notification::about(kinds, due_in)
     })
 }
@@ -361,13 +323,10 @@ mod tests {
     }
 
     #[test]
-    fn jobs_are_announced_by_id_unless_they_are_too_many() {
-        assert_eq!(with_job("v1;a;0", 17), "v1;a;0;job=17");
-        for claimant in [Claimant::ByRank, Claimant::None, Claimant::All] {
-            assert_eq!(parse(&with_jobs("v1;a;0", claimant, &[17, 18])).jobs, Some((claimant, vec![17, 18])));
-        }
-        assert_eq!(parse("v1;a;0;job=x"), some(&["a"], 0));
-        assert_eq!(with_jobs("v1;a;0", Claimant::All, &[i64::MAX; 500]), "v1;a;0");
+    fn a_few_jobs_have_a_lot() {
+        let few = Notification { lot: Some(17), is_commit: true, ..some(&["a"], 0) };
+        assert_eq!(parse("v1;a;0;lot=17;commit"), few);
+        assert_eq!(parse("v1;a;0;lot=x"), some(&["a"], 0));
     }
 
     #[test]

@@ -11,17 +11,8 @@ pub(crate) struct Notify {
     pub(crate) payload: String,
     /// The interests that it concerns. None means all workers.
     pub(crate) keys: Vec<i64>,
-    pub(crate) naming: Naming,
-}
-
-/// The jobs that the server adds to a notification which is sent before their IDs are known.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Naming {
-    None,
-    /// The last job that this session has stored. It is the only new one.
-    LastId,
-    /// The jobs whose insert has left their IDs in this session.
-    KeptIds,
+    /// The jobs are few, so the server adds a lot for the worker that claims them first.
+    pub(crate) has_lot: bool,
 }
 
 impl Notify {
@@ -30,7 +21,7 @@ impl Notify {
     pub(crate) fn new(channel: &str, kinds: &[&str], due_in: Duration, cancelled: &[i64]) -> Self {
         let keys = if cancelled.is_empty() { interest::in_notification_of(channel, kinds) } else { Vec::new() };
         let payload = notification::encode_all(kinds, due_in, cancelled);
-        Self { channel: channel.to_owned(), payload, keys, naming: Naming::None }
+        Self { channel: channel.to_owned(), payload, keys, has_lot: false }
     }
 }
 
@@ -41,13 +32,7 @@ impl Operation for Notify {
     const DOING: &'static str = "sending a notification";
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![
-            param(&self.channel),
-            param(&self.payload),
-            param(&self.keys),
-            param(self.naming != Naming::None),
-            param(self.naming == Naming::KeptIds),
-        ]
+        vec![param(&self.channel), param(&self.payload), param(&self.keys), param(self.has_lot)]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

@@ -1,8 +1,7 @@
 -- notify: tell listening workers that there may be something for them, if a worker listens for it.
 --   $1 channel text (at most 63 bytes)  $2 payload text (less than 8000 bytes)
 --   $3 keys bigint[]   the interests that it concerns (none: all workers)
---   $4 names_jobs bool add the jobs that this session has just stored, as src/sql/notification.rs writes them
---   $5 are_kept bool   they are several, and enqueue.sql has left their IDs in the session
+--   $4 has_lot bool    add a lot, as src/sql/notification.rs describes it
 -- Rows: one: told bool (whether it was sent).  Index: none.
 -- Locks: advisory, on the keys that no other session holds, to the end of the transaction; never waits. If it is sent, also the
 -- database-wide notification lock, while its transaction commits.
@@ -15,7 +14,9 @@
 -- It does not wait until its own commit is on disk. The job is there already, and after a crash no session listens.
 -- OFFSET 0, so that the locks are tried once.
 SELECT set_config('synchronous_commit', 'off', true), t.told,
-       CASE WHEN t.told THEN pg_notify($1::text, concat($2::text, CASE WHEN $4::bool THEN
-         ';job=' || CASE WHEN $5::bool THEN current_setting('venturi.new_jobs', true) ELSE lastval()::text END END)) END
+  CASE WHEN t.told
+    THEN pg_notify(
+      $1::text, concat($2::text, CASE WHEN $4::bool THEN ';lot=' || txid_current() END))
+  END
 FROM (SELECT (SELECT bool_and(pg_try_advisory_xact_lock(key)) FROM unnest($3::bigint[]) key) IS NOT TRUE AS told
       OFFSET 0) t

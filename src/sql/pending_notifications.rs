@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 use std::time::Duration;
 
-use crate::sql::notification::{self, Claimant, FEW_JOBS};
+use crate::sql::notification::{self, FEW_JOBS};
 use crate::sql::notify::Notify;
 use crate::time::seconds;
 
@@ -13,8 +13,8 @@ use crate::time::seconds;
 pub(crate) struct PendingNotifications {
     /// Kinds with new jobs that are ready.
     ready: BTreeSet<String>,
-    /// The IDs of all those jobs, or none. Workers take each ID for a job of each kind, so there are none for several kinds.
-    ids: Vec<i64>,
+    /// How many those are, or more than a few if that is unknown.
+    ready_jobs: usize,
     /// Kinds with new jobs that are scheduled, and the seconds until the first of them is due.
     due: BTreeMap<String, f64>,
     /// Running jobs that a caller has asked to end.
@@ -34,20 +34,17 @@ impl PendingNotifications {
             && !self.has_left_wakes
     }
 
-    /// Adds a job that workers can claim by its ID, if only a few of one kind are ready.
-    pub(crate) fn add_with_id(&mut self, kind: &str, job: i64, due_in: f64) {
-        let joins = (1..FEW_JOBS).contains(&self.ids.len()) && self.ready.contains(kind);
-        if due_in <= 0.0 && (joins || self.ready.is_empty()) {
-            self.ready.insert(kind.to_owned());
-            self.ids.push(job);
-        } else {
-            self.add_job(kind, due_in);
+    /// Adds any number of jobs, which may be work for all workers.
+    pub(crate) fn add_job(&mut self, kind: &str, due_in: f64) {
+        self.add_one_job(kind, due_in);
+        if due_in <= 0.0 {
+            self.ready_jobs = usize::MAX;
         }
     }
 
-    pub(crate) fn add_job(&mut self, kind: &str, due_in: f64) {
+    pub(crate) fn add_one_job(&mut self, kind: &str, due_in: f64) {
         if due_in <= 0.0 {
-            self.ids.clear();
+            self.ready_jobs = self.ready_jobs.saturating_add(1);
             if !self.ready.contains(kind) {
                 self.ready.insert(kind.to_owned());
             }
@@ -71,11 +68,8 @@ impl PendingNotifications {
         };
         let kinds: Vec<&str> = kinds.iter().map(String::as_str).collect();
         let cancelled: Vec<i64> = take(&mut self.cancelled).into_iter().collect();
-        let mut notify = Notify::new(channel, &kinds, due_in, &cancelled);
-        if !self.ids.is_empty() {
-            notify.payload = notification::with_jobs(&notify.payload, Claimant::ByRank, &take(&mut self.ids));
-        }
-        notify
+        let has_lot = (1..=FEW_JOBS).contains(&take(&mut self.ready_jobs));
+        Notify { has_lot, ..Notify::new(channel, &kinds, due_in, &cancelled) }
     }
 }
 
@@ -84,17 +78,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_notification_names_all_its_ready_jobs_or_none() {
-        let around = |other: fn(&mut PendingNotifications)| {
+    fn only_a_few_ready_jobs_get_a_lot() {
+        let has_lot = |others: fn(&mut PendingNotifications)| {
             let mut notifications = PendingNotifications::default();
-            notifications.add_with_id("a", 1, 0.0);
-            other(&mut notifications);
-            notifications.add_with_id("a", 3, 0.0);
-            notifications.take_notification("channel").payload
+            notifications.add_one_job("a", 0.0);
+            others(&mut notifications);
+            notifications.take_notification("channel").has_lot
         };
-        assert_eq!(around(|notifications| notifications.add_with_id("a", 2, 0.0)), "v1;a;0;job=1,2,3");
-        assert_eq!(around(|notifications| notifications.add_with_id("b", 2, 5.0)), "v1;a;0;job=1,3");
-        assert_eq!(around(|notifications| notifications.add_with_id("b", 2, 0.0)), "v1;a,b;0");
-        assert_eq!(around(|notifications| notifications.add_job("a", 0.0)), "v1;a;0");
+        assert!(has_lot(|notifications| notifications.add_one_job("b", 0.0)));
+        assert!(has_lot(|notifications| notifications.add_job("b", 5.0)));
+        assert!(!has_lot(|notifications| notifications.add_job("a", 0.0)));
+        assert!(!has_lot(|notifications| (0..FEW_JOBS).for_each(|_| notifications.add_one_job("a", 0.0))));
     }
 }

@@ -17,8 +17,7 @@ use crate::connection::pooler::Route;
 /// first, because the role's own timeout limits the statement that lifts it. Without `row_security` the server refuses
 /// a statement whose rows row-level security would hide.
 ///
-/// The last five make the text of a value exact, and a day 24 hours long. The cursor of a claim
-/// through lanes, for example, travels as the text of arrays of floats.
+/// The last five make the text of a value exact, and a day 24 hours long.
 pub(crate) const SESSION: &str = include_str!("parts/session.sql");
 
 /// How long a statement waits for a lock. Its connection sends nothing else meanwhile.

@@ -9,6 +9,7 @@
 )]
 
 mod assembled;
+mod busy_kinds;
 mod citus;
 mod codes;
 mod deadlines;
@@ -19,7 +20,6 @@ mod model;
 mod nonsense;
 mod notifying;
 mod overtaken;
-mod relaying;
 mod rights;
 mod statistics;
 mod storm;
@@ -332,6 +332,22 @@ pub(crate) fn named(name: &str) -> Text {
 
 pub(crate) fn ask<Q: Question>(client: &mut impl GenericClient, texts: &Texts, question: &Q) -> Q::Output {
     try_ask(client, texts, question).unwrap()
+}
+
+impl ClaimReply {
+    /// True if a worker would claim again at once.
+    pub(crate) fn has_more(&self) -> bool {
+        !self.rest.ready.is_empty() && !self.rest.are_locked
+    }
+
+    pub(crate) fn is_locked(&self) -> bool {
+        !self.rest.ready.is_empty() && self.rest.are_locked
+    }
+
+    /// The seconds until the first job may start that waits for a time.
+    pub(crate) fn opens_in(&self) -> Option<f64> {
+        self.rest.timed.iter().map(|it| it.opens_in).min().map(|wait| wait.as_secs_f64())
+    }
 }
 
 pub(crate) fn ids(reply: &ClaimReply) -> Vec<i64> {

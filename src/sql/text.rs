@@ -12,14 +12,8 @@ use super::spans::with_span_scans;
 use super::{code, hints, text_form};
 use crate::connection::database::SchemaName;
 
-/// Says how much this code knows about kinds. It leaves the jobs of a kind alone whose `kind_state.needs` is greater.
-///
-/// A feature that changes how a kind has to be run raises this number, and stores it with the kinds that use the feature. So
-/// older workers go on with all other kinds.
-pub(crate) const KNOWN_NEEDS: i32 = 0;
-
 /// Parts that several texts have. A part may contain those below it.
-const PARTS: [(&str, &str); 27] = [
+const PARTS: [(&str, &str); 26] = [
     // It has other parts in it, so it comes before them.
     ("{retrying}", include_str!("parts/retrying.sql")),
     ("{erased_kinds}", include_str!("parts/erased_kinds.sql")),
@@ -35,7 +29,6 @@ const PARTS: [(&str, &str); 27] = [
     ("{unread}", include_str!("parts/unread.sql")),
     ("{sized}", include_str!("parts/sized.sql")),
     ("{kept_columns}", include_str!("parts/kept_columns.sql")),
-    ("{closed_kinds}", include_str!("parts/closed_kinds.sql")),
     ("{known}", include_str!("parts/known.sql")),
     ("{counted_kinds}", include_str!("parts/counted_kinds.sql")),
     ("{entries_between}", include_str!("parts/entries_between.sql")),
@@ -225,11 +218,9 @@ pub(crate) fn render(template: &str, schema: &SchemaName) -> String {
         quoted = format!("U&{}", quoted.replace('\\', r"\\").replace('$', r"\0024"));
         in_text = in_text.replace('$', r"\x24");
     }
-    let needs = KNOWN_NEEDS.to_string();
     let value_of = |placeholder: &str| match placeholder {
         "schema" | "channel" => Some(quoted.as_str()),
         "schema_in_text" => Some(in_text.as_str()),
-        "known_needs" => Some(needs.as_str()),
         _ => code::literal(placeholder).or_else(|| hints::sql(placeholder)),
     };
     let mut sql = String::with_capacity(template.len() + 256);

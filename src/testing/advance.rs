@@ -7,7 +7,7 @@ use std::time::Duration;
 /// `lane_change` comes first, because triggers of the others write to it.
 const TIMES: [(&str, &[&str]); 19] = [
     ("lane_change", &["at", "since"]),
-    ("turn", &["due", "since", "running_since", "checked_at", "next_by", "job_ages", "passed_at", "kept_at"]),
+    ("turn", &["due", "since", "checked_at", "passed_at", "kept_at"]),
     (
         "live",
         &[
@@ -49,7 +49,7 @@ pub(super) fn script(schema: &str, time: Duration) -> String {
     // Citus refuses to subtract from a time whose zone it would have to look up.
     let earlier = |time: &str| format!("timezone('UTC', timezone('UTC', {time}) - make_interval(secs => {seconds}))");
     let assign = |column: &&str| match *column {
-        "times" | "job_ages" | "swept_until" => format!(
+        "times" | "swept_until" => format!(
             "{column} = (SELECT array_agg({} ORDER BY nth) FROM unnest({column}) WITH ORDINALITY u (t, nth))",
             earlier("t")
         ),
@@ -84,6 +84,8 @@ mod tests {
         // Nothing waits for these. The minute is a key, and a new `paused_at` would restart the schedule.
         // Of the migrations, only the first one moves.
         let expected = [
+            "busy_kinds.until",
+            "busy_kinds.written_at",
             "cleanup_position.at",
             "cleanup_position.held_since",
             "cleanup_position.until",

@@ -72,11 +72,6 @@ impl<'a> Capacity<'a> {
         self.kinds.iter().map(|kind| kind.index)
     }
 
-    /// True if a claim for so many jobs has to count the names of a kind together.
-    pub(super) fn shares_capacity(&self, jobs: usize) -> bool {
-        self.kinds.iter().any(|kind| kind.rule.shares_capacity() && kind.slots < jobs)
-    }
-
     /// How many jobs of all kinds may start.
     pub(super) fn slots(&self) -> usize {
         self.kinds.iter().map(|kind| kind.slots).fold(0, usize::saturating_add).min(self.free)

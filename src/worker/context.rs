@@ -74,15 +74,15 @@ impl WorkerContext {
         self.connections.listens() && self.connections.is_up(ConnectionId::Watch)
     }
 
-    /// This worker has made these jobs ready. It claims a few by their IDs, or names them to the workers of their kind.
-    /// If they are many, it tells all workers of their kinds.
+    /// This worker has made these jobs ready. It claims a few itself, or tells one worker of their
+    /// kind. If they are many, it tells all workers of their kinds.
     pub(crate) fn made_ready(&self, jobs: &[(i64, String)]) {
         let are_few = jobs.len() <= FEW_JOBS;
         let mut others: BTreeSet<&str> = BTreeSet::new();
-        for (job, name) in jobs {
+        for (_, name) in jobs {
             match self.rules.kind_index(name) {
-                Some(kind) if are_few => self.out.notice(Notice::MadeReady(kind, *job)),
-                None if are_few => self.out.notice(Notice::Announce(Announcement::ForOthers(name.clone(), *job))),
+                Some(kind) if are_few => self.out.notice(Notice::MadeReady(kind)),
+                None if are_few => self.out.notice(Notice::Announce(Announcement::ForOthers(name.clone()))),
                 _ => _ = others.insert(name),
             }
         }

@@ -10,13 +10,11 @@
 //! | a drain | because otherwise | in `claim/` |
 //! |---|---|---|
 //! | gives priorities their shares without a random start | the order would differ each time | `mod.rs` |
-//! | searches all kinds when a job becomes ready | that job could overtake older ones | `notices.rs` |
-//! | searches after each end under `in_all` | it could end without a job that waited for the permit | `results.rs` |
-//! | does not skip a job that it could not read | it could end while that job is ready | `results.rs` |
+//! | has all kinds in each claim | a new job could overtake older ones | `building.rs` |
 //! | fills an open batch without a timeout | the size of a batch would depend on the load | `batching/batches.rs` |
 //! | ignores the linger of a batch | it would end before the batch is due | `batching/lingering.rs` |
 //!
-//! It also acts as the only worker. It takes no rank and no part in the outbox (`notify/`), claims
+//! It also acts as the only worker. It takes no rank and makes no kind busy (`notify/`), claims
 //! no slots on a second connection (`exchange.rs`), and recovers expired claims without a grace
 //! period (`recovery/grace.rs`).
 //!
@@ -119,7 +117,6 @@ impl DrainProgress {
         let is_over = self.left == 0 || is_quiet && self.confirmed;
         if is_quiet && !is_over {
             self.confirmed = true;
-            // Only a claim finds jobs in lanes.
             out.notice(Notice::Claimable);
             out.notice(Notice::PollWanted);
         }

@@ -11,7 +11,7 @@ use super::health::{Ping, SchemaCheck};
 use super::lease::{reconcile::Reconciler, renew::Renewer};
 use super::notice::{Admission, Directive, Notice};
 use super::notify::{Notifier, subscription::Subscription};
-use super::notify::{outbox::OutboxTimer, peers::Peers};
+use super::notify::{busy_kinds::BusyKinds, peers::Peers};
 use super::remaining::Remaining;
 use super::runs::{
     cancellations::Cancelling, failing::FailureDetector, stall::StallDetector, window_checks::WindowChecks,
@@ -93,7 +93,7 @@ impl Engine {
             Scheduled::new(WindowChecks::default()),
             Scheduled::new(Notifier::default()),
             Scheduled::new(Peers::default()),
-            Scheduled::new(OutboxTimer::default()),
+            Scheduled::new(BusyKinds::new(&cx)),
             Scheduled::new(StallDetector::default()),
             Scheduled::new(FailureDetector::default()),
         ];

@@ -5,10 +5,9 @@
 //!
 //! The second connection only has the simple part of the work, so that all other rules are about one:
 //! 1. It settles completed jobs, and claims as many. So the slots that are free belong to the work connection.
-//! 2. It claims only after full claims, and only if no kind has a cap, reserved slots, batches, a lane or a limit, and the worker shares
-//!    no slots. So these never depend on two claims.
+//! 2. It claims only after full claims, and only if no kind has a cap, reserved slots or batches,
+//!    and the worker shares no slots. So these never depend on two claims.
 //! 3. It never claims a suspect, and it waits while less urgent jobs should get their quota.
-//! 4. Among several kinds, it leaves the first rows to the work connection, so that they don't choose the same ones.
 //!
 //! In a worker that fetches ahead, it fills the window instead, under the rules of
 //! `claim/batching/ahead.rs`.
@@ -19,7 +18,7 @@ use std::time::{Duration, Instant};
 
 use tokio_postgres::error::SqlState;
 
-use super::claim::Claimer;
+use super::claim::{Claimer, MAX_FETCH_SIZE};
 use super::kinds::KindRule;
 use super::lease::doubt::JobsInDoubt;
 use super::queries::claim::Purpose;
@@ -112,7 +111,7 @@ impl Exchanger {
     }
 
     pub(super) fn settle(&mut self, cx: &WorkerContext, result: Box<RunResult>) {
-        self.claimer.run_ended(&result.settlement);
+        self.claimer.run_ended(cx, &result);
         self.settler.add(cx, result);
     }
 
@@ -154,7 +153,7 @@ impl Exchanger {
                     && config.drain.is_none()
                     && config.shared_slots.is_none()
                     && cx.rules.kinds.iter().all(KindRule::takes_any_slot)
-                    && self.claimer.has_plain_backlog(cx)
+                    && self.claimer.has_plain_backlog()
             }
         };
         has_work && cx.is_running() && !self.settler.goes_alone() && !self.reconcile_waits && !self.cooldown_waits
@@ -171,7 +170,10 @@ impl Exchanger {
             return None;
         }
         let (kind, question) = self.claimer.ask_for_batch(cx)?;
-        Some(Call::new(question, move |it: &mut Self, cx, _, reply| it.claimer.heard_of_batch(cx, kind, reply)))
+        let sent_at = cx.now;
+        Some(Call::new(question, move |it: &mut Self, cx, _, reply| {
+            it.claimer.heard_of_batch(cx, kind, sent_at, reply)
+        }))
     }
 
     fn find_leftovers(&self, cx: &WorkerContext) -> Option<Call<Self>> {
@@ -183,7 +185,7 @@ impl Exchanger {
     fn exchange(&mut self, cx: &WorkerContext, connection: ConnectionId) -> Option<Call<Self>> {
         let settle = match self.claimer.fetch_size(cx) {
             Some(fetch_size) if self.settler.waits_for_more(cx, fetch_size) => None,
-            Some(_) => self.settler.batch(cx, connection, self.claimer.max_fetch_size(cx)),
+            Some(_) => self.settler.batch(cx, connection, MAX_FETCH_SIZE),
             None if cx.connections.is_up(ConnectionId::Second) && self.second_helps(cx) => {
                 self.settler.batch(cx, connection, cx.rules.config.concurrency.div_ceil(2))
             }
@@ -223,8 +225,8 @@ impl Exchanger {
         self.is_exchanging &= connection != ConnectionId::Work;
         let reply = reply.map_err(|fault| self.failed(cx, connection, sent, fault))?;
         let rows = sent.settle.as_ref().map_or(&[][..], |settle| &settle.rows);
-        self.claimer.settled(cx, connection, &self.settler.kinds_of(rows));
-        self.claimer.lanes_freed(cx, connection, &reply.freed_kinds);
+        self.claimer.settled(cx, connection, &self.settler.kinds_of(rows), sent_at);
+        self.claimer.lanes_freed(cx, connection, &reply.freed_kinds, sent_at);
         self.settler.warn_of_unread(cx, rows, &reply.unread);
         self.settler.settled(cx, sent_at, rows, reply.settled, &reply.successors);
         if let Some((claim, claimed)) = sent.claim.as_ref().zip(reply.claim) {
@@ -251,7 +253,7 @@ impl Exchanger {
                 self.settler.give_up_jobs(cx, only.id, fault);
             }
         }
-        let can_shrink = sent.claim.as_ref().is_none_or(|claim| claim.want > 1 || claim.by_id.is_some());
+        let can_shrink = sent.claim.as_ref().is_none_or(|claim| claim.want > 1);
         if is_rejected && can_shrink { Resend::In(Duration::ZERO) } else { Resend::WithBackoff }
     }
 }

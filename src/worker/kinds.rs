@@ -78,7 +78,7 @@ impl KindRule {
         names(self.kind, self.formerly)
     }
 
-    /// True if its names may have to share fewer slots than a claim is for. Only a claim through lanes can count them together.
+    /// True if its names may have to share fewer slots than a claim is for.
     pub(crate) fn shares_capacity(&self) -> bool {
         !self.formerly.is_empty() && (self.cap.is_some() || self.reserved > 0)
     }

@@ -1,11 +1,11 @@
 //! Decides when to store the next mark.
 //!
 //! A *mark* says where the living entries of the indexes are, so that no statement steps over those
-//! that an old snapshot keeps (`migrations/schema/marks.sql`). It is never wrong, but a search
+//! that an old snapshot keeps (`migrations/schema/marks.sql`). It is never wrong, but a claim
 //! reads the entries of all jobs that have ended since. So a worker stores the next one
 //!
-//! 1. before its first search, because there may be none for its kinds;
-//! 2. after each few hundred jobs that it has claimed, or each two dozen searches through lanes;
+//! 1. before its first claim, because there may be none for its kinds;
+//! 2. after each few hundred jobs that it has claimed, or each two dozen claims that move turns;
 //! 3. after each `poll_max`, when it also looks for rows that were written without triggers;
 //! 4. at once, while the server says that a census goes on.
 //!
@@ -23,10 +23,10 @@ use crate::worker::prelude::*;
 const LEAST_JOBS: usize = 500;
 const JOBS_FOR_EACH_KIND: usize = 25;
 
-/// A search through lanes writes late keys for lanes whose jobs it doesn't take, and reads those of
-/// all searches since the last mark. If only jobs counted, slow searches would make marks rare, and
+/// A claim that moves turns writes late keys for lanes whose jobs it doesn't take, and reads those
+/// of all claims since the last mark. If only jobs counted, slow claims would make marks rare, and
 /// so become slower still.
-const JOBS_FOR_SEARCH_OF_LANES: usize = 20;
+const JOBS_FOR_MOVED_TURNS: usize = 20;
 
 /// The shortest time between two marks.
 const PAUSE: Duration = Duration::from_millis(250);
@@ -84,7 +84,7 @@ impl Duty for Marking {
         match *notice {
             Notice::Connected(ConnectionId::Work) => self.goes_first = true,
             Notice::Claimed { jobs, .. } => self.jobs = self.jobs.saturating_add(jobs),
-            Notice::SearchedLanes => self.jobs = self.jobs.saturating_add(JOBS_FOR_SEARCH_OF_LANES),
+            Notice::MovedTurns => self.jobs = self.jobs.saturating_add(JOBS_FOR_MOVED_TURNS),
             // Keys may have been written behind the mark, and still have looked on time.
             Notice::Outage(Outage::ClockJumped) => self.restarts = true,
             _ => {}

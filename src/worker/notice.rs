@@ -6,7 +6,6 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use super::queries::next_work::WorkAhead;
-use super::queries::relay::OutboxState;
 use super::runs::confirmation::Confirmation;
 use super::runs::result::RunResult;
 use super::runs::run::RowState;
@@ -17,7 +16,7 @@ use crate::error::Error;
 use crate::events::observer::Event;
 use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
-use crate::sql::notification::{CancelledJobs, Claimant};
+use crate::sql::notification::CancelledJobs;
 
 /// A message for all duties.
 #[derive(Debug)]
@@ -40,14 +39,19 @@ pub(crate) enum Notice {
     SchedulesChanged,
     /// A worker has gained or lost its rank.
     PeersChanged,
-    /// A transaction has enqueued jobs, and has sent their notification itself.
-    Committed,
-    Outbox(OutboxState),
-    /// This worker's time slice has begun, so it empties the outbox.
-    SliceBegan,
-    /// A claim does that.
-    SliceUsed,
-    SliceFailed,
+    /// A transaction has enqueued a few jobs, and has notified. These are the kinds that this
+    /// worker has of them.
+    Committed {
+        lot: u64,
+        kinds: BTreeSet<usize>,
+    },
+    /// Another worker has made this kind busy.
+    BecameBusy(usize),
+    /// This kind may have jobs whose enqueues were silent, and may get more of them.
+    Silence {
+        kind: usize,
+        goes_on: bool,
+    },
     /// Other workers should hear of this.
     Announce(Announcement),
 
@@ -55,10 +59,13 @@ pub(crate) enum Notice {
     Claimable,
     /// The same for the kind with this index.
     Ready(usize),
-    /// All workers have heard that this job of that kind is ready.
-    Announced(usize, i64, Claimant),
-    /// This worker has made that job ready, so no other claims it at once.
-    MadeReady(usize, i64),
+    /// All workers have heard that this kind has a few new jobs. The lot says who claims first.
+    FewReady {
+        kind: usize,
+        lot: u64,
+    },
+    /// This worker has made a few jobs of that kind ready, and no other knows of them.
+    MadeReady(usize),
     /// A job for this worker will be due at this time.
     DueAt(Instant),
     /// The wait of this job may be over.
@@ -77,8 +84,10 @@ pub(crate) enum Notice {
         jobs: usize,
         may_be_more: bool,
     },
-    /// A search through lanes has found jobs.
-    SearchedLanes,
+    /// A claim has got a job of this busy kind.
+    ClaimedWhileBusy(usize),
+    /// A claim has given lanes other places in their rounds.
+    MovedTurns,
     PollWanted,
     PollSent,
     Polled(WorkAhead),
@@ -124,10 +133,8 @@ pub(crate) enum Outage {
 #[derive(Debug)]
 pub(crate) enum Announcement {
     Ready(String),
-    /// A ready job, with the names of its kind.
-    Job(Vec<&'static str>, i64, Claimant),
-    /// A ready job of a kind that this worker does not have.
-    ForOthers(String, i64),
+    /// A few ready jobs of a kind that this worker does not have.
+    ForOthers(String),
     Due(String, Instant),
     /// Jobs of an unknown kind are ready.
     Any,

@@ -23,7 +23,6 @@ use crate::job::backoff::Retry;
 use crate::job::id::RunId;
 use crate::job::journal::JournalEvent;
 use crate::job::next_jobs::Weight;
-use crate::sql::notification::Claimant;
 use crate::text;
 use crate::worker::prelude::*;
 
@@ -398,13 +397,12 @@ fn stored(cx: &WorkerContext, result: Box<RunResult>, row: RowState) {
             CountsAs::Expired => Event::Expired { job, run, kind },
             _ => Event::Settled { job, run, kind, outcome, ran, error: result.settlement.error() },
         });
-        // We don't know under which name the job is stored.
         if outcome == JournalEvent::Retried && delay <= 0.0 {
-            cx.out.notice(Notice::Announce(Announcement::Job(rule.names().collect(), id.job, Claimant::None)));
-            cx.out.notice(Notice::MadeReady(index, id.job));
+            cx.out.notice(Notice::MadeReady(index));
         } else if is_pending {
             let is_unreadable = result.settlement.retry.reader_timeout.is_some();
             let delay = if is_unreadable { delay.min(OFFER_DELAY) } else { delay };
+            // We don't know under which name the job is stored.
             rule.names().for_each(|name| cx.announce(name, delay));
         }
     } else if is_pending {

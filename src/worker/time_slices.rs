@@ -12,7 +12,7 @@ use crate::job::backoff::mix;
 use crate::sql::interest::fnv_1a;
 use crate::time::later;
 
-/// The slice for work that is always there: the outbox, and jobs behind a rate.
+/// The slice for work that is always there: busy kinds, and jobs behind a rate.
 pub(crate) const TIME_SLICE: Duration = Duration::from_millis(20);
 
 /// The slice for work that another worker has probably done.
@@ -63,9 +63,10 @@ impl Rank {
         self.others == 0
     }
 
-    /// True if this worker claims that new job at once. The hash keeps a regular pattern of jobs from falling to one worker.
-    pub(crate) fn owns(self, job: i64) -> bool {
-        mix(job.unsigned_abs()) % u64::from(self.workers()) == u64::from(self.before)
+    /// True if this worker claims the jobs with that lot at once. The hash keeps a regular pattern
+    /// of lots from falling to one worker.
+    pub(crate) fn owns(self, lot: u64) -> bool {
+        mix(lot) % u64::from(self.workers()) == u64::from(self.before)
     }
 
     /// When the first slice of this worker after `at` begins.

@@ -29,7 +29,7 @@ features! {
     Handovers 20, ClosedSeries 20, AttemptsInARow 15;
     Erasures 20;
     Subscriptions 20, ChainRetention 40, FirstIds 60, PushOrStart 50;
-    Requests 25, OpenOutbox 50;
+    Requests 25, BusyKinds 50;
     PriorityChanges 25, Postponements 25, EndedLeases 60;
     MarkCalls 40, LateCommits 15, PassingSnapshots 15;
 }

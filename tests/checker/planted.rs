@@ -1,4 +1,5 @@
-//! Shows that the checker reaches claims by ID: it notices a fault in each of their rules, with the outbox open and closed.
+//! Shows that the checker notices a fault in each rule of the claim, for silent and for announced
+//! jobs.
 
 use super::Outcomes;
 use super::campaign::side_by_side;
@@ -9,36 +10,33 @@ use super::play::play;
 use super::server::Server;
 use super::workload::{Action, Batch, NEVER, Verb, WorkerSpec, Workload};
 
-/// On a busy machine, a search may come before the claim by ID.
+/// On a busy machine, the jobs of a scene may not meet as planned.
 const TRIES: usize = 4;
 
 /// The scene and the check that notice it, a function, a text in it, and the wrong text.
 type Fault = (Scene, Check, &'static str, &'static str, &'static str);
 
 const FAULTS: &[Fault] = &[
-    (Scene::FullLane, Check::Width, "check_lane", "< rule.most", "<= rule.most"),
-    (Scene::FullLane, Check::Starts, "leave_lanes", "waiting || blocked", "NULL"),
-    (Scene::FullLane, Check::Starts, "leave_lanes", "note_room(kinds[nth], lane)", "1"),
-    (Scene::FullSharedLane, Check::Width, "check_lane", "runs_in_lane(names", "runs_in_own_lane(job.kind"),
-    (Scene::TwoInOneCommit, Check::Width, "check_lane", "+ cardinality(beside)", ""),
-    (Scene::TwoInOneCommit, Check::Starts, "start_in_lanes", "other.ctid <> ALL (tids)", "false"),
-    (Scene::UrgentBehindOlder, Check::LaneOrder, "is_next_in_order", "DISTINCT FROM job.id", "NULL"),
-    (Scene::BehindSleeper, Check::LaneOrder, "check_lane", "WHEN rule.ordered", "WHEN false"),
-    (Scene::BehindDeadJob, Check::StoppedLane, "check_lane", "rule.stops", "false"),
-    (Scene::RateOfLane, Check::Rate, "check_lane", "cardinality(beside) < (", "cardinality(beside) <= ("),
-    (Scene::RateOfLane, Check::Rate, "start_in_lanes", "(rates[nth]).starts IS NULL", "true"),
-    (Scene::Cooldown, Check::Cooldown, "check_lane", "rule.cools_until > at", "false"),
-    (Scene::Pause, Check::Paused, "named_jobs", "own.paused_at IS NULL", "true"),
-    (Scene::FullKind, Check::Width, "choose_named", "kind.starts) <= 0", "kind.starts) < 0"),
-    (Scene::Plain, Check::Starts, "claim_named", "NOT relayed <@ choice.kept", "false"),
+    (Scene::FullLane, Check::Width, "room_of", "SELECT rule.most - CASE", "SELECT rule.most + 1 - CASE"),
+    (Scene::FullLane, Check::Starts, "move_turns", "own.tid IS NOT NULL OR oldest.id IS NOT NULL", "false"),
+    (Scene::FullSharedLane, Check::Width, "room_of", "runs_in_lane(names", "runs_in_own_lane(of_kind"),
+    (Scene::TwoInOneCommit, Check::Starts, "move_turns", "own.tid IS NOT NULL OR oldest.id IS NOT NULL", "false"),
+    (Scene::UrgentBehindOlder, Check::LaneOrder, "room_of", "rule.ordered", "false"),
+    (Scene::BehindSleeper, Check::LaneOrder, "room_of", "rule.ordered AND next.id IS NULL", "false"),
+    (Scene::BehindDeadJob, Check::StoppedLane, "room_of", "rule.stops", "false"),
+    (Scene::RateOfLane, Check::Rate, "count_in_rates", "NOT job.is_late", "false"),
+    (Scene::Cooldown, Check::Cooldown, "room_of", "cooldown_of(names, of_lane, at)", "NULL::timestamptz"),
+    (Scene::Pause, Check::Paused, "rules_of_kind", "state.paused_at IS NOT NULL", "false"),
+    (Scene::FullKind, Check::Width, "room_of", "cardinality(runs_in_kind(names))", "0"),
+    (Scene::Plain, Check::Starts, "announce_jobs", "is_silent IS NOT TRUE", "false"),
 ];
 
 #[test]
-fn claims_by_id_break_no_rule() -> Outcomes {
+fn the_claims_of_single_jobs_break_no_rule() -> Outcomes {
     let server = Server::start()?;
     let plays = Scene::ALL.into_iter().flat_map(|scene| [(scene, false), (scene, true)]);
-    let results = side_by_side(plays, |(scene, opens_outbox)| match first_breach(&server, scene, opens_outbox)? {
-        Some(breach) => Err(format!("{scene:?}, open outbox: {opens_outbox}: {breach}").into()),
+    let results = side_by_side(plays, |(scene, is_silent)| match first_breach(&server, scene, is_silent)? {
+        Some(breach) => Err(format!("{scene:?}, silent: {is_silent}: {breach}").into()),
         None => Ok(()),
     });
     results.into_iter().collect()
@@ -55,18 +53,18 @@ fn each_fault_is_noticed() {
 fn notice(&(scene, check, function, right, wrong): &Fault) -> Outcomes {
     let server = Server::start()?;
     server.plant(function, right, wrong)?;
-    // Only an open outbox is emptied at the start of each time slice.
-    for opens_outbox in [true, false].into_iter().filter(|opens| *opens || scene != Scene::Plain) {
-        let found = (0..TRIES).find_map(|_| first_breach(&server, scene, opens_outbox).transpose()).transpose()?;
+    // The fault of that scene only loses notifications.
+    for is_silent in [true, false].into_iter().filter(|is_silent| !is_silent || scene != Scene::Plain) {
+        let found = (0..TRIES).find_map(|_| first_breach(&server, scene, is_silent).transpose()).transpose()?;
         if found.as_ref().is_none_or(|breach| breach.check != check) {
-            return Err(format!("open outbox: {opens_outbox}: {found:?}").into());
+            return Err(format!("silent: {is_silent}: {found:?}").into());
         }
     }
     Ok(())
 }
 
-fn first_breach(server: &Server, scene: Scene, opens_outbox: bool) -> Outcomes<Option<Breach>> {
-    breach_in(server, scene.actions(Batch::default(), 1, opens_outbox))
+fn first_breach(server: &Server, scene: Scene, is_silent: bool) -> Outcomes<Option<Breach>> {
+    breach_in(server, scene.actions(Batch::default(), 1, is_silent))
 }
 
 fn breach_in(server: &Server, actions: Vec<Action>) -> Outcomes<Option<Breach>> {

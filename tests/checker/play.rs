@@ -101,7 +101,7 @@ impl Play<'_> {
             Action::Idle => idle(stage).and_then(|()| self.judge())?,
             Action::Wait(time) => thread::sleep(ms(time)),
             Action::OpenGate => std::mem::take(&mut stage.history().gate).cancel(),
-            Action::OpenOutbox => producer::open_outbox(stage)?,
+            Action::MakeBusy(kind) => producer::make_busy(stage, kind)?,
             Action::Repeat(times, ref actions) => (0..times).flat_map(|_| actions).try_for_each(|it| self.act(it))?,
             Action::One(verb, status, nth) => {
                 if let Some((job, kind)) = stage.views.nth_job(status, nth)? {

@@ -12,7 +12,7 @@ use super::history::{Enqueue, Time, now};
 use super::oracle::Check;
 use super::stage::Stage;
 use super::task::{Ballast, Origin, with_kind};
-use super::workload::{Batch, KINDS, NEVER, Via, ms};
+use super::workload::{Batch, KINDS, Kind, NEVER, Via, ms};
 use crate::harness::text_only::either_way;
 
 pub(super) fn enqueue(stage: &mut Stage<'_>, batch: &Batch) -> Outcomes {
@@ -77,8 +77,10 @@ pub(super) fn ballast(stage: &Stage<'_>, count: usize) -> Outcomes {
     Ok(())
 }
 
-pub(super) fn open_outbox(stage: &Stage<'_>) -> Outcomes {
-    Ok(block_on(stage.site.connect()?.batch_execute("SELECT venturi.relay_notifications(true)"))?)
+pub(super) fn make_busy(stage: &Stage<'_>, kind: Kind) -> Outcomes {
+    let names = super::operator::names(stage, kind).join(",");
+    let watch = format!("SELECT venturi.watch_busy_kinds('{{}}', '{{{names}}}', 0)");
+    Ok(block_on(stage.site.connect()?.batch_execute(&watch))?)
 }
 
 fn by_queue<T: Task>(

@@ -119,8 +119,8 @@ pub(super) enum Action {
     Wait(u64),
     /// Lets the handlers go on that are at a [`Op::Gate`] now.
     OpenGate,
-    /// For a second, as frequent commits would.
-    OpenOutbox,
+    /// For two seconds, as frequent commits would.
+    MakeBusy(Kind),
     Repeat(usize, Vec<Self>),
 
     /// An admin call for the nth job, of those with this status.

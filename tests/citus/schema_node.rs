@@ -223,7 +223,7 @@ fn a_worker_behind_a_pooler_that_listens_on_the_schemas_node_hears_of_frequent_r
         let _worker = site.work_on(database.unwrap(), HOUR);
         fall_idle();
         let (queue, mut session) = (blocking::Queue::lazy(&site.database("producer")), site.session("producer"));
-        // So many open the outbox. The last ones come when that has happened.
+        // So many make the kind busy. The last ones come when that has happened.
         for round in 1..=2 {
             for _ in 0..100 {
                 queue.enqueue_with(&mut session, Mail(1)).unwrap();

@@ -301,7 +301,7 @@ pub fn rows(results: &[Vec<Row>; 2]) {
 fn new_jobs(rows: usize) -> [AnyStatement; 2] {
     let job = NewJob::new("a".into(), Priority::Normal, RawValue::NULL.to_owned());
     let keyed = Arc::new(KeyedJob { job: Arc::new(job.clone()), stance: None, skip: Vec::new() });
-    let plain = InsertJobs { calls: vec![NewJobs::new(vec![job; rows])], notify: false, keeps_ids: false };
+    let plain = InsertJobs { calls: vec![NewJobs::new(vec![job; rows])], notify: false };
     let keyed = EnqueueKeyed { rows: vec![keyed; rows], wait: false, notify: false };
     [plain.into(), keyed.into()]
 }

@@ -88,6 +88,8 @@ impl Rig {
         let job = ClaimedJob {
             lane: None,
             suspect: false,
+            has_key: false,
+            fills_limit: false,
             expired: false,
             needs_record: false,
             slot_wait: Duration::ZERO,

@@ -245,7 +245,7 @@ fn repeat_the_calls_of_the_release(frozen: &mut Frozen, producer: &Queue, versio
     ready.extend((version == 4).then_some("once: 0 bytes, carry 0"));
     ready.extend((version >= 31).then_some("apology: declined"));
     if version >= 37 {
-        assert_eq!(frozen.rows("TABLE frozen_schema.outbox").len(), 1);
+        assert_eq!(frozen.rows("TABLE frozen_schema.outbox").len(), usize::from(version <= 51));
         let push = |message, id| producer.push_signal(Recipient::key::<Chat>("chat"), "message", &message, Some(id));
         assert_eq!(push("two", "2").expect("an answer"), SignalOutcome::NotNeeded);
         assert_eq!(push("three", "3").expect("an answer"), SignalOutcome::Sent);

@@ -45,7 +45,7 @@ fn work_beside(stage: &Stage<'_>, spec: &WorkerSpec) {
 
 /// The columns that a claim and a release must not change.
 fn rest_of_row(stage: &Stage<'_>, id: i64) -> String {
-    let sql = "SELECT (to_jsonb(l) - '{state,claimed_at,claimed_by,claim_expires_at,visible_at}'::text[])::text FROM live l WHERE id = $1";
+    let sql = "SELECT (to_jsonb(l) - '{state,lane,claimed_at,claimed_by,claim_expires_at,visible_at}'::text[])::text FROM live l WHERE id = $1";
     stage.fixture.rows(sql, &[&id])[0].get(0)
 }
 

@@ -465,7 +465,7 @@ macro_rules! bodies {
             ]
             transactions: [
                 a_job_with_a_key_needs_read_committed,
-                jobs_whose_notifications_are_relayed_need_no_poll,
+                silent_jobs_need_no_poll,
             ]
         }
     };

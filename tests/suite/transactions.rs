@@ -445,29 +445,34 @@ pub(crate) fn a_transaction_can_be_prepared_if_its_jobs_are_not_notified_of(fron
     assert_eq!(stage.jobs(), 2);
 }
 
-/// The test opens the outbox itself, because a busy machine may not reach the rate at which a worker does.
-pub(crate) fn jobs_whose_notifications_are_relayed_need_no_poll(front: &dyn Front) {
+/// The test makes the kinds busy itself, because a slow machine may not reach the rate at which a
+/// worker does.
+pub(crate) fn silent_jobs_need_no_poll(front: &dyn Front) {
     let stage = Stage::new(front);
     stage.work_idle(&WorkerSpec::without_polls());
+    let make_busy = "SELECT watch_busy_kinds('{}', kinds, 0) FROM worker";
     // This transaction stays open.
     let mut slow = stage.fixture.session();
     let id = stage.enqueue(job("slow").delayed(Duration::from_secs(3_600)));
-    eventually("a transaction uses the outbox", || {
-        stage.fixture.run("SELECT relay_notifications(true)");
+    eventually("a transaction is silent", || {
+        stage.fixture.run(make_busy);
         slow.batch_execute(&format!("ROLLBACK; BEGIN; SELECT enqueue(kind, payload) FROM live WHERE id = {id}"))
             .unwrap();
-        slow.query_opt("SELECT FROM outbox WHERE xid = txid_current()", &[]).unwrap()
+        let shared =
+            "SELECT FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'advisory' AND mode = 'ShareLock'";
+        slow.query(shared, &[]).unwrap().pop()
     });
     for (tag, task) in
         [("plain", job("plain")), ("lane", job("lane").in_lane("x")), ("later", job("later").delayed(200 * MS))]
     {
-        stage.fixture.run("SELECT relay_notifications(true)");
+        stage.fixture.run(make_busy);
         stage.visit(vec![BEGIN, Inside::Enqueue(task), COMMIT]);
         stage.wait_start(tag, 1);
     }
-    let relay_is = |condition: &str| stage.fixture.rows(&format!("SELECT FROM relay WHERE {condition}"), &[]).pop();
-    eventually("the outbox closes", || relay_is("open_until < now() AND NOT is_over"));
+    let list_has =
+        |condition: &str| stage.fixture.rows(&format!("SELECT FROM busy_kinds WHERE {condition}"), &[]).pop();
+    eventually("the silence ends", || list_has("cardinality(kinds) = 1 AND now() > ALL (until)"));
     slow.batch_execute("COMMIT").unwrap();
     stage.wait_start("slow", 1);
-    eventually("the relay ends", || relay_is("is_over"));
+    eventually("the list is empty", || list_has("kinds = '{}'"));
 }

@@ -188,7 +188,7 @@ pub(crate) fn no_notification_is_sent_for_a_kind_that_no_worker_runs(front: &dyn
         let heard = notifications.timeout_iter(50 * MS).next().expect("the session lives");
         heard.map(|it| it.payload().to_owned()).filter(|it| !it.ends_with(";peers"))
     });
-    assert!(first.starts_with("v1;plain;0;job="), "no notification came before it: {first}");
+    assert!(first.starts_with("v1;plain;0;lot="), "no notification came before it: {first}");
 }
 
 pub(crate) fn a_full_worker_looks_as_soon_as_a_handler_ends(front: &dyn Front) {

@@ -50,9 +50,7 @@ BEGIN
   BEGIN
     FOR part IN SELECT p.proname AS name, pg_catalog.pg_get_functiondef(p.oid) AS script FROM pg_catalog.pg_proc p
                 WHERE p.pronamespace = namespace AND p.proname = ANY (string_to_array(names, '|')) ORDER BY p.proname = 'waits_for', p.proname LOOP
-      script := regexp_replace(
-        part.script, E'(?<![.])\\m(take_notifications)[(]', E'\\1_at_home(', 'g');
-      script := replace(script, 'nextval(''job_id'')', 'take_id()');
+      script := replace(part.script, 'nextval(''job_id'')', 'take_id()');
       script := regexp_replace(script, 'next_id[(](''job_id''|entry_ids)[)]', 'peek_id()', 'g');
       script := regexp_replace(script, format(E'\\m(%s)(?=[.(])', names), E'\\1_on_node', 'g');
       FOR piece IN SELECT * FROM {schema}.list_shards() s WHERE s.table_name = ANY (tables) LOOP
@@ -107,8 +105,7 @@ BEGIN
   SET search_path = pg_catalog, {schema}, pg_temp
   AS $node$
   BEGIN
-    -- The setting stands for `lastval()` in src/sql/notify.sql.
-    NEW.id := set_config('venturi.last_job', take_id_on_node()::text, false);
+    NEW.id := take_id_on_node();
     RETURN NEW;
   END
   $node$;

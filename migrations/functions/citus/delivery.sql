@@ -119,11 +119,8 @@ BEGIN
       (news, kind, priority, payload, dedup_key, delay, due, trace, start_within, lane)
     VALUES (news, kind, priority, body, dedup_key, delay, due, trace, start_within, lane)
     RETURNING sent.job_id, sent.due_in, sent.is_heard INTO id, due_in, is_heard;
-    IF news IS NULL THEN
-      -- For src/sql/notify.sql.
-      ignored := set_config('venturi.last_job', id::text, false);
-    ELSIF NOT is_heard THEN
-      -- Without the ID, because after a commit in two phases the job may appear a moment later.
+    IF NOT is_heard THEN
+      -- Without a lot, because after a commit in two phases the job may appear a moment later.
       PERFORM pg_notify((current_schemas(false))[2], news || ';0');
     END IF;
   END

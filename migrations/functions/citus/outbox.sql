@@ -1,5 +1,5 @@
 -- Notifications on Citus. Each server has its own, and only the schema's node knows what a statement
--- has done. copies.sql lets the functions for the node call these instead of the usual ones.
+-- has done. copies.sql lets the functions for the node call `tell` instead of `pg_notify`.
 --
 -- A remote session is one that another server has opened, and `is_visitor` tests for that. Citus
 -- may prepare its transaction, and a prepared transaction can't notify. So a remote session stores
@@ -14,6 +14,15 @@ BEGIN
   CREATE OR REPLACE FUNCTION {schema}.is_visitor() RETURNS boolean
   LANGUAGE sql STABLE
   AS $node$ SELECT starts_with(current_setting('application_name'), 'citus_internal') $node$;
+
+  -- The key of an advisory lock of this schema's outbox.
+  --   purpose  'relay': the one worker that is taking the rows has it
+  --            'unheard': the remote sessions share it that have found no worker
+  CREATE OR REPLACE FUNCTION {schema}.key_of_outbox(purpose text) RETURNS bigint
+  LANGUAGE sql STABLE
+  AS $node$
+    SELECT hashtextextended(format('venturi outbox %s %s', purpose, (current_schemas(false))[2]), 0)
+  $node$;
 
   -- True if a worker at the node has looked at the outbox within a minute. That bridges a
   -- deployment or a move, and without such workers the outbox does not fill. Otherwise the caller
@@ -34,7 +43,7 @@ BEGIN
     IF FOUND THEN
       RETURN true;
     END IF;
-    PERFORM pg_try_advisory_xact_lock_shared(outbox_key('unheard'));
+    PERFORM pg_try_advisory_xact_lock_shared(key_of_outbox('unheard'));
     RETURN false;
   END
   $node$;
@@ -68,53 +77,40 @@ BEGIN
     IF count > most OR octet_length(news) > 7000 THEN
       news := news_of_all();
     END IF;
-    -- `announce_ids` has the first 16 numbers. A move may have brought a row with the same key.
+    -- A move may have brought a row with the same key.
     INSERT INTO outbox (xid, nth, news)
-    VALUES (txid_current(), 16 + count, news)
+    VALUES (txid_current(), -count, news)
     ON CONFLICT DO NOTHING;
   END
   $node$;
 
-  -- Stands for `take_notifications`. The outbox is never over here, because a remote session may
-  -- come at any time.
-  CREATE OR REPLACE FUNCTION {schema}.take_notifications_at_home(
-    opens boolean, OUT state text, OUT renewed boolean, OUT commits int, OUT jobs bigint[],
-    OUT notifications text[])
-  LANGUAGE plpgsql VOLATILE SECURITY DEFINER
-  SET search_path = pg_catalog, {schema}, pg_temp
-  SET lock_timeout = '250ms'
+  -- Sends the notifications in the outbox, and returns how many remote sessions have stored. It
+  -- does nothing while another worker is at it. watch_busy_kinds calls it.
+  CREATE OR REPLACE FUNCTION {schema}.relay_outbox(OUT relayed int)
+  LANGUAGE plpgsql VOLATILE
   AS $node$
   #variable_conflict use_variable
   DECLARE
-    enough    CONSTANT int := 20;
-    latest    record;
-    remains   interval;
-    seen      txid_snapshot;
-    is_recent boolean;
-    is_open   boolean;
-    first_xid bigint;
-    is_new    boolean;
+    latest        record;
+    seen          txid_snapshot;
+    is_recent     boolean;
+    first_xid     bigint;
+    notifications text[];
+    is_new        boolean;
   BEGIN
-    IF NOT session_may_insert('turn') THEN
-      RAISE EXCEPTION 'venturi: only the role of a worker may relay notifications'
-        USING ERRCODE = '42501';
-    ELSIF is_visitor() THEN
-      -- It can't notify here. Its worker may still listen here, with another connection.
-      state := 'elsewhere';
-      RETURN;
-    ELSIF NOT pg_try_advisory_xact_lock(outbox_key('relay')) THEN
+    IF NOT pg_try_advisory_xact_lock(key_of_outbox('relay')) THEN
+      relayed := 0;
       RETURN;
     END IF;
     SELECT stored.* INTO latest FROM relay stored ORDER BY stored.open_until DESC LIMIT 1;
-    remains := latest.open_until - clock_timestamp();
-    seen    := txid_current_snapshot();
+    seen := txid_current_snapshot();
     -- Each node counts its own transactions, so the bound may be too high after a move.
     is_recent := (NOT latest.is_over
-      AND remains BETWEEN '-20 s' AND '2 s'
+      AND latest.open_until - clock_timestamp() BETWEEN '-20 s' AND '2 s'
       AND latest.next_xid <= txid_snapshot_xmax(seen)) IS TRUE;
-    is_open   := is_recent AND remains >= '0';
     first_xid := CASE WHEN is_recent THEN latest.next_xid ELSE 0 END;
 
+    -- The bounds step over deleted rows that an old snapshot keeps.
     WITH taken AS (
       DELETE FROM outbox note
       WHERE note.ctid = ANY (ARRAY(
@@ -122,14 +118,14 @@ BEGIN
         UNION ALL
         SELECT earlier.ctid FROM outbox earlier WHERE earlier.xid = ANY (latest.open_xids)))
       RETURNING note.*)
-    SELECT count(*) FILTER (WHERE taken.nth = 1), array_agg(taken.job), array_agg(taken.news),
-      bool_or(taken.nth = 0)
-    INTO commits, jobs, notifications, is_new
+    SELECT count(*) FILTER (WHERE taken.nth <> 0), array_agg(taken.news), bool_or(taken.nth = 0)
+    INTO relayed, notifications, is_new
     FROM taken;
+    PERFORM pg_notify((current_schemas(false))[2], unnest(notifications));
 
     -- The first workers here look in each time slice, until the remote sessions from before them
     -- have ended.
-    IF (CASE WHEN is_new THEN NOT pg_try_advisory_xact_lock(outbox_key('unheard'))
+    IF (CASE WHEN is_new THEN NOT pg_try_advisory_xact_lock(key_of_outbox('unheard'))
              ELSE NOT is_recent AND NOT is_attended() END)
     THEN
       INSERT INTO outbox (xid, nth, news)
@@ -137,20 +133,12 @@ BEGIN
       ON CONFLICT DO NOTHING;
     END IF;
 
-    renewed := CASE
-      WHEN is_open THEN remains < '0.75 s' AND (opens OR latest.commits + commits >= enough)
-      ELSE opens END;
-    IF renewed OR NOT is_recent THEN
+    IF NOT is_recent THEN
       DELETE FROM relay stored WHERE stored.open_until = latest.open_until;
       INSERT INTO relay (open_until, next_xid, is_over, open_xids)
-      VALUES (clock_timestamp() + CASE WHEN renewed THEN interval '1 s' ELSE '0' END,
-              txid_snapshot_xmax(seen), false, ARRAY(SELECT txid_snapshot_xip(seen)));
-    ELSIF commits > 0 AND latest.commits < enough THEN
-      UPDATE relay stored
-      SET commits = stored.commits + commits
-      WHERE stored.open_until = latest.open_until;
+      VALUES (
+        clock_timestamp(), txid_snapshot_xmax(seen), false, ARRAY(SELECT txid_snapshot_xip(seen)));
     END IF;
-    state := CASE WHEN opens OR is_open THEN 'open' ELSE 'closing' END;
   END
   $node$;
 END

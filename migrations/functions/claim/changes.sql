@@ -142,7 +142,7 @@ BEGIN
   IF sweep.since = 'infinity' AND sweep.lane > '' THEN
     -- The lane is locked, so whoever takes its other changes will see the new rules.
     PERFORM note_change(sweep.kind, sweep.priority, sweep.lane, own.since, sweep.at)
-    FROM turn_of(sweep.kind, sweep.lane, sweep.priority) own
+    FROM latest_turn(sweep.kind, sweep.lane, sweep.priority) own
     WHERE own.since IS NOT NULL;
     RETURN;
   ELSIF sweep.since = 'infinity' AND NOT has_few_dead_rows() THEN

@@ -31,23 +31,25 @@ SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_claim_jobs$
 #variable_conflict use_variable
 DECLARE
-  claim   CONSTANT claim_terms := (
+  claim    CONSTANT claim_terms := (
     worker, kinds, capacities, want, priority_floor, boost_floor, passed_at, draw, spare, skip,
     takes_suspect, lingers);
   -- A transaction that has written before its claim has stored the results of jobs.
-  settles CONSTANT boolean := txid_current_if_assigned() IS NOT NULL;
-  vacated held_lane[];
-  choice  record;
-  turns   record;
-  rest    record;
-  report  claim_reply;
-  -- The kinds in which work may be left.
-  unsure  text[];
+  settles  CONSTANT boolean := txid_current_if_assigned() IS NOT NULL;
+  vacated  held_lane[];
+  choice   record;
+  turns    record;
+  queues   queue_head[];
+  rest     record;
+  report   claim_reply;
+  -- The kinds in which work may be left, and those whose visited lanes are still in the round.
+  unsure   text[];
+  in_round text[];
   -- This claim has changed nothing.
-  in_vain boolean;
-  at      timestamptz;
+  in_vain  boolean;
+  at       timestamptz;
   -- An assignment costs much less than PERFORM.
-  ignored text;
+  ignored  text;
 BEGIN
   IF vacated_lanes IS NOT NULL THEN
     vacated := take_vacated(vacated_kinds, vacated_lanes, most => 100, at => clock_timestamp());
@@ -72,6 +74,8 @@ BEGIN
       (job.start_by < job.claimed_at) IS TRUE,     -- too_late
       job.start_by IS NOT NULL OR job.losses > 0,  -- needs_record
       job.losses >= {losses.of_suspect},           -- suspect
+      job.dedup_key IS NOT NULL,                   -- has_key
+      (job.id = ANY (choice.filling)) IS TRUE,     -- fills_limit
       job.batch_limit, job.failure_count, job.trace, job.lane, job.parent,
       CASE
         WHEN NOT is_ahead OR job.carry IS NULL OR is_within_budget(job.id, job.carry) THEN job.carry
@@ -84,44 +88,49 @@ BEGIN
           job.payload, (SELECT large.body FROM payload large WHERE large.job_id = job.id))
       END,
       -- The columns that only the last row has.
-      NULL::boolean, NULL::boolean, NULL::double precision, NULL::boolean, NULL::text[],
-      NULL::text[];
+      NULL::text[], NULL::boolean, NULL::text[], NULL::text[], NULL::double precision[],
+      NULL::double precision[], NULL::boolean, NULL::boolean, NULL::text[];
   END IF;
+  report.used_rates := choice.has_rates;
   IF choice.has_rates THEN
     ignored := count_in_rates(choice.taken, choice.visits, choice.rooms, at);
   END IF;
 
-  report.served := choice.has_met_lanes;
-  report.wakes  := CASE
-    -- The jobs that have just ended may have freed capacity for a name that only others have.
-    WHEN settles AND choice.has_other_names THEN '{*}'::text[]
-    WHEN choice.leaves_shared THEN '{*}'
-  END;
+  -- The end of a job may free a permit for a name that only other workers have.
+  report.full_kinds := choice.with_other_names;
+  IF settles AND choice.with_other_names IS NOT NULL THEN
+    report.wakes := '{*}';
+  END IF;
+
   unsure  := choice.unsure;
   in_vain := choice.tids IS NULL AND NOT choice.has_taken_changes;
   IF choice.visits <> '{}' THEN
-    turns         := move_turns(claim, choice.visits, choice.taken, choice.missed, at);
-    report.wakes  := report.wakes || turns.wakes;
-    report.served := report.served OR turns.has_moved;
-    unsure        := unsure || turns.in_round;
-    in_vain       := in_vain AND NOT turns.has_moved;
+    turns              := move_turns(claim, choice.visits, choice.taken, choice.missed, at);
+    report.moved_turns := turns.has_moved;
+    report.wakes       := report.wakes || turns.wakes;
+    report.full_kinds  := report.full_kinds || turns.blocked;
+    in_round           := turns.in_round;
+    in_vain            := in_vain AND NOT turns.has_moved;
   END IF;
 
-  report.more := false;
-  report.busy := false;
   IF cardinality(choice.tids) = want THEN
-    -- The worker claims again anyway, but perhaps not for these kinds.
-    report.free_in := date_part('epoch', choice.opens_at) - date_part('epoch', at);
-  ELSIF unsure <> '{}' THEN
-    rest := find_rest(claim, unsure, choice.rooms, choice.taken, at);
+    -- The worker claims again anyway, so what this claim has read at its start is exact enough.
+    queues             := choice.queues;
+    report.ready_kinds := in_round;
+  ELSIF unsure || in_round <> '{}' THEN
+    unsure := unsure || in_round;
+    -- The mark is read again, because the turns of this claim may lie behind the first one.
+    queues := (find_heads(claim, unsure, current_mark(), at)).queues;
+  END IF;
+  IF queues IS NOT NULL AND unsure <> '{}' THEN
+    rest               := find_rest(queues, unsure, choice.rooms, choice.taken, at);
+    report.ready_kinds := report.ready_kinds || rest.ready_kinds;
     -- If work is left although the claim has changed nothing, other transactions hold that work.
-    report.more          := rest.may_start AND NOT in_vain;
-    report.busy          := rest.may_start AND in_vain;
-    report.waiting_kinds := rest.kinds;
-    -- Subtracted as numbers, because the time may be infinite.
-    report.free_in := date_part('epoch', rest.opens_at) - date_part('epoch', clock_timestamp());
-  ELSE
-    report.waiting_kinds := '{}';
+    report.are_locked  := in_vain;
+    report.full_kinds  := report.full_kinds || rest.full_kinds;
+    report.timed_kinds := rest.timed_kinds;
+    report.opens_in    := rest.opens_in;
+    report.gaps        := rest.gaps;
   END IF;
   RETURN NEXT report;
 END
@@ -134,16 +143,13 @@ $venturi_claim_jobs$;
 --   taken, tids        the chosen jobs in their order, and their rows. NULL: there are none
 --   visits, missed     the turns that it has checked, and the indexes of those that had a miss
 --   rooms              the room that the kinds had
---   has_rates          some of the jobs count for a rate
 --   unsure             the kinds in which work may be left, apart from the visited turns
---   leaves_shared      it has left changes of shared lanes, in which any kind may wait
---   the others         as in find_heads and collect_changes
+--   the others         as in find_heads, collect_changes and take_offers
 CREATE OR REPLACE FUNCTION {schema}.choose_jobs(
   claim {schema}.claim_terms, lanes {schema}.held_lane[],
   OUT taken {schema}.offer[], OUT tids tid[], OUT visits {schema}.visit[], OUT missed int[],
-  OUT rooms {schema}.kind_room[], OUT has_rates boolean, OUT unsure text[],
-  OUT leaves_shared boolean, OUT has_taken_changes boolean, OUT has_met_lanes boolean,
-  OUT has_other_names boolean, OUT opens_at timestamptz)
+  OUT rooms {schema}.kind_room[], OUT has_rates boolean, OUT filling bigint[], OUT unsure text[],
+  OUT queues {schema}.queue_head[], OUT has_taken_changes boolean, OUT with_other_names text[])
 LANGUAGE plpgsql VOLATILE
 AS $venturi_choose_jobs$
 DECLARE
@@ -158,19 +164,17 @@ BEGIN
   -- 1. Find the queues that have work.
   heads             := find_heads(claim, claim.kinds, known, at);
   unsure            := heads.with_turns || heads.with_jobs;
-  has_met_lanes     := heads.has_lanes;
-  has_other_names   := heads.has_other_names;
-  opens_at          := heads.opens_at;
+  queues            := heads.queues;
+  with_other_names  := heads.with_other_names;
   has_taken_changes := false;
 
   -- 2. Lock the lanes that have changes.
   IF heads.with_changes IS NOT NULL THEN
-    step              := collect_changes(heads.queues, known);
+    step              := collect_changes(queues, known);
     lanes             := lanes || step.lanes;
     has_taken_changes := step.has_taken;
     IF step.has_left THEN
-      unsure        := unsure || heads.with_changes;
-      leaves_shared := EXISTS (SELECT FROM changes_of_queue(known, '', 0::smallint));
+      unsure := unsure || heads.with_changes;
     END IF;
   END IF;
 
@@ -179,13 +183,13 @@ BEGIN
     rooms := lock_kinds(claim, heads.open_kinds, heads.open_ages);
   END IF;
   IF heads.has_due_turns THEN
-    step     := lock_due_lanes(claim, heads.queues, rooms, known, at);
+    step     := lock_due_lanes(claim, queues, rooms, known, at);
     lanes    := lanes || step.lanes;
     unlocked := step.unlocked;
     crowded  := step.crowded;
   END IF;
   IF heads.with_turns IS NOT NULL AND claim.takes_suspect THEN
-    lanes := lanes || lock_passed_lanes(claim, heads.queues, at);
+    lanes := lanes || lock_passed_lanes(claim, queues, at);
   END IF;
 
   -- 4. Count the room of these lanes. The call has a snapshot from after the locks.
@@ -206,7 +210,7 @@ BEGIN
   END IF;
   -- and the first ones without a lane.
   IF heads.with_jobs IS NOT NULL THEN
-    offers := offers || offers_without_lane(claim, heads.queues, rooms, known, at);
+    offers := offers || offers_without_lane(claim, queues, rooms, known, at);
   END IF;
 
   -- 6. Take those that all limits allow.
@@ -215,6 +219,7 @@ BEGIN
     taken     := step.taken;
     tids      := step.tids;
     has_rates := step.has_rates;
+    filling   := step.filling;
   END IF;
 END
 $venturi_choose_jobs$;

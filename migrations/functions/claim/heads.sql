@@ -1,4 +1,4 @@
--- Step 1 of a claim: which queues have work. And step 9: which still have some afterwards.
+-- Step 1 of a claim: which queues have work.
 --
 -- A queue has up to three heads: its first change, its first turn, and its first job without a
 -- lane. Each costs one lookup. All later steps only see the queues that have one.
@@ -10,15 +10,12 @@
 --   with_changes, with_turns, with_jobs   their kinds, by the sort of the head
 --   open_kinds, open_ages   the kind of each queue whose job the claim could take, and its age
 --   has_due_turns     some turn is due
---   has_lanes         there is work that a claim without lanes and limits would not do
---   has_other_names   some limits are shared with a name of the kind that the worker does not have
---   opens_at          the first turn that is not due yet, or the end of a kind's cooldown
+--   with_other_names  the kinds that share their limits with a name that the worker does not have
 CREATE OR REPLACE FUNCTION {schema}.find_heads(
   claim {schema}.claim_terms, kinds text[], known {schema}.mark, at timestamptz,
   OUT queues {schema}.queue_head[], OUT with_changes text[], OUT with_turns text[],
   OUT with_jobs text[], OUT open_kinds text[], OUT open_ages timestamptz[],
-  OUT has_due_turns boolean, OUT has_lanes boolean, OUT has_other_names boolean,
-  OUT opens_at timestamptz)
+  OUT has_due_turns boolean, OUT with_other_names text[])
 LANGUAGE plpgsql STABLE
 AS $venturi_find_heads$
 DECLARE
@@ -41,7 +38,7 @@ BEGIN
         -- The mark says nothing of a kind that it lacks.
         has_gaps OR given.kind <> ALL (known.kinds) AND given.kind > '' AND known.xid IS NOT NULL
           AS needs_ranges
-      FROM unnest(kinds || ''::text) given (kind)
+      FROM (SELECT DISTINCT unnest(kinds || ''::text)) given (kind)
       {hint.keep_subquery}) asked
     CROSS JOIN LATERAL (
       -- All changes of shared lanes have priority 0.
@@ -129,22 +126,13 @@ BEGIN
     array_agg(head.kind) FILTER (WHERE own.is_open AND own.age IS NOT NULL),
     array_agg(own.age) FILTER (WHERE own.is_open AND own.age IS NOT NULL),
     bool_or(head.due_until IS NOT NULL),
-    bool_or(
-      head.first_change IS NOT NULL
-      OR own.is_open AND state.paused_at IS NULL AND (state.cools_until > at) IS NOT TRUE
-        AND (head.due_until IS NOT NULL
-          OR state.needs = {needs.limits} AND head.first_job IS NOT NULL)) IS TRUE,
-    EXISTS (
-      SELECT FROM kind_state renamed
-      WHERE renamed.kind = ANY (kinds)
-        AND renamed.needs = {needs.limits}
-        AND NOT renamed.names <@ claim.kinds COLLATE "C"),
-    min(CASE
-      WHEN state.cools_until > at THEN state.cools_until
-      WHEN head.due_until IS NULL THEN head.first_turn
-    END)
+    (SELECT array_agg(renamed.kind)
+     FROM kind_state renamed
+     WHERE renamed.kind = ANY (kinds)
+       AND renamed.needs = {needs.limits}
+       AND NOT renamed.names <@ claim.kinds COLLATE "C")
   INTO queues, with_changes, with_turns, with_jobs, open_kinds, open_ages, has_due_turns,
-    has_lanes, has_other_names, opens_at
+    with_other_names
   FROM found head
   LEFT JOIN LATERAL (
     SELECT * FROM kind_state stored WHERE stored.kind = head.kind {hint.keep_subquery}
@@ -157,61 +145,3 @@ BEGIN
     {hint.keep_subquery}) own (is_open, age);
 END
 $venturi_find_heads$;
-
--- What a claim has left, although it has not filled all slots.
---
--- A worker asks for 10 jobs and gets 3. Perhaps no job is left. Perhaps a rate allows the next
--- start in 200 ms, or the claim has only checked some of the lanes. No notification will announce
--- such jobs again, so without an answer the worker would have to claim in a loop.
---   unsure     the kinds to read again
---   rooms      the room that the kinds had before this claim
---   taken      its jobs
--- Returns
---   may_start  there are changes that no claim has taken, or jobs that may start now
---   opens_at   when a rate or a cooldown allows a start, or a lane or a kind is tried again
---   kinds      those in which any work is left. An empty name stands for the shared lanes
-CREATE OR REPLACE FUNCTION {schema}.find_rest(
-  claim {schema}.claim_terms, unsure text[], rooms {schema}.kind_room[], taken {schema}.offer[],
-  at timestamptz,
-  OUT may_start boolean, OUT opens_at timestamptz, OUT kinds text[])
-LANGUAGE plpgsql VOLATILE
-AS $venturi_find_rest$
-DECLARE
-  own_kinds CONSTANT text[] := ARRAY(
-    SELECT own.kind FROM unnest(claim.kinds) own (kind) WHERE own.kind = ANY (unsure));
-  -- The mark is read again, because the turns of this claim may lie behind the first one.
-  queues    CONSTANT queue_head[] := (find_heads(claim, own_kinds, current_mark(), at)).queues;
-BEGIN
-  SELECT
-    bool_or(head.first_change IS NOT NULL OR own.has_job AND own.has_slot AND kind.opens_at IS NULL)
-      IS TRUE,
-    min(CASE
-      WHEN own.has_job THEN kind.opens_at
-      WHEN head.first_turn IS NOT NULL THEN greatest(kind.opens_at, head.first_turn)
-    END),
-    coalesce(array_agg(DISTINCT head.kind), '{}')
-  INTO may_start, opens_at, kinds
-  FROM unnest(queues) head
-  LEFT JOIN unnest(rooms) room ON room.kind = head.kind
-  CROSS JOIN LATERAL (
-    SELECT count(*) FILTER (WHERE job.name = room.names[1]) AS of_kind,
-      count(*) FILTER (WHERE job.cap = room.cap) AS of_cap
-    FROM unnest(taken) job) started
-  CROSS JOIN LATERAL (
-    SELECT
-      -- A job that has come during this claim will be announced. If it counted here, a steady
-      -- stream would never let the claims end.
-      head.due_until IS NOT NULL
-        OR (head.first_job NOT BETWEEN statement_timestamp() AND clock_timestamp()) IS TRUE,
-      head.is_open
-        AND (room.capacity <= started.of_cap OR room.permits <= started.of_kind) IS NOT TRUE
-  ) own (has_job, has_slot)
-  CROSS JOIN LATERAL (
-    SELECT CASE
-      WHEN room.starts IS NULL OR started.of_kind = 0 THEN room.opens_at
-      WHEN own.has_slot THEN
-        (room_in_rate(room.names, lane => '', rate => room.rate, since => at, at => at)).free_at
-    END
-    {hint.keep_subquery}) kind (opens_at);
-END
-$venturi_find_rest$;

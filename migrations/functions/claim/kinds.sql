@@ -43,7 +43,7 @@ END
 $venturi_lock_kinds$;
 
 -- Locks a kind if it has a limit or a rate in all, and then asks for its room. If another claim has
--- the lock, the kind has no room for 5 ms. The arguments are those of room_at.
+-- the lock, the kind has no start, and no time to wait for. The arguments are those of room_at.
 CREATE OR REPLACE FUNCTION {schema}.lock_kind(
   of_kind text, since timestamptz, batch json, OUT held {schema}.held_kind)
 LANGUAGE plpgsql VOLATILE
@@ -59,8 +59,7 @@ BEGIN
     held.key := hashtextextended(
       format('venturi limits %s %s', (current_schemas(false))[2], names[1]), 0);
     IF NOT pg_try_advisory_xact_lock(held.key) THEN
-      held.permits := 0;
-      held.free_at := clock_timestamp() + interval '5 ms';
+      held.starts := 0;
       RETURN;
     END IF;
   END IF;

@@ -179,9 +179,10 @@ $venturi_offers_without_lane$;
 -- and the first offer always passes.
 --   taken, tids  the locked jobs in their order, and their rows. NULL: there are none
 --   has_rates    some of them count for a rate
+--   filling      those of them that take the last permit of their lane or their kind
 CREATE OR REPLACE FUNCTION {schema}.take_offers(
   claim {schema}.claim_terms, offers {schema}.offer[], rooms {schema}.kind_room[],
-  OUT taken {schema}.offer[], OUT tids tid[], OUT has_rates boolean)
+  OUT taken {schema}.offer[], OUT tids tid[], OUT has_rates boolean, OUT filling bigint[])
 LANGUAGE plpgsql VOLATILE
 AS $venturi_take_offers$
 BEGIN
@@ -197,7 +198,8 @@ BEGIN
     SELECT job.*,
       count(*) OVER so_far > job.permits
         OR NOT job.is_late AND count(*) FILTER (WHERE NOT job.is_late) OVER so_far > job.starts
-        AS exceeds_lane
+        AS exceeds_lane,
+      count(*) OVER so_far = job.permits AS fills_lane
     FROM ranked job
     WHERE NOT job.is_suspect OR job.suspects = 1
     WINDOW so_far AS (PARTITION BY job.scope ORDER BY job.rank ROWS UNBOUNDED PRECEDING)),
@@ -207,6 +209,7 @@ BEGIN
         OR count(*) OVER so_far > room.permits
         OR NOT job.is_late AND count(*) FILTER (WHERE NOT job.is_late) OVER so_far > room.starts
         AS exceeds_kind,
+      count(*) OVER so_far = room.permits AS fills_kind,
       count(*) OVER (PARTITION BY job.name) < least(room.capacity, room.permits, room.starts)
         AS leaves_room
     FROM in_lane job
@@ -223,10 +226,12 @@ BEGIN
     WHERE job.exceeds_kind IS NOT TRUE
     ORDER BY job.rank
     {hint.keep_subquery})
-  SELECT array_agg(chosen.whole), array_agg(chosen.tid), bool_or(chosen.has_rate)
-  INTO taken, tids, has_rates
+  SELECT array_agg(chosen.whole), array_agg(chosen.tid), bool_or(chosen.has_rate),
+    array_agg(chosen.id) FILTER (WHERE chosen.fills_limit)
+  INTO taken, tids, has_rates, filling
   FROM (
-    SELECT job.whole, locked.tid, num_nonnulls(job.starts, job.kind_starts) > 0 AS has_rate
+    SELECT job.id, job.whole, locked.tid, num_nonnulls(job.starts, job.kind_starts) > 0 AS has_rate,
+      job.fills_lane OR job.fills_kind AS fills_limit
     FROM allowed job
     CROSS JOIN LATERAL (
       SELECT ready.ctid AS tid

@@ -47,10 +47,11 @@ $venturi_retry_at$;
 --   has_moved  some turn has another due time now
 --   wakes      the kinds of the turns that have joined the round or moved ahead
 --   in_round   the kinds of all turns that have a due time
+--   blocked    those of the turns whose jobs wait for the end of a run
 CREATE OR REPLACE FUNCTION {schema}.move_turns(
   claim {schema}.claim_terms, visits {schema}.visit[], taken {schema}.offer[], missed int[],
   at timestamptz,
-  OUT has_moved boolean, OUT wakes text[], OUT in_round text[])
+  OUT has_moved boolean, OUT wakes text[], OUT in_round text[], OUT blocked text[])
 LANGUAGE plpgsql VOLATILE
 AS $venturi_move_turns$
 DECLARE
@@ -130,17 +131,17 @@ BEGIN
   -- all versions that an old snapshot keeps.
   added AS (
     INSERT INTO turn (
-      kind, lane, priority, due, since, job_ids, misses, checked_at, running_since, passed_at,
-      kept_at)
+      kind, lane, priority, due, since, job_ids, misses, checked_at, passed_at, kept_at)
     SELECT own.kind, own.lane, own.priority, own.due, own.since, own.job_ids, own.misses, at,
-      '-infinity', CASE WHEN own.due IS NOT NULL THEN own.passed_at END,
+      CASE WHEN own.due IS NOT NULL THEN own.passed_at END,
       -- A turn that is still at its position has nothing to remember.
       nullif(own.kept_at, own.due)
     FROM changed own)
   SELECT bool_or(next.due IS DISTINCT FROM next.was_due) IS TRUE,
     array_agg(next.kind) FILTER (WHERE next.due < coalesce(next.was_due, 'infinity')),
-    array_agg(next.kind) FILTER (WHERE next.due IS NOT NULL)
-  INTO has_moved, wakes, in_round
+    array_agg(next.kind) FILTER (WHERE next.due IS NOT NULL),
+    array_agg(next.kind) FILTER (WHERE next.due IS NULL AND next.since IS NOT NULL)
+  INTO has_moved, wakes, in_round, blocked
   FROM next;
 END
 $venturi_move_turns$;

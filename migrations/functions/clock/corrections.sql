@@ -4,7 +4,7 @@
 -- was found to be back. A time that was counted from it moves along. So a backoff of 10 minutes
 -- ends 10 minutes after `back_at`, which is a little late, and never early.
 --
--- Rates, turns, marks, the outbox and `wanted_lock` need none of this, because their readers leave
+-- Rates, turns, marks, busy kinds and `wanted_lock` need none of this, because their readers leave
 -- out the times that lie in the future. The other times only keep a row for longer.
 
 -- Corrects all but the unfinished jobs.

@@ -225,17 +225,11 @@ BEGIN
   id     := stored.id;
   wakes  := stored.wakes;
   due_in := greatest(extract(epoch FROM stored.due) - extract(epoch FROM at), 0);
-  -- A caller that does not wait is a queue's own connection, which announces only the new job.
-  IF answer = 'inserted' AND pending.state IS NOT NULL AND (notify OR NOT wait) THEN
-    ignored := announce_wanted(task);
-  END IF;
   IF dedup_key IS NOT NULL THEN
     ignored := review_key_marks(kind || formerly, dedup_key, read_before => entries);
   END IF;
   IF notify AND wakes THEN
-    ignored := announce_ids(
-      news_of_kind(kind, due_in, stored.due),
-      jobs => CASE WHEN answer = 'inserted' AND due_in = 0 THEN ARRAY[id] END);
+    ignored := announce_jobs(news_of_kind(kind, due_in, stored.due), jobs => 1);
   END IF;
 END
 $venturi_store_keyed$;

@@ -87,7 +87,7 @@ LANGUAGE plpgsql VOLATILE
 AS $venturi_insert_next_jobs$
 BEGIN
   PERFORM link_rounds(job, (insert_jobs(
-    'v1;' || CASE WHEN min(kind) ~ '[,;]' THEN '*' ELSE min(kind) END, false, array_agg(kind),
+    'v1;' || CASE WHEN min(kind) ~ '[,;]' THEN '*' ELSE min(kind) END, array_agg(kind),
     array_agg(priority::smallint), array_agg(payload), array_agg(dedup_key), array_agg(delay),
     array_agg(due_at), array_agg(trace), array_agg(start_within), array_agg(lane))).ids)
   FROM (SELECT (given.task).*, given.decision FROM read_next_jobs(tasks) given) task

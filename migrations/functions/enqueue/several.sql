@@ -3,8 +3,8 @@
 -- Stores jobs without looking for duplicates. Returns their IDs, and the seconds until each is due.
 --   news   the notification without its times. NULL: the caller notifies the workers
 CREATE OR REPLACE FUNCTION {schema}.insert_jobs(
-  news text, keeps_ids boolean, kinds text[], priorities smallint[], payloads json[],
-  dedup_keys text[], delays double precision[], due_times timestamptz[], traces text[],
+  news text, kinds text[], priorities smallint[], payloads json[], dedup_keys text[],
+  delays double precision[], due_times timestamptz[], traces text[],
   starts_within double precision[], lanes text[],
   OUT ids bigint[], OUT due_in double precision[])
 LANGUAGE plpgsql VOLATILE
@@ -13,7 +13,7 @@ SET plan_cache_mode = force_generic_plan
 AS $venturi_insert_jobs$
 DECLARE
   own_trace CONSTANT text := current_trace();
-  ready     bigint[];
+  ready     bigint;
   soonest   interval;
   first_due timestamptz;
 BEGIN
@@ -54,27 +54,22 @@ BEGIN
 
   SELECT array_agg(id),
     array_agg(date_part('epoch', wait)),
-    array_agg(id) FILTER (WHERE wait IS NULL),
+    count(*) FILTER (WHERE wait IS NULL),
     min(wait),
     min(visible_at) FILTER (WHERE wait IS NOT NULL)
   INTO ids, due_in, ready, soonest, first_due
   FROM stored;
 
-  IF keeps_ids THEN
-    PERFORM set_config('venturi.new_jobs', array_to_string(ids, ','), false);
-  END IF;
-  IF news IS NOT NULL AND ready IS NOT NULL THEN
-    -- Workers would take an announced job for one of each kind in the notification. So IDs are
-    -- only sent if there is one kind.
-    PERFORM announce_ids(news || ';0', jobs => CASE WHEN kinds[1] = ALL (kinds) THEN ready END);
+  IF news IS NOT NULL AND ready > 0 THEN
+    PERFORM announce_jobs(news || ';0', jobs => ready);
   END IF;
   IF news IS NOT NULL AND first_due IS NOT NULL THEN
-    PERFORM announce_ids(
+    PERFORM announce_jobs(
       format('%s;%s;at=%s',
         news,
         ceil(1000 * extract(epoch FROM soonest)),
         ceil(1000 * extract(epoch FROM first_due))),
-      jobs => NULL);
+      jobs => cardinality(ids) - ready);
   END IF;
 END
 $venturi_insert_jobs$;

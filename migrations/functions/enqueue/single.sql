@@ -35,14 +35,14 @@ BEGIN
 
   due_in := nullif(date_part('epoch', visible - at), 0);
   IF news IS NOT NULL AND due_in IS NULL THEN
-    ignored := announce_ids(news || ';0', jobs => ARRAY[id]);
+    ignored := announce_jobs(news || ';0', jobs => 1);
   ELSIF news IS NOT NULL THEN
-    ignored := announce_ids(
+    ignored := announce_jobs(
       format('%s;%s;at=%s',
         news,
         ceil(1000 * extract(epoch FROM visible - at)),
         ceil(1000 * extract(epoch FROM visible))),
-      jobs => NULL);
+      jobs => 1);
   END IF;
 END
 $venturi_insert_job$;

@@ -73,17 +73,3 @@ BEGIN
   RETURN false;
 END
 $venturi_lock_or_want$;
-
--- Makes workers search if a task has passed over a wanted job. Otherwise they would claim its new
--- job by ID, and run the older payload last.
-CREATE OR REPLACE FUNCTION {schema}.announce_wanted(task {schema}.new_task) RETURNS void
-LANGUAGE plpgsql VOLATILE
-AS $venturi_announce_wanted$
-BEGIN
-  PERFORM announce_ids(news_of_kind(task.kind, due_in => 0, due => NULL), jobs => NULL)
-  FROM jobs_with_key(ARRAY[task.kind], task.dedup_key) job
-  WHERE job.state < {state.claimed}
-    AND is_wanted(job.id, job.run_count)
-  LIMIT 1;
-END
-$venturi_announce_wanted$;

@@ -92,7 +92,7 @@ BEGIN
     (SELECT min(latest.since)
      FROM unnest(names) own (kind),
        unnest('{0,1,2}'::smallint[]) level (priority),
-       turn_of(own.kind, of_lane, level.priority) latest));
+       latest_turn(own.kind, of_lane, level.priority) latest));
 END
 $venturi_ready_since$;
 

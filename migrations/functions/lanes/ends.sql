@@ -66,8 +66,11 @@ LANGUAGE plpgsql STABLE
 AS $venturi_blocked_kinds$
 #variable_conflict use_variable
 BEGIN
-  SELECT array_agg(own.kind) INTO kinds
-  FROM turns_in_lane(kind, lane) own
+  SELECT array_agg(sharer.kind) INTO kinds
+  FROM (SELECT unnest(CASE WHEN lane ^@ '/' THEN kinds_in_lane(lane) ELSE ARRAY[kind] END))
+      sharer (kind),
+    (SELECT unnest('{0,1,2}'::smallint[])) level (priority),
+    latest_turn(sharer.kind, lane, level.priority) own
   -- `since` is the age of its oldest ready job.
   WHERE own.since IS NOT NULL AND own.due IS NULL;
 END
@@ -92,8 +95,8 @@ BEGIN
       NULL,  -- since: no job has come
       at)::held_lane
     FROM (
-      SELECT unnest(kinds), unnest(lanes), generate_series(1, cardinality(lanes))
-    ) ended (kind, lane, nth)
+      SELECT given.*, row_number() OVER () AS nth
+      FROM (SELECT DISTINCT unnest(kinds), unnest(lanes)) given (kind, lane)) ended
     WHERE CASE
       WHEN ended.nth <= most
         AND NOT EXISTS (

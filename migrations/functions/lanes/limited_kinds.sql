@@ -1,19 +1,19 @@
 -- What happens when a kind gets or loses its limits.
 --
--- A plain claim, which does not go through lanes, is cheap because it checks no limits and no
--- cooldowns. So it must leave alone the kinds that have any. A trigger marks these kinds in
--- `kind_state.needs`, whoever writes their limits.
+-- A kind without limits and cooldowns has nothing to count, so any number of claims may serve one
+-- of its lanes at once. A trigger marks all other kinds in `kind_state.needs`, whoever writes their
+-- limits.
 --
 -- Example: 25 jobs of a kind without limits are running when an operator sets `in_all = 10`.
 --
---   1. The kind gets the mark, so plain claims start no more of its jobs.
+--   1. The kind gets the mark, so claims lock and count before they start more of its jobs.
 --   2. The 25 jobs go on, and count for the limit.
 --   3. The next job starts when only 9 are left.
 --
 -- README.md explains the terms and the names that all files of this folder use.
 
--- Gives the empty lane to the running jobs that plain claims have started, so that ordered lanes
--- find them (missing_lanes.sql). Returns how many it had to skip, because they are locked.
+-- Gives the empty lane to the running jobs that workers of schema 51 have started, so that ordered
+-- lanes find them (missing_lanes.sql). Returns how many it had to skip, because they are locked.
 CREATE OR REPLACE FUNCTION {schema}.mark_runs(names text[]) RETURNS int
 LANGUAGE plpgsql VOLATILE
 AS $venturi_mark_runs$
@@ -56,8 +56,8 @@ BEGIN
       OR EXISTS (
         SELECT FROM kind_state state WHERE state.kind = name AND state.cools_until IS NOT NULL)
     THEN
-      -- Plain claims may start more jobs until this transaction commits. So `unmarked` asks a
-      -- claim of schema 51 to call mark_runs again. A higher `needs` is that of a newer release.
+      -- Workers of schema 51 may start more jobs until this transaction commits. So `unmarked` asks
+      -- them to call mark_runs again. A higher `needs` is that of a newer release.
       INSERT INTO kind_state AS state (kind, needs, unmarked)
       VALUES (name, {needs.limits}, true)
       ON CONFLICT ON CONSTRAINT kind_state_pkey DO UPDATE

@@ -270,16 +270,11 @@ $venturi_lingering_in_all_lanes$;
 
 -- When a worker should claim the next batch of a kind, or ask again.
 --   kinds     the names that the worker has for the kind
---   ids       the jobs that may be waiting, if the worker knows them all. It then reads only these,
---             and none of the deleted rows that an old snapshot keeps. NULL: search the kind
 -- Returns
 --   due       that time. NULL: no job of the kind may start until something changes
 --   has_rate  a rate may hold back the next batch, so the worker has to ask even in a backlog
---   oldest    `created_at` of the first ready job without a lane
---   ready     the ready jobs, for `ids` in the next call. NULL: there are too many
 CREATE OR REPLACE FUNCTION {schema}.next_batch(
-  kinds text[], size int, linger double precision, ids bigint[],
-  OUT due timestamptz, OUT has_rate boolean, OUT oldest timestamptz, OUT ready bigint[])
+  kinds text[], size int, linger double precision, OUT due timestamptz, OUT has_rate boolean)
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_next_batch$
@@ -295,9 +290,9 @@ DECLARE
   urgent    timestamptz;
   -- Some of the waiting jobs are in lanes.
   in_lanes  boolean;
-  known     mark;
-  -- The jobs to look up. NULL: search all lanes.
-  listed    bigint[] := ids;
+  known     CONSTANT mark := current_mark();
+  -- The jobs in lanes. NULL: search all lanes.
+  listed    bigint[];
 BEGIN
   -- Step 1: a batch is also full when it has as many jobs as the kind's limits let start at once.
   SELECT * INTO rule FROM limits_of(names, of_lane => '');
@@ -312,41 +307,29 @@ BEGIN
     CASE WHEN kind_rate.starts IS NOT NULL THEN burst_of_batches(kind_rate, size, linger) END);
 
   -- Step 2: sum up the ready jobs, as if all their lanes were open.
-  IF ids IS NULL THEN
-    known  := current_mark();
-    listed := jobs_in_waiting_lanes(kinds, most => enough, each_most => enough);
-  END IF;
+  listed := jobs_in_waiting_lanes(kinds, most => enough, each_most => enough);
   SELECT
     count(*),
     min(lingered_at(job.visible_at, job.losses, linger)),
     min(urgent_at(job.visible_at, job.start_by)),
-    bool_or(job.state = {state.ready_in_lane}),
-    min(job.created_at) FILTER (WHERE job.state = {state.ready}),
-    coalesce(array_agg(job.id), '{}')
-  INTO waiting, due, urgent, in_lanes, oldest, ready
+    bool_or(job.state = {state.ready_in_lane})
+  INTO waiting, due, urgent, in_lanes
   FROM (
-    -- Either search each name and priority, without a lane ('') and in all lanes (NULL),
+    -- Search each name and priority, without a lane ('') and in all lanes (NULL),
     SELECT job.*
     FROM unnest(kinds) own (kind),
       generate_series(0, 2) level (priority),
       unnest(CASE WHEN listed IS NULL THEN ARRAY['', NULL] ELSE ARRAY[''] END) scope (lane),
       first_ready_jobs(
         known, own.kind, level.priority, scope.lane, since => NULL, size => enough) job
-    WHERE ids IS NULL
     UNION ALL
-    -- or look up the known jobs. Only the ID may use an index, so array_position replaces `= ANY`.
+    -- and look up the listed jobs. Only the ID may use an index, so array_position replaces `ANY`.
     SELECT job.id, job.state, job.created_at, job.visible_at, job.start_by, job.losses
     FROM live job
     WHERE job.id = ANY (listed)
       AND job.state {hint.no_index} IN ({state.ready}, {state.ready_in_lane})
       AND array_position(kinds, job.kind) > 0
       AND job.priority {hint.no_index} BETWEEN 0 AND 2) job;
-
-  -- A search that has found a full batch may have left out jobs, so its list is of no use. A list
-  -- of more than about two batches is dropped, too, so that it can't grow with a backlog.
-  IF ids IS NULL AND waiting >= enough OR waiting / 2 > size THEN
-    ready := NULL;
-  END IF;
 
   -- Step 3: leave out the jobs of blocked lanes. That is costly, and can only make the batch later.
   -- So it is done only if the batch would be due now, and if limits or cooldowns may block a lane.
@@ -388,13 +371,13 @@ $venturi_next_batch$;
 -- the kind in the next search that gives away such capacity. If it asked next_batch first, other
 -- kinds would have filled the lane again. The arguments are those of next_batch.
 CREATE OR REPLACE FUNCTION {schema}.has_lingered_in_shared_lane(
-  kinds text[], size int, linger double precision, ids bigint[]) RETURNS boolean
+  kinds text[], size int, linger double precision) RETURNS boolean
 LANGUAGE plpgsql STABLE
 SET search_path = pg_catalog, {schema}, pg_temp
 AS $venturi_has_lingered_in_shared_lane$
+DECLARE
+  ids bigint[] := jobs_in_waiting_lanes(kinds, most => size, each_most => size, prefix => '/');
 BEGIN
-  ids := coalesce(
-    ids, jobs_in_waiting_lanes(kinds, most => size, each_most => size, prefix => '/'));
   IF ids IS NULL THEN
     ids := ARRAY(
       SELECT job.id

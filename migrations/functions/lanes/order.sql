@@ -6,8 +6,8 @@
 -- Example: a lane has the payments 1, 2 and 3. Payment 2 is ready, but has to wait in these cases:
 --
 --   * Payment 1 has failed and waits for its retry, or an operator has postponed it when it was
---     due. next_in_order reports 'earlier job'.
---   * Payment 1 is dead, and the kind has `stops`. next_in_order reports 'dead job', until somebody
+--     due. next_in_lane reports 'earlier job'.
+--   * Payment 1 is dead, and the kind has `stops`. next_in_lane reports 'dead job', until somebody
 --     retries, cancels or deletes that job, or resumes the lane.
 --   * Payment 1 was delayed and is due, but no worker has made it ready yet. overdue_in_lane finds
 --     it. A delayed job that is not due holds up nothing.
@@ -167,60 +167,6 @@ AS $venturi_paused_in_lane$
           BETWEEN lower(span.times) AND upper(span.times)
       {hint.keep_subquery}) waiting
 $venturi_paused_in_lane$;
-
--- The ready job of an ordered lane that is next, or the reason why none is. It is STRICT, so a
--- caller can skip it by passing a NULL.
---   known   from complete_mark
---   stops   a dead job stops the lane
---   since   the caller knows that no ready job of the lane is older
---   reason  'dead job' or 'earlier job'. The other results are then NULL
-CREATE OR REPLACE FUNCTION {schema}.next_in_order(
-  known {schema}.mark, names text[], lane text, stops boolean, since timestamptz,
-  OUT reason text, OUT kind text, OUT priority smallint, OUT created_at timestamptz, OUT id bigint)
-LANGUAGE plpgsql STABLE STRICT
-AS $venturi_next_in_order$
-#variable_conflict use_variable
-DECLARE
-  next record;
-BEGIN
-  IF stops AND last_death(names, lane) > resumed_at(names, lane) THEN
-    reason := 'dead job';
-    RETURN;
-  END IF;
-
-  -- The index has the jobs of each name and priority apart. So take the oldest of their first jobs.
-  SELECT job.* INTO next
-  FROM (SELECT unnest(names)) own (kind),
-    (VALUES (0::smallint), (1::smallint), (2::smallint)) level (priority)
-  CROSS JOIN LATERAL (
-    SELECT job.kind, job.priority, job.created_at, job.id
-    FROM live job
-    WHERE job.state = {state.ready_in_lane}
-      AND job.kind = own.kind AND job.priority = level.priority AND job.lane = lane
-      AND job.created_at >= since
-    ORDER BY job.created_at, job.id
-    LIMIT 1) job
-  ORDER BY job.created_at, job.id
-  LIMIT 1;
-
-  -- A retry or a postponed job holds up only the jobs behind it. A ready job may be ahead of it, if
-  -- that job was delayed or requeued.
-  PERFORM
-  FROM paused_in_lane(known, names, lane) waiting
-  -- The comparison is NULL if the lane has no ready job.
-  WHERE ((waiting.created_at, waiting.id) < (next.created_at, next.id)) IS NOT FALSE
-  LIMIT 1;
-  IF FOUND THEN
-    reason := 'earlier job';
-    RETURN;
-  END IF;
-
-  kind       := next.kind;
-  priority   := next.priority;
-  created_at := next.created_at;
-  id         := next.id;
-END
-$venturi_next_in_order$;
 
 -- The job of an ordered lane that is next, whether or not a worker has made it ready yet.
 --   known           from complete_mark

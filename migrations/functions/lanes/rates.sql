@@ -79,27 +79,6 @@ BEGIN
 END
 $venturi_strictest_rate$;
 
--- For each of these kinds that has limits, in the order of their names: the seconds between two
--- starts under its rate in all. An element is NULL if the kind has no such rate, or if its lanes
--- have a rate, too.
-CREATE OR REPLACE FUNCTION {schema}.gaps_between_starts(kinds text[]) RETURNS double precision[]
-LANGUAGE plpgsql STABLE
-SET search_path = pg_catalog, {schema}, pg_temp
-AS $venturi_gaps_between_starts$
-BEGIN
-  RETURN ARRAY(
-    SELECT (
-      SELECT max(greatest(rule.kind_period, 0.000001) / rule.kind_starts)
-      FROM limits rule
-      WHERE rule.kind = state.kind AND rule.lane = ''
-        AND rule.kind_starts > 0
-        AND rule.lane_starts IS NULL)
-    FROM kind_state state
-    WHERE state.needs = {needs.limits} AND state.kind = ANY (kinds)
-    ORDER BY state.kind);
-END
-$venturi_gaps_between_starts$;
-
 -- The starts that one name has stored for a lane, if any. The table `rate_state` describes the
 -- columns.
 CREATE OR REPLACE FUNCTION {schema}.stored_starts(of_kind text, of_lane text)

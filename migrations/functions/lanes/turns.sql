@@ -19,16 +19,16 @@
 -- README.md explains the terms and the names that all files of this folder use.
 
 -- The turn of a lane for one priority, if it has one.
-CREATE OR REPLACE FUNCTION {schema}.turn_of(of_kind text, of_lane text, of_priority smallint)
-RETURNS TABLE (tid tid, due timestamptz, since timestamptz, next_by timestamptz, misses smallint)
+CREATE OR REPLACE FUNCTION {schema}.latest_turn(of_kind text, of_lane text, of_priority smallint)
+RETURNS TABLE (due timestamptz, since timestamptz)
 LANGUAGE sql STABLE
-AS $venturi_turn_of$
-  SELECT own.ctid, own.due, own.since, own.next_by, own.misses
+AS $venturi_latest_turn$
+  SELECT own.due, own.since
   FROM turn own
   WHERE own.lane = of_lane AND own.kind = of_kind AND own.priority = of_priority
   ORDER BY own.checked_at DESC
   LIMIT 1
-$venturi_turn_of$;
+$venturi_latest_turn$;
 
 -- The kinds that have turns in a shared lane. It is a loose index scan, with one lookup for each
 -- kind, where DISTINCT would read all entries of the lane.
@@ -52,36 +52,3 @@ BEGIN
     SELECT sharer.kind FROM sharers sharer);
 END
 $venturi_kinds_in_lane$;
-
--- The turns of a lane for all priorities. If its name begins with a slash, all kinds share the
--- lane, and it returns the turns of all of them.
-CREATE OR REPLACE FUNCTION {schema}.turns_in_lane(of_kind text, of_lane text)
-RETURNS TABLE (
-  tid tid, kind text, priority smallint, due timestamptz, since timestamptz,
-  running_since timestamptz, rules_hash bigint)
-LANGUAGE sql STABLE
-AS $venturi_turns_in_lane$
-  SELECT latest.*
-  FROM (
-    SELECT sharer.kind, unnest('{0,1,2}'::smallint[]) AS priority
-    FROM (
-      SELECT unnest(CASE WHEN of_lane ^@ '/' THEN kinds_in_lane(of_lane) ELSE ARRAY[of_kind] END)
-    ) sharer (kind)) queue
-  CROSS JOIN LATERAL (
-    SELECT own.ctid, own.kind, own.priority, own.due, own.since, own.running_since, own.rules_hash
-    FROM turn own
-    WHERE own.lane = of_lane AND own.kind = queue.kind AND own.priority = queue.priority
-    ORDER BY own.checked_at DESC
-    LIMIT 1) latest
-$venturi_turns_in_lane$;
-
--- The `rules_hash` of a turn: a hash of the names of its kind, and of whether its lanes are
--- ordered. NULL: one name, and no order. A turn's `running_since`, the lower bound for counts, is
--- only valid while this hash is the same, because under other rules it did not cover the same jobs.
-CREATE OR REPLACE FUNCTION {schema}.hash_of_rules(names text[], ordered boolean) RETURNS bigint
-LANGUAGE sql IMMUTABLE
-AS $venturi_hash_of_rules$
-  SELECT CASE
-    WHEN ordered OR names[2] IS NOT NULL THEN hash_array_extended(names, (ordered IS TRUE)::int)
-  END
-$venturi_hash_of_rules$;

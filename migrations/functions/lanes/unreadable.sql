@@ -11,8 +11,6 @@
 --   * A try in which no handler has begun gives its start back to the lane's rate. A start under
 --     `rate_in_all` stays used, because storing a result must not hold the lock of a kind.
 --
--- A claim by ID leaves such a job to a search.
---
 -- README.md explains the terms and the names that all files of this folder use.
 
 -- True if the worker `reader` has to leave a job to others, which was made ready before its time.

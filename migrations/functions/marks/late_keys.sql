@@ -26,6 +26,8 @@ BEGIN
 
   keys := CASE
     WHEN stored < most_single THEN numrange(key, key, '[]')
+    -- Due times. No reader has to step over dead entries in the future, so one range does for all.
+    WHEN key > key_of(now(), 0) THEN numrange(key_of(now(), 0), key_of('infinity', 0), '[]')
     -- The jobs of one import: 10,000 of their IDs.
     WHEN trunc(key) = trunc(last[2]::numeric)
     THEN numrange(trunc(key, 15), trunc(key, 15) + 1e-15, '[]')

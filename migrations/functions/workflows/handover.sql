@@ -144,10 +144,17 @@ BEGIN
   END IF;
 
   -- That time changes only if it must, because another schedule has the same occurrence and lane.
-  IF is_of_schedule
-    AND (next_in_order(
-      complete_mark(), names_of(kind), lane, stops => false, since => age)).created_at
-      IS DISTINCT FROM age
+  IF is_of_schedule AND NOT EXISTS (
+    SELECT
+    FROM unnest(names_of(kind)) own (kind), unnest('{0,1,2}'::smallint[]) level (priority)
+    CROSS JOIN LATERAL (
+      SELECT
+      FROM live job
+      WHERE job.state = {state.ready_in_lane}
+        AND job.kind = own.kind AND job.priority = level.priority AND job.lane = lane
+        AND job.created_at = age
+      ORDER BY job.id
+      LIMIT 1) job)
   THEN
     RETURN age;
   END IF;

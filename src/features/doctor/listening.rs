@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use crate::connection::database::Database;
 use crate::sql::notification;
-use crate::sql::notify::{Naming, Notify};
+use crate::sql::notify::Notify;
 
 use super::{Finding, Severity, found};
 
@@ -45,7 +45,7 @@ impl ListenTest {
     }
 
     pub(crate) fn announcement(&self) -> Notify {
-        Notify { channel: self.channel.clone(), payload: self.text.clone(), keys: Vec::new(), naming: Naming::None }
+        Notify { channel: self.channel.clone(), payload: self.text.clone(), keys: Vec::new(), has_lot: false }
     }
 
     /// Whether this is the test's notification. Others may arrive before it.

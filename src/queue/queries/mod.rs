@@ -44,8 +44,6 @@ pub(crate) struct InsertJobs {
     pub(crate) calls: Vec<NewJobs>,
     /// Notifies workers with the commit. Otherwise the caller does it afterwards.
     pub(crate) notify: bool,
-    /// Leaves the IDs of several jobs in the session, so that the notification behind it can name them.
-    pub(crate) keeps_ids: bool,
 }
 
 impl InsertJobs {
@@ -74,7 +72,7 @@ impl Operation for InsertJobs {
         if let [job] = rows[..] {
             return vec![Command::new(ENQUEUE_ONE, [param(notification)].into_iter().chain(values(job)).collect())];
         }
-        let params = [param(notification), param(self.keeps_ids)].into_iter().chain(columns(&rows));
+        let params = [param(notification)].into_iter().chain(columns(&rows));
         vec![Command::new(Self::TEXT, params.collect())]
     }
 

@@ -14,7 +14,7 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/marks/advance.sql"),
     include_str!("../../../migrations/functions/enqueue/single.sql"),
     include_str!("../../../migrations/functions/enqueue/several.sql"),
-    include_str!("../../../migrations/functions/enqueue/outbox.sql"),
+    include_str!("../../../migrations/functions/enqueue/busy_kinds.sql"),
     include_str!("../../../migrations/functions/enqueue/key_marks.sql"),
     include_str!("../../../migrations/functions/enqueue/keyed.sql"),
     include_str!("../../../migrations/functions/enqueue/checks.sql"),
@@ -73,12 +73,9 @@ const FILES: &[&str] = &[
     include_str!("../../../migrations/functions/claim/visits.sql"),
     include_str!("../../../migrations/functions/claim/offers.sql"),
     include_str!("../../../migrations/functions/claim/turns.sql"),
+    include_str!("../../../migrations/functions/claim/rest.sql"),
     include_str!("../../../migrations/functions/claim/claim.sql"),
     include_str!("../../../migrations/functions/lanes/ends.sql"),
-    include_str!("../../../migrations/functions/by_id/kinds.sql"),
-    include_str!("../../../migrations/functions/by_id/lanes.sql"),
-    include_str!("../../../migrations/functions/by_id/claim.sql"),
-    include_str!("../../../migrations/functions/lanes/finding.sql"),
     include_str!("../../../migrations/functions/lanes/unserved.sql"),
     include_str!("../../../migrations/functions/lanes/waits_for.sql"),
     include_str!("../../../migrations/functions/lanes/lingering.sql"),
@@ -125,16 +122,17 @@ pub(super) const GRANTS: &str = include_str!("../../../migrations/functions/gran
 
 /// The functions of `citus/ids.sql` and `citus/outbox.sql`, which get copies for the node as the usual ones do. The inventory
 /// lacks them, because a single server does.
-pub(super) const FOR_CITUS: [&str; 10] = [
+pub(super) const FOR_CITUS: [&str; 11] = [
     "id_range_for(bigint)",
     "is_attended()",
     "is_visitor()",
+    "key_of_outbox(text)",
     "news_of_all()",
     "peek_id()",
     "place_in_id_range(bigint)",
+    "relay_outbox()",
     "skip_ids(bigint, integer)",
     "take_id()",
-    "take_notifications_at_home(boolean)",
     "tell(text, text)",
 ];
 

@@ -33,7 +33,7 @@ pub(crate) const CHANGED_UNTIL: &[(&str, i32)] = &[
     ("form_token", 51),
     ("schedule", 52),
     ("throughput", 42),
-    ("turn", 51),
+    ("turn", 52),
     ("wake", 51),
 ];
 

@@ -31,13 +31,11 @@ const WRITES: &[&str] = &[
     "reserve_ids(",
     "forget_lane(",
     "set_signal_aside(",
-    "claim_named(",
     "insert_job(",
-    "relay_notifications(",
+    "watch_busy_kinds(",
     "cancel_jobs(",
     "store_signal(",
     "wake_jobs(",
-    "FOR NO KEY UPDATE OF r",
     "claim_jobs(",
     "propose_job(",
     "INSERT INTO ",
@@ -50,7 +48,7 @@ const WRITES: &[&str] = &[
     "pg_try_advisory_xact_lock(",
 ];
 
-const TABLES: &str = "live|payload|finished|journal|kind_state|once|schedule|limits|lane|lane_change|turn|throughput|worker|declaration|policy|wake|outbox|relay|run_list|rate_state|output|id_range|chain_link|unread_report|wanted_job|wanted_lock|kept_signal_id|requeue_marker|form_token|key_mark|late_dedup|cleanup_position|clock_state|mark|late_key|migration";
+const TABLES: &str = "live|payload|finished|journal|kind_state|once|schedule|limits|lane|lane_change|turn|throughput|worker|declaration|policy|wake|busy_kinds|outbox|relay|run_list|rate_state|output|id_range|chain_link|unread_report|wanted_job|wanted_lock|kept_signal_id|requeue_marker|form_token|key_mark|late_dedup|cleanup_position|clock_state|mark|late_key|migration";
 
 #[test]
 fn the_coordinator_itself_changes_nothing_and_reads_no_table_but_migration() {

@@ -72,7 +72,7 @@ fn limits_cap_the_demand_and_claims_do_not_change_it() {
     assert_eq!(demand(&mut db, ""), 1_000);
     limit(&mut db, Limits::none().per_lane(3));
     assert_eq!(demand(&mut db, ""), 3 + 3 + 1 + 4);
-    assert!(!ids(&db.claim(in_lanes("me"))).is_empty());
+    assert!(!ids(&db.claim(claim_a("me"))).is_empty());
     assert_eq!(demand(&mut db, ""), 3 + 3 + 1 + 4);
     db.run("INSERT INTO {schema}.limits (kind, lane, per_lane) VALUES ('a', 'long', 50)");
     assert_eq!(demand(&mut db, ""), 50 + 3 + 1 + 4);
@@ -118,7 +118,7 @@ fn an_ordered_lane_counts_once_unless_a_retry_or_a_dead_job_holds_it_up() {
     db.run("INSERT INTO {schema}.limits (kind, ordered, stops) VALUES ('a', true, true)");
     add(&mut db, 9, |nth| in_lane(nth % 3));
     assert_eq!(demand(&mut db, ""), 3);
-    let jobs = ids(&db.claim(in_lanes("me")));
+    let jobs = ids(&db.claim(claim_a("me")));
     let run = |nth: usize| RunId { job: jobs[nth], run: 1 };
     db.settle_one("me", bare(run(0), JournalEvent::Dead));
     assert_eq!(demand(&mut db, ""), 2);

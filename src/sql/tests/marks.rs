@@ -316,17 +316,26 @@ fn many_late_keys_are_few_rows_and_the_next_mark_deletes_them() {
 }
 
 #[test]
-fn a_plain_search_finds_out_about_old_and_new_jobs_in_lanes() {
+fn an_import_of_delayed_jobs_stores_few_late_keys_and_each_job_is_found_when_it_is_due() {
     test_support::not_on_citus!("it replaces a function, and counts buffers");
     let mut night = Night::new();
-    let lane_kinds = |night: &mut Night| night.db.claim(Claim { finds_lanes: true, ..claim(ME) }).lane_kinds;
-    assert_eq!(lane_kinds(&mut night), [""; 0]);
+    night.db.enqueue((0..2_000).map(|nth| NewJob { delay: f64::from(9_000 - 4 * nth), ..job("a") }).collect());
+    assert!((1..30).contains(&night.db.value::<i64>("SELECT count(*) FROM {schema}.late_key")));
+    night.mark_all();
+    let found =
+        "SELECT count(*) FROM {schema}.live job, {schema}.time_ranges({schema}.current_mark(), 'scheduled', 'a') span
+                 WHERE job.visible_at BETWEEN span.first_at AND span.last_at";
+    assert_eq!(night.db.value::<i64>(found), 2_000);
+}
+
+#[test]
+fn a_claim_finds_old_and_new_jobs_in_lanes() {
+    test_support::not_on_citus!("it replaces a function, and counts buffers");
+    let mut night = Night::new();
     night.db.enqueue(vec![NewJob { lane: Some("x".into()), ..job("b") }; 3]);
     // First as a change, and then as a turn.
     for _ in 0..2 {
-        assert_eq!(lane_kinds(&mut night), ["b"]);
         night.mark_all();
-        assert_eq!(lane_kinds(&mut night), ["b"]);
-        assert_eq!(night.db.claim(Claim { want: 1, round: Some(Round::default()), ..claim(ME) }).size(), 1);
+        assert_eq!(night.db.claim(Claim { want: 1, ..claim(ME) }).size(), 1);
     }
 }

@@ -42,7 +42,7 @@ fn notify_of(db: &Db, kinds: &[&str]) -> Notify {
 /// Everything that was sent until now.
 pub(super) fn heard(db: &mut Db, listener: &mut Client) -> Vec<String> {
     let (channel, payload) = (db.schema.as_str().to_owned(), "the end".to_owned());
-    assert!(db.ask(Notify { channel: channel.clone(), payload, keys: Vec::new(), naming: Naming::None }));
+    assert!(db.ask(Notify { channel: channel.clone(), payload, keys: Vec::new(), has_lot: false }));
     let mut heard = Vec::new();
     loop {
         let next = listener.notifications().timeout_iter(TIMEOUT).next().unwrap().expect("the end comes");
@@ -87,7 +87,7 @@ fn notifications_of_any_kind_and_of_cancellations_are_always_sent() {
     let cancelled = Notify::new(db.schema.as_str(), &["a"], Duration::ZERO, &[7]);
     assert!(db.ask(cancelled));
     let (channel, text) = (db.schema.as_str().to_owned(), "by hand".to_owned());
-    assert!(db.ask(Notify { channel, payload: text, keys: Vec::new(), naming: Naming::None }));
+    assert!(db.ask(Notify { channel, payload: text, keys: Vec::new(), has_lot: false }));
     let all = heard(&mut db, &mut listener);
     assert_eq!((all.len(), &*all[0], &*all[2], &*all[3]), (4, "v1;*;0", "v1;a;0;cancel=7", "by hand"));
 }

@@ -312,17 +312,11 @@ fn is_denied(db: &mut Db, sql: &str) -> bool {
 }
 
 #[test]
-fn a_reader_can_neither_open_nor_fill_the_outbox() {
+fn a_reader_can_make_no_kind_busy() {
     let mut db = Db::new();
     become_role(&mut db, "reader");
-    assert!(is_denied(&mut db, "SELECT {schema}.relay_notifications(true)"));
-    let reader = format!("{}_reader", db.schema.as_str());
-    db.run(&format!(
-        "RESET ROLE; SELECT {{schema}}.relay_notifications(true); SET ROLE {reader};
-         SET LOCAL search_path = pg_catalog, {{schema}}; SELECT announce_ids('v1;a;0', '{{1}}')"
-    ));
+    assert!(is_denied(&mut db, "SELECT {schema}.watch_busy_kinds('{a}', '{a}', 0)"));
     end(&mut db, &["reader"]);
-    assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.outbox"), 0);
 }
 
 #[test]
@@ -394,12 +388,8 @@ fn a_function_of_the_owners_enqueues_for_its_role_and_no_other() {
     assert!(is_denied(&mut db, &enqueue));
     db.run(&named("SET ROLE mail_team"));
     let id: i64 = db.value(&enqueue);
-    // The outbox is open only for a second at a time.
-    test_support::wait::until("the wrapper uses the outbox", || {
-        let as_caller = named("RESET ROLE; SELECT {schema}.relay_notifications(true); SET ROLE mail_team");
-        db.run(&format!("{as_caller}; {enqueue}; RESET ROLE"));
-        db.value("SELECT EXISTS (TABLE {schema}.outbox) OR to_regclass('pg_dist_node') IS NOT NULL")
-    });
+    db.run(&named("RESET ROLE; SELECT {schema}.watch_busy_kinds('{}', ARRAY(SELECT kind FROM {schema}.live), 0)"));
+    db.run(&format!("{}; {enqueue}", named("SET ROLE mail_team")));
     end(&mut db, &["mail_team", "anon"]);
     assert_eq!(db.job(id).status, "pending");
     db.run(&named("DROP SCHEMA exposed, mail_api CASCADE"));

@@ -67,6 +67,7 @@ pub(crate) use crate::worker::promotion::queries::*;
 pub(crate) use crate::worker::queries::advance_mark::AdvanceMark;
 pub(crate) use crate::worker::queries::any_startable::*;
 pub(crate) use crate::worker::queries::batch_due::BatchDue;
+pub(crate) use crate::worker::queries::busy_kinds::*;
 pub(crate) use crate::worker::queries::cancellations::*;
 pub(crate) use crate::worker::queries::claim::*;
 pub(crate) use crate::worker::queries::claim_reply::*;
@@ -75,7 +76,6 @@ pub(crate) use crate::worker::queries::next_ready::*;
 pub(crate) use crate::worker::queries::next_work::*;
 pub(crate) use crate::worker::queries::own_claims::*;
 pub(crate) use crate::worker::queries::peers::*;
-pub(crate) use crate::worker::queries::relay::*;
 pub(crate) use crate::worker::queries::renew::*;
 pub(crate) use crate::worker::queries::settle::*;
 pub(crate) use crate::worker::queries::window::*;
@@ -103,18 +103,8 @@ pub(crate) fn samples() -> Vec<AnyStatement> {
         .into(),
         SettleAndClaim { settle: None, claim: Some(claim(ME)) }.into(),
         settlement(ME, vec![bare(id, JournalEvent::Completed)]).into(),
-        SettleAndClaim { settle: None, claim: Some(by_id(&[1, 2], true)) }.into(),
-        both(false, by_id(&[3], false)).into(),
         both(false, claim(ME)).into(),
         both(true, claim(ME)).into(),
-        both(false, Claim { passes_busy: true, ..many() }).into(),
-        both(false, Claim { past_locked: true, passes_busy: true, ..claim(ME) }).into(),
-        both(true, Claim { past_locked: true, ..claim(ME) }).into(),
-        both(false, in_lanes(ME)).into(),
-        both(true, in_lanes(ME)).into(),
-        SettleAndClaim { settle: None, claim: Some(many()) }.into(),
-        SettleAndClaim { settle: None, claim: Some(in_lanes(ME)) }.into(),
-        SettleAndClaim { settle: None, claim: Some(Claim { past_locked: true, ..claim(ME) }) }.into(),
         brief(vec![bare(id, JournalEvent::Completed)], false).into(),
         brief(vec![bare(id, JournalEvent::Completed)], true).into(),
         AdvanceMark { kinds: vec!["a", "b"], rereads: false, restarts: false }.into(),
@@ -185,7 +175,7 @@ pub(crate) fn samples_inside() -> Vec<AnyStatement> {
         StoreStepInside { worker: ME.into(), step: step_result(id, "s"), lease: Some(900.0) }.into(),
         LimitSilence(Some(900.0)).into(),
         enqueue(vec![job("a"), job("a")]).into(),
-        InsertJobs { calls: vec![NewJobs::new(vec![job("a")])], notify: true, keeps_ids: false }.into(),
+        InsertJobs { calls: vec![NewJobs::new(vec![job("a")])], notify: true }.into(),
         EnqueueKeyed {
             rows: vec![keyed("k", Some(Decision::With(Some(json("1"))))), keyed("l", None)],
             wait: true,
@@ -217,18 +207,10 @@ fn inquiries() -> Vec<AnyStatement> {
         ListWorkers.into(),
         Diagnose.into(),
         TakeInventory.into(),
-        NextReady { kinds: vec!["a".into()], priority_floor: 0, skip: vec![1], suspect: true, in_lanes: None }.into(),
-        NextReady {
-            kinds: vec!["a".into()],
-            priority_floor: 0,
-            skip: vec![1],
-            suspect: true,
-            in_lanes: Some(("w".into(), 1)),
-        }
-        .into(),
+        NextReady::of(&Claim { skip: vec![1], ..claim(ME) }).into(),
         ListPeers(ME.into()).into(),
         HoldRank { worker: ME.into(), has_rank: true, channel: "channel".to_owned() }.into(),
-        BatchDue { names: vec!["a"], size: 5, linger: Duration::from_secs(1), ids: Some(vec![1]) }.into(),
+        BatchDue { names: vec!["a"], size: 5, linger: Duration::from_secs(1) }.into(),
         FirstReady(1).into(),
         EstimateHistory.into(),
         UncoveredKinds.into(),
@@ -247,7 +229,7 @@ fn inquiries() -> Vec<AnyStatement> {
         ResetLimits { kind: "a".into(), lane: String::new() }.into(),
         ListLimits.into(),
         LimitsFor { kind: "a".into(), lane: "x".into() }.into(),
-        SettleAndClaim { settle: None, claim: Some(Claim { finds_lanes: true, ..claim(ME) }) }.into(),
+        SettleAndClaim { settle: None, claim: Some(Claim { purpose: Purpose::Probe, ..claim(ME) }) }.into(),
         ResumeLane { kind: "a".into(), lane: "x".into() }.into(),
         ResumeKind("a".into()).into(),
         CleanupBatch { status: JobStatus::Dead, age: 1.0, from: f64::NEG_INFINITY, most: 1 }.into(),
@@ -393,7 +375,7 @@ fn workflows() -> Vec<AnyStatement> {
         .into(),
         RunNow::end_backoff(first_job(JobStatus::Pending)).into(),
         RunNow::replay(first_job(JobStatus::Pending)).into(),
-        RelayNotifications { opens: false }.into(),
+        WatchBusyKinds { kinds: vec!["a", "b"], renewed: vec!["c"], horizon: 60.0 }.into(),
         Wake { jobs: vec![1], after: Some(0), waits: false }.into(),
         Wake { jobs: vec![1], after: None, waits: true }.into(),
         StoreChildren {
@@ -433,11 +415,6 @@ fn chains() -> Vec<AnyStatement> {
         AdoptiveParents(vec![2]).into(),
         TakeUnreadReports { kinds: vec!["a"], most: 5 }.into(),
     ]
-}
-
-/// Of more kinds than rows that are looked at.
-fn many() -> Claim {
-    Claim { want: 1, spare: 0, ..claim(ME) }
 }
 
 /// A brief settlement with a claim.
@@ -485,15 +462,11 @@ pub(crate) fn job(kind: &str) -> NewJob {
 }
 
 pub(crate) fn enqueue(rows: Vec<NewJob>) -> InsertJobs {
-    InsertJobs { calls: vec![NewJobs::new(rows)], notify: false, keeps_ids: false }
+    InsertJobs { calls: vec![NewJobs::new(rows)], notify: false }
 }
 
 pub(crate) fn poll_of(kinds: &[&'static str], worker: &str) -> NextWork {
     NextWork { kinds: kinds.to_vec(), worker: worker.into(), horizon: 1_000.0 }
-}
-
-pub(crate) fn by_id(ids: &[i64], empties_outbox: bool) -> Claim {
-    Claim { by_id: Some(ById { ids: ids.to_vec(), empties_outbox, ..ById::default() }), ..claim(ME) }
 }
 
 /// All that there is of the kinds "a" and "b".
@@ -503,20 +476,10 @@ pub(crate) fn claim(worker: &str) -> Claim {
         kinds: vec!["a", "b"],
         leases: vec![60.0, 60.0],
         capacities: vec![1_000, 1_000],
-        priority_floor: 0,
         want: 1_000,
         spare: 4,
-        past: 0,
-        skip: Vec::new(),
-        round: None,
-        finds_lanes: false,
-        by_id: None,
-        purpose: Purpose::FreeSlots,
-        past_locked: false,
-        passes_busy: false,
-        sharers: Vec::new(),
-        declared: Vec::new(),
         suspect: true,
+        ..Claim::default()
     }
 }
 
@@ -527,10 +490,9 @@ pub(crate) fn cool_down(seconds: u64) -> CoolDown {
     CoolDown { worker: ME.into(), rows: [None, Some("x"), Some("/a/b")].map(row).into() }
 }
 
-/// A claim of the kind "a" through lanes.
-pub(crate) fn in_lanes(worker: &str) -> Claim {
-    let round = Some(Round::default());
-    Claim { kinds: vec!["a"], leases: vec![60.0], capacities: vec![1_000], spare: 0, round, ..claim(worker) }
+/// All that there is of the kind "a".
+pub(crate) fn claim_a(worker: &str) -> Claim {
+    Claim { kinds: vec!["a"], leases: vec![60.0], capacities: vec![1_000], spare: 0, ..claim(worker) }
 }
 
 /// As deep as any.

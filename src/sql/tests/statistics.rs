@@ -156,7 +156,7 @@ fn own() -> Vec<AnyStatement> {
     all.push(find(JobFilter::new(), &[JobStatus::Dead]).into());
     all.push(find(JobFilter::new().note("x"), &JobStatus::ALL).into());
     all.push(find(JobFilter::new().parent(JobId(1)), &JobStatus::ALL).into());
-    all.push(SettleAndClaim { settle: None, claim: Some(Claim { want: 1, ..in_lanes(ME) }) }.into());
+    all.push(SettleAndClaim { settle: None, claim: Some(Claim { want: 1, ..claim_a(ME) }) }.into());
     let rows = vec![bare(RunId { job: 1, run: 1 }, JournalEvent::Completed)];
     let settle = Some(Settle { worker: ME.into(), rows, discard: true, brief: false });
     all.push(SettleAndClaim { settle, claim: None }.into());

@@ -103,6 +103,8 @@ impl Rig {
     fn start_reported(&mut self, job: i64, task: PoolJob, report_start: bool) {
         let job = ClaimedJob {
             suspect: false,
+            has_key: false,
+            fills_limit: false,
             expired: false,
             needs_record: false,
             slot_wait: Duration::ZERO,

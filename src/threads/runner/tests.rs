@@ -106,6 +106,8 @@ fn json(text: &str) -> Box<RawValue> {
 fn report_of(payload: &str, carry: Option<&str>) -> RunReport {
     let job = ClaimedJob {
         suspect: false,
+        has_key: false,
+        fills_limit: false,
         expired: false,
         needs_record: false,
         slot_wait: Duration::ZERO,

@@ -1,19 +1,19 @@
 //! Makes the statement for the next claim.
 //!
-//! `plan.rs` says what sort of claim is due. This file finds out how many slots there are, asks the
-//! other parts for their parameters, and notes in a `Scope` what the reply will mean.
+//! This file finds out how many slots there are and which kinds want them, asks the other parts for
+//! their parameters, and notes in a `Scope` what the reply will mean. An open batch goes first,
+//! because it blocks a slot until it is filled.
 //!
 //! Say 3 slots are free, and the same exchange stores 2 results. The claim then asks for 5 jobs,
-//! because each job needs a slot unless it is fetched ahead. Only kind `mail` has a backlog, so it
-//! searches that alone. `priorities/priority_quotas.rs` may give it a priority floor, and
-//! `other_workers/contention.rs` says how many extra rows to read.
+//! because each job needs a slot unless it is fetched ahead. The kind `import` has a backlog, and a
+//! job of `mail` was announced. So the claim has both, and priority and age decide between them.
 
-use super::plan::{Occasion, Plan, plan};
+use super::batching::ahead::MAX_FETCH_SIZE;
 use super::priorities::priority_floor::PriorityFloor;
-use super::{Claimer, PrioritiesBy, Scope, Searched};
+use super::{Claimed, Claimer, Scope};
 use crate::worker::capacity::{Capacity, Class};
 use crate::worker::prelude::*;
-use crate::worker::queries::claim::{ById, Claim, Purpose};
+use crate::worker::queries::claim::{Claim, Purpose};
 use crate::worker::queries::settle::Settlement;
 
 impl Claimer {
@@ -29,8 +29,9 @@ impl Claimer {
         let settled = ending.len() + cx.runs.count_without_slot(settling.iter().map(|it| it.id));
         let claim = match connection {
             ConnectionId::Second if self.fetch_size(cx).is_some() => self.fetch_ahead_on_second(cx, settled),
-            ConnectionId::Second => self.second_search(cx, &self.capacity(cx, &ending, ending.len())),
-            ConnectionId::Work | ConnectionId::Watch => self.next_claim(cx, settling, &ending, settled),
+            ConnectionId::Second => self
+                .claim_on_second(cx, &self.capacity(cx, &ending, ending.len()).only(|kind| self.has_backlog(cx, kind))),
+            ConnectionId::Work | ConnectionId::Watch => self.next_claim(cx, &ending, settled),
         }?;
         if cx.rules.config.fetch_ahead > 0 {
             self.ahead.set_growth(connection, claim.size().saturating_sub(settled));
@@ -40,24 +41,23 @@ impl Claimer {
 
     /// `ending` are the kinds in the slots that the results leave. `settled` also counts the
     /// results without a slot.
-    fn next_claim(
-        &mut self,
-        cx: &WorkerContext,
-        settling: &[Settlement],
-        ending: &[usize],
-        settled: usize,
-    ) -> Option<Claim> {
-        let occasion = self.occasion(cx, settling);
+    fn next_claim(&mut self, cx: &WorkerContext, ending: &[usize], settled: usize) -> Option<Claim> {
+        if let Some(batch) = self.batch_to_fill(cx) {
+            // The quotas of priorities count slots, so they don't count these jobs.
+            return Some(self.complete(cx, self.statement(cx, &batch), &batch, self.batch_priority_floor));
+        }
         let free = if self.takes_jobs(cx) { self.free_slots(cx, ending.len(), settled) } else { 0 };
-        let mut next = self.plan_for(cx, occasion, ending, free.min(cx.shutdown.claims_left()));
+        let mut slots = self.slots_for_due_kinds(cx, ending, free.min(cx.shutdown.claims_left()));
         // Shared slots are taken only once it is clear that a claim needs them. The worker may get
-        // fewer than it wants, so it plans again.
-        if let (Plan::ById(slots) | Plan::Search { slots, .. }, Some(sharing)) = (&next, &mut self.sharing) {
-            let shared = sharing.take(cx, slots.slots());
-            next = self.plan_for(cx, occasion, ending, shared);
+        // fewer than it wants, so it looks again.
+        if let (Some(wanted), Some(sharing)) = (&slots, &mut self.sharing) {
+            let shared = sharing.take(cx, wanted.slots());
+            slots = self.slots_for_due_kinds(cx, ending, shared);
         }
 
-        if let Some(fetch_size) = self.fetch_size(cx).filter(|_| self.window_may_replace(&next)) {
+        // Reserved slots would otherwise wait for the whole backlog.
+        let may_fetch = slots.as_ref().is_none_or(|slots| slots.class == Class::FreeSlots);
+        if let Some(fetch_size) = self.fetch_size(cx).filter(|_| may_fetch) {
             let priority_floor = self.ahead.priority_floor(fetch_size);
             if let Some(kinds) = self.granted_kinds(cx, priority_floor) {
                 let claim = self.fetch_ahead(cx, &kinds, priority_floor, fetch_size, settled);
@@ -67,46 +67,16 @@ impl Claimer {
                     return claim;
                 }
             }
-            if let Plan::Search { slots, want } = &next {
-                return Some(self.probe(cx, slots, *want, priority_floor));
-            }
+            return Some(self.probe(cx, &slots?, priority_floor));
         }
-
-        match next {
-            Plan::Wait => None,
-            Plan::ById(slots) => Some(self.by_id(cx, &slots, occasion)),
-            Plan::Search { slots, want } => Some(self.fill_slots(cx, &slots, want)),
-            Plan::Fill(batch) => Some(self.fill_batch(cx, &batch)),
-        }
+        Some(self.fill_slots(cx, &slots?))
     }
 
-    fn occasion(&self, cx: &WorkerContext, settling: &[Settlement]) -> Occasion {
-        if self.outbox_goes_first {
-            Occasion::BeforeBacklog
-        } else if self.own_slice.is_running(cx.now) {
-            Occasion::SliceBegan
-        } else if settling.is_empty() {
-            Occasion::None
-        } else {
-            Occasion::Results
-        }
-    }
-
-    fn plan_for<'a>(&self, cx: &'a WorkerContext, occasion: Occasion, ending: &[usize], free: usize) -> Plan<'a> {
+    /// The kinds that have capacity in so many slots, if one of them is due.
+    fn slots_for_due_kinds<'a>(&self, cx: &'a WorkerContext, ending: &[usize], free: usize) -> Option<Capacity<'a>> {
         let slots = self.capacity(cx, ending, free);
-        plan(&self.readiness, self.open_batches(cx), slots, self.is_scarce(cx), occasion, cx.now)
-    }
-
-    /// True if a claim for the window may be sent instead of this one. Open batches, reserved slots
-    /// and the urgent jobs of the outbox would otherwise wait for the whole backlog.
-    fn window_may_replace(&self, plan: &Plan<'_>) -> bool {
-        match plan {
-            Plan::Wait => true,
-            Plan::ById(slots) | Plan::Search { slots, .. } => {
-                slots.class == Class::FreeSlots && !self.outbox_goes_first
-            }
-            Plan::Fill(_) => false,
-        }
+        let has_due_kind = slots.indexes().any(|kind| self.kinds.of(kind).is_due(cx.now));
+        has_due_kind.then_some(slots)
     }
 
     /// The slots for an ordinary claim, once `ending` slots are free and the results of `settled`
@@ -124,51 +94,24 @@ impl Claimer {
         free.min(may_hold.saturating_sub(cx.runs.held() + self.ahead.growth()))
     }
 
-    fn by_id(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, occasion: Occasion) -> Claim {
-        let empties_outbox = matches!(occasion, Occasion::SliceBegan | Occasion::BeforeBacklog);
-        if empties_outbox {
-            self.own_slice.stop();
-            self.outbox_goes_first = false;
-            cx.out.notice(Notice::SliceUsed);
-        }
-        self.stream.claims_by_id(cx);
-        let mut ids = Vec::new();
-        let mut unblocked = Vec::new();
-        for open in &slots.kinds {
-            ids.extend(self.readiness.take_known_ids(open.index));
-            if self.limits.of(open.index).is_unblocked() {
-                unblocked.push(open.rule.kind);
-            }
-        }
-        let mut claim = self.statement(cx, slots);
-        claim.by_id = Some(ById { ids, empties_outbox, unblocked });
-        self.in_flight = Some(self.scope(&claim, slots));
-        claim
-    }
-
-    fn fill_slots(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, want: usize) -> Claim {
-        let claim = self.statement_for_slots(cx, slots, want);
+    fn fill_slots(&mut self, cx: &WorkerContext, slots: &Capacity<'_>) -> Claim {
+        let (claim, slots) = self.statement_for_slots(cx, slots);
         // The quotas only divide the common slots. `priorities/boosts.rs` divides the reserved
         // ones.
         if slots.class == Class::Reserved {
-            return self.search(cx, claim, slots, PriorityFloor::None);
+            return self.complete(cx, claim, &slots, PriorityFloor::None);
         }
-        let priority_floor = self.priorities.next_claim(claim.want.unsigned_abs(), self.last_search.fullness());
+        let priority_floor = self.priorities.next_claim(claim.want.unsigned_abs(), self.last_claim.fullness());
         self.batch_priority_floor = priority_floor;
-        self.search(cx, claim, slots, priority_floor)
+        self.complete(cx, claim, &slots, priority_floor)
     }
 
-    /// The quotas of priorities count slots, so they don't count these jobs.
-    fn fill_batch(&mut self, cx: &WorkerContext, batch: &Capacity<'_>) -> Claim {
-        self.search(cx, self.statement(cx, batch), batch, self.batch_priority_floor)
-    }
-
-    /// An ordinary search that also finds out whether the worker may fetch ahead
+    /// An ordinary claim that also finds out whether the worker may fetch ahead
     /// (`batching/ahead.rs`).
-    fn probe(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, want: usize, priority_floor: PriorityFloor) -> Claim {
+    fn probe(&mut self, cx: &WorkerContext, slots: &Capacity<'_>, priority_floor: PriorityFloor) -> Claim {
         self.batch_priority_floor = priority_floor;
-        let claim = Claim { purpose: Purpose::Probe, ..self.statement_for_slots(cx, slots, want) };
-        self.search(cx, claim, slots, priority_floor)
+        let (claim, slots) = self.statement_for_slots(cx, slots);
+        self.complete(cx, Claim { purpose: Purpose::Probe, ..claim }, &slots, priority_floor)
     }
 
     fn fetch_ahead(
@@ -184,9 +127,9 @@ impl Claimer {
         if capacity < fetch_size && settled == 0 && cx.runs.waiting_for_slots() > 0 {
             return None;
         }
-        let window = Capacity::of_window(cx, kinds, capacity.min(self.max_fetch_size(cx)));
+        let window = Capacity::of_window(cx, kinds, capacity.min(MAX_FETCH_SIZE));
         let claim = Claim { purpose: Purpose::Ahead, ..self.statement(cx, &window) };
-        (claim.want > 0).then(|| self.search(cx, claim, &window, priority_floor))
+        (claim.want > 0).then(|| self.complete(cx, claim, &window, priority_floor))
     }
 
     fn fetch_ahead_on_second(&mut self, cx: &WorkerContext, settled: usize) -> Option<Claim> {
@@ -195,8 +138,8 @@ impl Claimer {
             return None;
         }
         let kinds = self.granted_on_second(cx)?;
-        let jobs = self.window_capacity(cx, settled).min(self.max_fetch_size(cx));
-        let claim = self.second_search(cx, &Capacity::of_window(cx, &kinds, jobs))?;
+        let jobs = self.window_capacity(cx, settled).min(MAX_FETCH_SIZE);
+        let claim = self.claim_on_second(cx, &Capacity::of_window(cx, &kinds, jobs))?;
         Some(Claim { purpose: Purpose::Ahead, ..claim })
     }
 
@@ -205,78 +148,65 @@ impl Claimer {
         cx.runs.window_capacity(cx.now, settled).saturating_sub(self.ahead.growth())
     }
 
-    /// Completes a search of the work connection, and notes that it is in flight.
-    fn search(
+    /// Completes a claim of the work connection, and notes that it is in flight.
+    fn complete(
         &mut self,
         cx: &WorkerContext,
         mut claim: Claim,
         capacity: &Capacity<'_>,
         priority_floor: PriorityFloor,
     ) -> Claim {
-        let mut scope = self.scope(&claim, capacity);
-        self.stream.searches();
-        for open in &capacity.kinds {
-            let known_ids = self.readiness.take_all(open.index);
-            scope.kinds.push(Searched { kind: open.index, slots: open.slots, known_ids });
-        }
-
-        // A plain search counts each name of a renamed kind by itself, so it could exceed a cap.
-        let counts_names_together = capacity.shares_capacity(claim.size());
-        if counts_names_together || capacity.indexes().any(|kind| self.limits.of(kind).uses_lanes()) {
-            self.lanes.apply(cx, &mut claim);
-        } else {
-            self.contention.apply(&mut claim);
-        }
-
-        scope.priority_floor = priority_floor;
+        self.stream.claims(cx);
+        capacity.indexes().for_each(|kind| self.look_for_jobs(cx, kind));
+        claim.priority_floor = priority_floor.code();
         // A claim with a priority floor is for lower priorities already.
         if priority_floor.is_none() {
-            self.boost(&mut claim, &mut scope, capacity);
+            claim.boost = self.boosts.next_claim(capacity.class);
         }
-        claim.priority_floor = scope.priority_floor.code();
-        claim.past_locked |= self.contention.needs_locking_read(cx, &claim);
-        self.in_flight = Some(scope);
+        self.in_flight = Some(Scope {
+            want: claim.size(),
+            class: capacity.class,
+            purpose: claim.purpose,
+            kinds: capacity.kinds.iter().map(|open| Claimed { kind: open.index, slots: open.slots }).collect(),
+            priority_floor,
+            is_boosted: claim.boost.is_some(),
+            skips_yielding: !self.yielding.is_empty(),
+        });
         claim
     }
 
-    /// Lets a draw choose the priorities of this search, if `priorities/boosts.rs` has one for it.
-    fn boost(&mut self, claim: &mut Claim, scope: &mut Scope, capacity: &Capacity<'_>) {
-        if let Some(round) = &mut claim.round {
-            round.boost = self.boosts.in_lanes(capacity.class);
-            if round.boost.is_some() {
-                scope.priorities_by = PrioritiesBy::Boosts;
-            }
-        } else if let Some(drawn) = self.boosts.priority_floor(capacity) {
-            scope.priority_floor = drawn;
-            scope.priorities_by = PrioritiesBy::Boosts;
-        }
-    }
-
     /// The second connection refills the slots of its results, and leaves all decisions to the first.
-    fn second_search(&self, cx: &WorkerContext, slots: &Capacity<'_>) -> Option<Claim> {
-        let mut claim = Claim {
-            // The work connection is after the first rows, but may not have locked them yet.
-            past: i32::try_from(self.claiming()).unwrap_or(i32::MAX),
-            finds_lanes: false,
-            ..self.statement(cx, slots)
-        };
-        self.contention.apply(&mut claim);
+    fn claim_on_second(&self, cx: &WorkerContext, slots: &Capacity<'_>) -> Option<Claim> {
+        // The work connection is after the first rows, but may not have locked them yet.
+        let claim = Claim { spare: self.bounded(self.claiming()), ..self.statement(cx, slots) };
         (claim.want > 0 && self.takes_jobs(cx)).then_some(claim)
     }
 
-    /// A search for `want` free slots. Only such a claim takes a suspect, and only if the worker
-    /// runs none. So a crash shows which of them is guilty.
-    fn statement_for_slots(&self, cx: &WorkerContext, slots: &Capacity<'_>, want: usize) -> Claim {
-        Claim { want: self.bounded(want), suspect: !cx.runs.have_suspect(), ..self.statement(cx, slots) }
+    /// A claim for these free slots, and those of their kinds that take part.
+    fn statement_for_slots<'a>(&self, cx: &WorkerContext, slots: &Capacity<'a>) -> (Claim, Capacity<'a>) {
+        // Without notifications, any kind may have a more urgent job. Those of a drain may be late.
+        let knows_kinds = cx.hears_notifications() && !cx.shutdown.stops_by_itself();
+        let taking_part = slots.only(|kind| !knows_kinds || self.kinds.of(kind).takes_part(cx.now));
+        let claim = Claim {
+            // If it asked only for the slots of its own kinds, a kind at its cap would fill the
+            // claim, and the slots would look scarce.
+            want: self.bounded(slots.slots()),
+            // Only such a claim takes a suspect, and only if the worker runs none. So a crash shows
+            // which of them is guilty.
+            suspect: !cx.runs.have_suspect(),
+            ..self.statement(cx, &taking_part)
+        };
+        (claim, taking_part)
     }
 
-    /// A plain search of these kinds. All other claims are made from it.
+    /// What all claims of these kinds have in common.
     fn statement(&self, cx: &WorkerContext, capacity: &Capacity<'_>) -> Claim {
         let mut claim = Claim {
             worker: cx.rules.worker.clone(),
             want: self.bounded(capacity.slots()),
             skip: self.skipped(cx).chain(self.yielding.jobs()).collect(),
-            finds_lanes: true,
+            spare: self.spare,
+            draw: self.draw,
             ..Claim::default()
         };
         let mut is_checked = [false; 3];
@@ -293,6 +223,7 @@ impl Claimer {
                 claim.kinds.push(name);
                 claim.leases.push(open.rule.lease.as_secs_f64());
                 claim.capacities.push(open.rows(capacity.class));
+                claim.lingers.extend(open.rule.lingering_batch().map(|batch| (name, batch)));
             }
             if open.rule.shares_capacity() {
                 claim.sharers.extend(open.rule.formerly);
@@ -304,17 +235,5 @@ impl Claimer {
     /// So many jobs, or as many as one claim may take.
     fn bounded(&self, jobs: usize) -> i32 {
         i32::try_from(jobs.min(self.size.get())).unwrap_or(i32::MAX)
-    }
-
-    fn scope(&self, claim: &Claim, capacity: &Capacity<'_>) -> Scope {
-        Scope {
-            want: claim.size(),
-            class: capacity.class,
-            purpose: claim.purpose,
-            kinds: Vec::new(),
-            priority_floor: PriorityFloor::None,
-            priorities_by: PrioritiesBy::Quotas,
-            skips_yielding: !self.yielding.is_empty(),
-        }
     }
 }

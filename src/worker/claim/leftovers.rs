@@ -29,7 +29,7 @@ impl Leftovers {
     pub(super) fn on_notice(&mut self, cx: &WorkerContext, notice: &Notice) {
         match notice {
             // There is a new job, so the server's last answer is outdated.
-            Notice::Claimable | Notice::Ready(_) | Notice::Announced(..) | Notice::MadeReady(..) => {
+            Notice::Claimable | Notice::Ready(_) | Notice::FewReady { .. } | Notice::MadeReady(_) => {
                 self.are_possible = cx.shutdown.stops_by_itself();
             }
             // That may have been the last one, so the next question need not wait.

@@ -1,25 +1,17 @@
-//! Decides when a worker claims jobs, and which.
+//! Decides when a worker claims jobs, and of which kinds.
 //!
-//! The simple way is to search all kinds after each notification. With 8 workers and 20 kinds, one
-//! new job would then cause 8 searches of 20 index ranges each, and 7 of them would find nothing.
-//! So the claimer remembers what it has heard of each kind, and sends the cheapest claim that fits:
+//! The server decides which jobs start (`migrations/functions/claim/`), and says what it has left.
+//! The simple way would be to claim all kinds after each notification. With 8 workers and 20 kinds,
+//! one new job would then cause 8 claims of 20 kinds each, and 7 of them would find nothing. So the
+//! claimer keeps a time for each kind. That is only a hint: the server checks limits and order,
+//! locks decide who gets a job, and after each `poll_max` the worker claims all its kinds
+//! (`poll.rs`).
 //!
-//! | claim | when | statement |
-//! |---|---|---|
-//! | by ID | a notification has carried the ID of a job | `claim_by_id.sql` |
-//! | plain search | a kind may have any number of jobs | `claim.sql` |
-//! | search through lanes | the same, and the kind has lanes or limits | `claim_in_lanes.sql` |
+//! The main loop has three steps:
 //!
-//! What it remembers of jobs is only a hint. The server checks limits and order, locks decide who
-//! gets a job, and after each `poll_max` the worker searches all its kinds (`poll.rs`).
-//!
-//! The main loop has four steps:
-//!
-//! 1. Notices (`notices.rs`) and the ends of jobs (`results.rs`) change the state of each kind
-//!    (`readiness.rs`).
-//! 2. `plan.rs` chooses the next claim from these states.
-//! 3. `building.rs` makes its statement.
-//! 4. The reply starts runs (`replies.rs`), and changes the states again (`searches.rs`).
+//! 1. Notices (`notices.rs`) and the ends of jobs (`results.rs`) make kinds due (`kinds.rs`).
+//! 2. `building.rs` makes the claim for them, if there is a slot.
+//! 3. The reply starts runs (`replies.rs`), and says when each kind is due again (`rest.rs`).
 //!
 //! The folders have the parts that this loop consults. Each of their files solves one problem,
 //! which its head describes.
@@ -27,8 +19,7 @@
 //! | folder | decides |
 //! |---|---|
 //! | `priorities/` | when less urgent jobs go first |
-//! | `lanes_and_limits/` | when a kind with lanes or limits is worth a search |
-//! | `other_workers/` | how to pass on jobs, get past locked rows, and share slots |
+//! | `other_workers/` | how to pass on jobs, share a rate, and share slots |
 //! | `batching/` | when several jobs share a claim or a call |
 //! | `holding_back/` | which jobs not to claim again at once |
 //!
@@ -39,24 +30,22 @@
 //!
 //! * A claim is *full* if it has got as many jobs as it has asked for, and else *partial*.
 //! * An *exchange* is one statement that stores results and claims jobs for their slots. The *work
-//!   connection* sends it. A busy worker may have a *second connection* for the simplest ones.
-//! * Under load, enqueues store their notifications in a table, the *outbox*. Each worker empties
-//!   it at the start of its own *time slice*, with a claim by ID.
+//!   connection* sends it. A worker with many slots may have a *second connection* for a backlog.
+//! * Under load, the enqueues of a *busy* kind send no notification. Each worker claims that kind
+//!   at the start of its own *time slice*.
 
 mod batching;
 mod building;
 mod holding_back;
-mod lanes_and_limits;
+mod kinds;
 mod leftovers;
 mod notices;
-pub(crate) mod other_workers;
-mod plan;
+mod other_workers;
 mod poll;
 mod priorities;
-mod readiness;
 mod replies;
+pub(crate) mod rest;
 mod results;
-mod searches;
 
 use std::collections::BTreeSet;
 use std::time::Instant;
@@ -69,52 +58,39 @@ use crate::connection::batch_size::BatchSize;
 use crate::time::sooner;
 use crate::worker::prelude::*;
 
-use batching::ahead::{FetchingAhead, MAX_FETCH_SIZE};
+use batching::ahead::FetchingAhead;
+pub(super) use batching::ahead::MAX_FETCH_SIZE;
 use batching::batches;
 use batching::lingering::Lingering;
 use batching::stream::Stream;
 use holding_back::throttle::Throttle;
 use holding_back::yielding::Yielding;
-use lanes_and_limits::lanes::Lanes;
-use lanes_and_limits::limits::KindLimits;
+use kinds::{Kind, Kinds};
 use leftovers::Leftovers;
 use other_workers::announcer::Announcer;
-use other_workers::contention::Contention;
 use other_workers::sharing::Sharing;
 use poll::Poll;
 use priorities::boosts::Boosts;
 use priorities::priority_floor::PriorityFloor;
 use priorities::priority_quotas::PriorityQuotas;
-use readiness::Readiness;
+use results::Results;
 
 /// Here and in all its parts, a kind is its index in `Rules::kinds`.
 pub(super) struct Claimer {
-    readiness: Readiness,
-    lanes: Lanes,
-    limits: KindLimits,
+    kinds: Kinds,
+    results: Results,
     lingering: Lingering,
     announcer: Announcer,
     poll: Poll,
     leftovers: Leftovers,
-    /// Runs from the start of this worker's time slice, until a claim is sent to empty the outbox,
-    /// but for `CLAIM_WITHIN` at most.
-    own_slice: Timer,
-    /// Enqueues are frequent, so they store their notifications in the outbox.
-    is_outbox_open: bool,
-    /// A backlog is about to fill all slots, while more urgent jobs may still be in the outbox. So
-    /// that is emptied before the search.
-    outbox_goes_first: bool,
-    /// Runs while results wait for the next claim, so that they share its commit.
-    results: Timer,
-    /// Runs while there are signs of a backlog: a notification without IDs, or a job that has
-    /// waited long.
-    backlog: Timer,
-    /// When the next results of a lasting backlog bring a search of all kinds.
+    /// When the next results of a lasting backlog bring a claim of all kinds.
     rescan: Timer,
     /// The claim of the work connection.
     in_flight: Option<Scope>,
-    last_search: LastSearch,
-    /// The priority floor of the search that has begun the open batches. So a batch that has begun
+    last_claim: LastClaim,
+    /// The last jobs that it has got had waited long, so the time slices don't keep up.
+    is_behind: bool,
+    /// The priority floor of the claim that has begun the open batches. So a batch that has begun
     /// on the quota of a low priority is filled with that priority.
     batch_priority_floor: PriorityFloor,
     /// Kinds whose declarations are not stored yet, or are lost. A claim with one of those would
@@ -124,8 +100,11 @@ pub(super) struct Claimer {
     cooling: BTreeSet<usize>,
     /// How many jobs one claim may take. It is halved after a failure.
     size: BatchSize,
-    /// How to get past locked rows.
-    contention: Contention,
+    /// It changes with each claim that starts a job, so that the kinds take turns at going first. A
+    /// claim that fails is repeated as it was.
+    draw: i64,
+    /// How many more lanes and rows the next claim may try than its slots need.
+    spare: i32,
     /// The shares of lower priorities: of the slots, and of limits and caps.
     priorities: PriorityQuotas,
     boosts: Boosts,
@@ -147,28 +126,25 @@ struct Scope {
     want: usize,
     class: Class,
     purpose: Purpose,
-    /// Empty for a claim by ID.
-    kinds: Vec<Searched>,
+    kinds: Vec<Claimed>,
     priority_floor: PriorityFloor,
-    priorities_by: PrioritiesBy,
+    /// The quotas of the priorities don't count the jobs of a boost.
+    is_boosted: bool,
     /// It has left out jobs that yield.
     skips_yielding: bool,
 }
 
-/// Who has chosen the priorities of a search. The quotas don't count the jobs of a boost.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum PrioritiesBy {
-    Quotas,
-    Boosts,
+impl Scope {
+    fn has(&self, kind: usize) -> bool {
+        self.kinds.iter().any(|it| it.kind == kind)
+    }
 }
 
-/// A kind in a search.
-struct Searched {
+/// A kind in a claim.
+struct Claimed {
     kind: usize,
     /// How many of its jobs may start.
     slots: usize,
-    /// The announced jobs that the search is expected to find.
-    known_ids: Vec<i64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -184,8 +160,8 @@ impl Fullness {
     }
 }
 
-/// How the last search for free slots has ended.
-enum LastSearch {
+/// How the last claim for free slots has ended.
+enum LastClaim {
     /// No job was left waiting for a slot.
     Partial,
     /// It has probably left jobs that could start.
@@ -195,7 +171,7 @@ enum LastSearch {
     Rejected(NextReady, String),
 }
 
-impl LastSearch {
+impl LastClaim {
     fn fullness(&self) -> Fullness {
         match self {
             Self::Full => Fullness::Full,
@@ -218,31 +194,27 @@ impl Claimer {
         let phase = if rules.config.drain.is_some() { 0 } else { rules.seed };
         let mut priorities = PriorityQuotas::new(rules.config.priority_ratio, phase);
         // A free slot may then be of use to only one kind, which a fixed order could favour.
-        if rules.kinds.iter().any(|kind| kind.cap.is_some() || kind.reserved > 0) {
+        if rules.kinds.iter().any(|kind| kind.cap.is_some() || kind.reserved > 0 || !kind.limits.is_none()) {
             priorities.shuffle();
         }
         let undeclared = rules.kinds.iter().enumerate().filter(|(_, rule)| rule.needs_declaration());
         Self {
-            readiness: Readiness::new(rules.kinds.len(), cx.now),
-            lanes: Lanes::new(phase),
-            limits: KindLimits::new(rules.kinds.len()),
+            kinds: Kinds::new(rules.kinds.len(), cx.now),
+            results: Results::default(),
             lingering: Lingering::new(rules),
             announcer: Announcer::default(),
             poll: Poll::new(cx),
             leftovers: Leftovers::default(),
-            own_slice: Timer::default(),
-            is_outbox_open: false,
-            outbox_goes_first: false,
-            results: Timer::default(),
-            backlog: Timer::default(),
             rescan: Timer::default(),
             in_flight: None,
-            last_search: LastSearch::Partial,
+            last_claim: LastClaim::Partial,
+            is_behind: false,
             batch_priority_floor: PriorityFloor::None,
             undeclared: undeclared.map(|(kind, _)| kind).collect(),
             cooling: BTreeSet::new(),
             size: BatchSize::of_jobs(rules.config.concurrency.max(largest_batch).max(largest_fetch)),
-            contention: Contention::default(),
+            draw: phase.cast_signed(),
+            spare: 0,
             priorities,
             boosts: Boosts::new(rules.config.priority_ratio, phase),
             yielding: Yielding::default(),
@@ -258,25 +230,10 @@ impl Claimer {
         &mut self.poll
     }
 
-    /// True if there are more jobs than slots, and the simplest search will do for them. Only then
-    /// may the second connection claim, because it knows none of the other rules.
-    pub(super) fn has_plain_backlog(&self, cx: &WorkerContext) -> bool {
-        let has_work_in_lanes = |kind: usize| {
-            self.limits.of(kind).uses_lanes() && (self.readiness.is_due(kind, cx.now) || self.is_searching(kind))
-        };
-        self.last_search.was_full()
-            && !(0..cx.rules.kinds.len()).any(has_work_in_lanes)
-            && self.contention.has_no_misses()
-            && self.yielding.is_empty()
-            && !self.priorities.is_behind()
-    }
-
-    /// True while results wait for others, because no job needs their slots.
-    pub(super) fn lets_results_wait(&self, cx: &WorkerContext) -> bool {
-        self.results.is_running(cx.now)
-            && cx.can_start_jobs()
-            && !self.own_slice.is_running(cx.now)
-            && !self.expects_jobs(cx)
+    /// True if there are more jobs than slots, and no job or priority has to give way. Only then
+    /// may the second connection claim, because it knows none of those rules.
+    pub(super) fn has_plain_backlog(&self) -> bool {
+        self.last_claim.was_full() && self.yielding.is_empty() && !self.priorities.is_behind()
     }
 
     /// True if no claim is due: there is no job, or no slot for it.
@@ -285,14 +242,15 @@ impl Claimer {
     }
 
     pub(super) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        let mut deadline = cx.soonest(batches::timers(cx).chain([self.results, self.leftovers.retry]));
+        let of_results = self.results.timers().into_iter().chain([self.stream.pause()]);
+        let mut deadline = cx.soonest(batches::timers(cx).chain(of_results).chain([self.leftovers.retry]));
         deadline = sooner(deadline, self.announcer.deadline(cx));
         if self.sharing.is_some() {
             deadline = sooner(deadline, cx.soonest([Sharing::timeout(cx)]));
         }
         // These only lead to claims. A worker without a free slot need not wake up for them.
         if cx.can_start_jobs() {
-            let of_jobs = self.readiness.timers().chain(self.quarantine.timers());
+            let of_jobs = self.kinds.iter().map(Kind::timer).chain(self.quarantine.timers());
             deadline = sooner(deadline, cx.soonest(of_jobs.chain(self.poll.timers()).chain([self.throttle.timer()])));
         }
         deadline
@@ -301,7 +259,7 @@ impl Claimer {
     /// `backs_off` says that this worker waits after a failed claim, so others may have its slots.
     pub(super) fn report_shared_slots(&mut self, cx: &WorkerContext, backs_off: bool) {
         let Some(mut sharing) = self.sharing.take() else { return };
-        let claims_soon = self.takes_jobs(cx) && !backs_off && (self.expects_jobs(cx) || self.last_search.was_full());
+        let claims_soon = self.takes_jobs(cx) && !backs_off && (self.expects_jobs(cx) || self.last_claim.was_full());
         sharing.report(cx, self.claiming(), claims_soon.then(|| self.slots_with_jobs(cx)));
         self.sharing = Some(sharing);
     }
@@ -312,13 +270,13 @@ impl Claimer {
 
     /// True if a kind is worth a claim as soon as it has a slot.
     fn expects_jobs(&self, cx: &WorkerContext) -> bool {
-        (0..cx.rules.kinds.len()).any(|kind| self.readiness.is_due(kind, cx.now))
+        self.kinds.iter().any(|kind| kind.is_due(cx.now))
     }
 
     /// The free slots that the kinds which are worth a claim can use.
     fn slots_with_jobs(&self, cx: &WorkerContext) -> usize {
         let free = self.capacity(cx, &[], cx.runs.free_slots());
-        free.only(|kind| self.readiness.is_due(kind, cx.now)).slots()
+        free.only(|kind| self.kinds.of(kind).is_due(cx.now)).slots()
     }
 
     fn expects_no_job(&self, cx: &WorkerContext) -> bool {
@@ -327,13 +285,14 @@ impl Claimer {
         !is_held_up && self.slots_with_jobs(cx) == 0 && !self.poll.is_wanted()
     }
 
-    /// True if the slots may not suffice for all jobs.
-    fn is_scarce(&self, cx: &WorkerContext) -> bool {
-        self.last_search.was_full() || self.backlog.is_running(cx.now)
+    /// True if the claim in flight has this kind.
+    fn is_claiming(&self, kind: usize) -> bool {
+        self.in_flight.as_ref().is_some_and(|scope| scope.has(kind))
     }
 
-    fn is_searching(&self, kind: usize) -> bool {
-        self.in_flight.as_ref().is_some_and(|scope| scope.kinds.iter().any(|it| it.kind == kind))
+    /// True if this kind is due, or would be without the claim in flight.
+    fn has_backlog(&self, cx: &WorkerContext, kind: usize) -> bool {
+        self.kinds.of(kind).is_due(cx.now) || self.is_claiming(kind)
     }
 
     /// For how many slots the work connection is claiming.

@@ -1,7 +1,7 @@
 //! Decides when to poll, which is the safety net below the notifications.
 //!
 //! Notifications get lost, and nothing at all is sent when a worker dies and its leases expire. So
-//! after each `poll_max` the worker searches all its kinds, whatever it has heard. It also sends a
+//! after each `poll_max` the worker claims all its kinds, whatever it has heard. It also sends a
 //! read-only *poll* (`next_work.sql`), which asks when the next delayed job is due, and whether a
 //! lease has expired. With a `poll_max` of 30 s, a lost notification thus delays a job by up to
 //! about 30 s.
@@ -97,7 +97,7 @@ impl Poll {
         let has_passed = self.interval.has_expired(cx.now) || self.short_interval.has_expired(cx.now);
         if has_passed {
             self.urgency = Urgency::Due;
-            // Workers that have started together should not all search at the same moment.
+            // Workers that have started together should not all claim at the same moment.
             self.interval.set(cx.ranks.in_fleet.once_in(cx, cx.rules.config.poll_max));
             self.short_interval.stop();
         }

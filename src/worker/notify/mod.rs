@@ -2,7 +2,7 @@
 //!
 //! A worker that makes jobs claimable tells the others. It sends one notification for everything since the last one.
 
-pub(super) mod outbox;
+pub(super) mod busy_kinds;
 pub(super) mod peers;
 pub(super) mod subscription;
 
@@ -10,10 +10,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::mem::take;
 use std::time::{Duration, Instant};
 
-use crate::sql::notification::{self, Claimant, Kinds};
+use crate::sql::notification::{self, Kinds};
 use crate::sql::notify::Notify;
 use crate::worker::prelude::*;
-use crate::worker::queries::relay::OutboxState;
 
 /// How many of our own notifications are remembered, to recognise them when they come back.
 const MAX_ECHOES: usize = 64;
@@ -68,11 +67,6 @@ impl Notifier {
             return;
         }
         let notification = notification::parse(payload);
-        if notification.relay {
-            cx.out.notice(Notice::Outbox(OutboxState::Open));
-        } else if notification.commits > 0 {
-            cx.out.notice(Notice::Committed);
-        }
         if notification.peers {
             cx.out.notice(Notice::PeersChanged);
         }
@@ -86,8 +80,14 @@ impl Notifier {
             Kinds::Some(names) => names.iter().filter_map(|name| cx.rules.kind_index(name)).collect(),
             Kinds::All => (0..cx.rules.kinds.len()).collect(),
         };
-        match &notification.jobs {
+        if let (Some(lot), true) = (notification.lot, notification.is_commit) {
+            // It can't be made busy by its name if the text does not have that.
+            let kinds = if notification.kinds == Kinds::All { BTreeSet::new() } else { kinds.clone() };
+            cx.out.notice(Notice::Committed { lot, kinds });
+        }
+        match notification.lot {
             _ if kinds.is_empty() => {}
+            _ if notification.is_busy => kinds.into_iter().for_each(|kind| cx.out.notice(Notice::BecameBusy(kind))),
             _ if !notification.is_about_jobs() => {
                 notification.wake.into_iter().for_each(|job| cx.out.notice(Notice::MayResume(job)))
             }
@@ -98,11 +98,7 @@ impl Notifier {
             _ if notification.kinds == Kinds::All => {
                 [Notice::Claimable, Notice::PollWanted].into_iter().for_each(|it| cx.out.notice(it))
             }
-            Some((claimant, jobs)) => {
-                for kind in kinds {
-                    jobs.iter().for_each(|job| cx.out.notice(Notice::Announced(kind, *job, *claimant)));
-                }
-            }
+            Some(lot) => kinds.into_iter().for_each(|kind| cx.out.notice(Notice::FewReady { kind, lot })),
             None => kinds.into_iter().for_each(|kind| cx.out.notice(Notice::Ready(kind))),
         }
         cx.out.notice(Notice::CancelRequested(notification.cancelled));
@@ -130,8 +126,8 @@ impl Notifier {
 #[derive(Default, PartialEq)]
 struct Unsent {
     ready: BTreeSet<String>,
-    /// By the names of their kind.
-    jobs: BTreeMap<(Vec<String>, Claimant), Vec<i64>>,
+    /// Kinds with so few jobs that one worker is enough.
+    few: BTreeSet<String>,
     /// Kinds with jobs for later, and when the first of them is due.
     due: BTreeMap<String, Instant>,
     any: bool,
@@ -143,12 +139,7 @@ impl Unsent {
     fn add(&mut self, announcement: &Announcement) {
         match announcement {
             Announcement::Ready(kind) => _ = self.ready.insert(kind.clone()),
-            Announcement::Job(names, job, claimant) => {
-                self.jobs.entry((names.iter().copied().map(str::to_owned).collect(), *claimant)).or_default().push(*job)
-            }
-            Announcement::ForOthers(kind, job) => {
-                self.jobs.entry((vec![kind.clone()], Claimant::ByRank)).or_default().push(*job);
-            }
+            Announcement::ForOthers(kind) => _ = self.few.insert(kind.clone()),
             Announcement::Due(kind, at) => {
                 self.due.entry(kind.clone()).and_modify(|first| *first = *at.min(first)).or_insert(*at);
             }
@@ -166,7 +157,7 @@ impl Unsent {
             Some(Notify { payload: notification::encode_wakes(), ..tell(Vec::new(), notification::NEVER)? })
         } else if take(&mut self.any) {
             self.ready.clear();
-            self.jobs.clear();
+            self.few.clear();
             tell(Vec::new(), Duration::ZERO)
         } else if !self.ready.is_empty() {
             tell(take(&mut self.ready).iter().map(String::as_str).collect(), Duration::ZERO)
@@ -175,9 +166,8 @@ impl Unsent {
             let due_in = first.saturating_duration_since(now).max(Duration::from_millis(1));
             tell(take(&mut self.due).keys().map(String::as_str).collect(), due_in)
         } else {
-            let ((names, claimant), jobs) = self.jobs.pop_first()?;
-            let notify = tell(names.iter().map(String::as_str).collect(), Duration::ZERO)?;
-            Some(Notify { payload: notification::with_jobs(&notify.payload, claimant, &jobs), ..notify })
+            let kind = self.few.pop_first()?;
+            Some(Notify { has_lot: true, ..tell(vec![&kind], Duration::ZERO)? })
         }
     }
 }

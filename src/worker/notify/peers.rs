@@ -83,7 +83,7 @@ impl Peers {
 
     fn listed(&mut self, cx: &WorkerContext, _: &ListPeers, reply: Replied<'_, ListPeers>) -> Handled {
         let mut peers = reply.inspect_err(|_| self.refresh.set(cx.now))?;
-        // Workers that are all full still have to share the outbox.
+        // Workers that are all full still have to share the time slices.
         peers.retain(|peer| peer.has_rank || !self.has_lock);
         self.refreshed.set(cx.after(REFRESH_EVERY));
         cx.out.direct(Directive::Rank(Ranks::new(&cx.rules, &peers)));

@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 
 use crate::job::lost_claim::PASS;
 use crate::time::seconds;
-use crate::worker::claim::other_workers::contention::RETRY_LOCKED;
+use crate::worker::claim::rest::RETRY_LOCKED;
 use crate::worker::prelude::*;
 use crate::worker::promotion::queries::Promote;
 use crate::worker::time_slices::LONG_TIME_SLICE;

@@ -11,8 +11,6 @@ pub(crate) struct BatchDue {
     /// So many jobs fill a batch.
     pub(crate) size: usize,
     pub(crate) linger: Duration,
-    /// Read only these jobs. `None` means a search.
-    pub(crate) ids: Option<Vec<i64>>,
 }
 
 #[derive(Debug)]
@@ -22,8 +20,6 @@ pub(crate) struct NextBatch {
     pub(crate) has_rate: bool,
     /// A job that has lingered waits for capacity in a shared lane.
     pub(crate) needs_shared_lane: bool,
-    /// The jobs that wait. `None` if there are too many.
-    pub(crate) ready: Option<Vec<i64>>,
 }
 
 impl Operation for BatchDue {
@@ -31,12 +27,7 @@ impl Operation for BatchDue {
     const TEXT: Text = sql!("batch_due");
 
     fn params(&self) -> Vec<Param<'_>> {
-        vec![
-            param(&self.names),
-            param(i32::try_from(self.size).unwrap_or(i32::MAX)),
-            param(self.linger.as_secs_f64()),
-            param(self.ids.clone()),
-        ]
+        vec![param(&self.names), param(i32::try_from(self.size).unwrap_or(i32::MAX)), param(self.linger.as_secs_f64())]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
@@ -46,7 +37,6 @@ impl Operation for BatchDue {
             due_in: due_in.map(time::seconds),
             has_rate: get(row, "has_rate")?,
             needs_shared_lane: get(row, "needs_shared_lane")?,
-            ready: get(row, "ready")?,
         })
     }
 }

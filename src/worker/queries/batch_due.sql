@@ -8,19 +8,14 @@
 --   $1 names text[]    the names that the worker has for the kind
 --   $2 size int        so many jobs fill a batch
 --   $3 linger float8   seconds
---   $4 ids bigint[]    read only these jobs. NULL: search the kind
 -- Rows: one:
 --   due_in float8            seconds. NULL: no job may start until something changes
 --   has_rate bool            a rate may hold back the next batch
---   ready bigint[]           the waiting jobs, as `ids` for the next call. NULL: there are too many
 --   needs_shared_lane bool   a job that has lingered waits for capacity in a shared lane
 -- Locks: none.
 -- Index: live_pkey, live_ready, live_lanes, turn_pkey, turn_due, lane_change_pkey, and the keys of
 --   kind_state, limits and lane.
 SELECT date_part('epoch', batch.due) - date_part('epoch', clock_timestamp()) AS due_in,
   batch.has_rate,
-  batch.ready,
-  {schema}.has_lingered_in_shared_lane($1::text[], $2::int, $3::float8, batch.ready)
-    AS needs_shared_lane
-FROM {schema}.next_batch(
-  kinds => $1::text[], size => $2::int, linger => $3::float8, ids => $4::bigint[]) batch
+  {schema}.has_lingered_in_shared_lane($1::text[], $2::int, $3::float8) AS needs_shared_lane
+FROM {schema}.next_batch(kinds => $1::text[], size => $2::int, linger => $3::float8) batch

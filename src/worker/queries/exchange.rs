@@ -6,29 +6,17 @@ use std::time::SystemTime;
 use crate::job::id::RunId;
 use crate::sql::prelude::*;
 use crate::sql::text::with_part;
-use crate::worker::queries::claim::{CLAIM, Claim, Method};
+use crate::worker::queries::claim::{self, CLAIM, Claim, with_claim};
 use crate::worker::queries::claim_reply::ClaimReply;
 use crate::worker::queries::settle::{
     COMPLETED, DISCARDED, Settle, Settled, Successors, UnreadCounts, accepted, brief, settled, successors, unread,
-    with_accepted,
 };
 
-const EXCHANGE_BY_ID: Text = Text::new("exchange_by_id", || exchange(COMPLETED, Method::ById));
-const EXCHANGE_COMPLETED: Text = Text::new("exchange_completed", || exchange(COMPLETED, Method::Plain));
-const EXCHANGE_LOCKING: Text = Text::new("exchange_locking", || exchange(COMPLETED, Method::Locking));
-const EXCHANGE_LOCKING_DISCARDED: Text =
-    Text::new("exchange_locking_discarded", || exchange(DISCARDED, Method::Locking));
-const EXCHANGE_IN_LANES: Text = Text::new("exchange_in_lanes", || exchange(COMPLETED, Method::InLanes));
-const EXCHANGE_IN_LANES_DISCARDED: Text =
-    Text::new("exchange_in_lanes_discarded", || exchange(DISCARDED, Method::InLanes));
+const EXCHANGE_COMPLETED: Text = Text::new("exchange_completed", || exchange(COMPLETED));
+const EXCHANGE_DISCARDED: Text = Text::new("exchange_discarded", || exchange(DISCARDED));
 
-fn exchange(settle: &str, method: Method) -> String {
-    let template = match method {
-        Method::ById => include_str!("exchange_by_id.sql"),
-        Method::Plain | Method::Locking => include_str!("exchange.sql"),
-        Method::InLanes => include_str!("exchange_in_lanes.sql"),
-    };
-    with_part(&method.fill(&with_accepted(template)), "{settled}", &behind(&brief(settle), method.params()))
+fn exchange(settle: &str) -> String {
+    with_part(&with_claim(include_str!("exchange.sql")), "{settled}", &behind(&brief(settle), claim::PARAMS))
 }
 
 /// The text with its parameters from the second on behind this many others. The first one, the worker, is the same.
@@ -61,41 +49,29 @@ pub(crate) struct Exchanged {
     pub(crate) claim: Option<ClaimReply>,
 }
 
-/// One statement for both. A brief settlement makes no job ready, so the claim misses nothing.
-/// Rarer pairs are two statements in one round trip.
-fn in_one(settle: &Settle, claim: &Claim) -> Option<Text> {
-    match (claim.method(), settle.discard) {
-        _ if !settle.brief => None,
-        (Method::ById, false) => Some(EXCHANGE_BY_ID),
-        (Method::Plain, false) => Some(EXCHANGE_COMPLETED),
-        (Method::ById | Method::Plain, true) => None,
-        (Method::Locking, false) => Some(EXCHANGE_LOCKING),
-        (Method::Locking, true) => Some(EXCHANGE_LOCKING_DISCARDED),
-        (Method::InLanes, false) => Some(EXCHANGE_IN_LANES),
-        (Method::InLanes, true) => Some(EXCHANGE_IN_LANES_DISCARDED),
-    }
-}
-
 impl Operation for SettleAndClaim {
     type Output = Exchanged;
     const TEXT: Text = CLAIM;
     const WRITES: bool = true;
 
     fn commands(&self) -> Vec<Command<'_>> {
+        // A brief settlement makes no job ready, so the claim misses nothing in the same statement.
+        // Other pairs are two statements in one round trip.
         if let (Some(settle), Some(claim)) = (&self.settle, &self.claim)
-            && let Some(text) = in_one(settle, claim)
+            && settle.brief
         {
+            let text = if settle.discard { EXCHANGE_DISCARDED } else { EXCHANGE_COMPLETED };
             let params = claim.params().into_iter().chain(settle.params().into_iter().skip(1)).collect();
             return vec![Command::new(text, params)];
         }
         let settle = self.settle.as_ref().map(|settle| Command::new(settle.text(), settle.params()));
-        let claim = self.claim.as_ref().map(|claim| Command::new(claim.text(), claim.params()));
+        let claim = self.claim.as_ref().map(|claim| Command::new(CLAIM, claim.params()));
         settle.into_iter().chain(claim).collect()
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {
         let (settled, claimed) = match (&self.settle, &self.claim) {
-            (Some(_), Some(claim)) => (claim.split(rows).map_or(&[][..], |(report, _)| slice::from_ref(report)), rows),
+            (Some(_), Some(_)) => (rows.last().map_or(&[][..], slice::from_ref), rows),
             (Some(_), None) => (rows, [].as_slice()),
             (None, _) => ([].as_slice(), rows),
         };
@@ -113,8 +89,6 @@ impl Operation for SettleAndClaim {
     #[cfg(test)]
     fn name(&self) -> &'static str {
         match (&self.settle, &self.claim) {
-            (Some(_), Some(Claim { by_id: Some(_), .. })) => "exchange_by_id",
-            (None, Some(Claim { by_id: Some(_), .. })) => "claim_by_id",
             (Some(_), Some(_)) => "exchange",
             (Some(_), None) => "settle",
             (None, _) => "claim",

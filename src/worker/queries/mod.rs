@@ -3,6 +3,7 @@
 pub(crate) mod advance_mark;
 pub(crate) mod any_startable;
 pub(crate) mod batch_due;
+pub(crate) mod busy_kinds;
 pub(crate) mod cancellations;
 pub(crate) mod claim;
 pub(crate) mod claim_reply;
@@ -11,7 +12,6 @@ pub(crate) mod next_ready;
 pub(crate) mod next_work;
 pub(crate) mod own_claims;
 pub(crate) mod peers;
-pub(crate) mod relay;
 pub(crate) mod renew;
 pub(crate) mod settle;
 pub(crate) mod window;

@@ -5,16 +5,14 @@ use std::sync::Arc;
 use super::claim::Claim;
 use crate::sql::prelude::*;
 
-const IN_LANES: Text = sql!("next_ready_in_lanes");
-
 #[derive(Clone, Debug)]
 pub(crate) struct NextReady {
     pub(crate) kinds: Vec<String>,
     pub(crate) priority_floor: i32,
     pub(crate) skip: Vec<i64>,
     pub(crate) suspect: bool,
-    /// The worker and the draw, if a claim through lanes would take it.
-    pub(crate) in_lanes: Option<(Arc<str>, i64)>,
+    pub(crate) worker: Arc<str>,
+    pub(crate) draw: i64,
 }
 
 impl NextReady {
@@ -26,7 +24,8 @@ impl NextReady {
             priority_floor: claim.priority_floor,
             skip,
             suspect: claim.suspect,
-            in_lanes: claim.round.as_ref().map(|round| (Arc::clone(&claim.worker), round.draw)),
+            worker: Arc::clone(&claim.worker),
+            draw: claim.draw,
         }
     }
 }
@@ -38,15 +37,15 @@ impl Operation for NextReady {
     /// It locks rows, and moves turns.
     const WRITES: bool = true;
 
-    fn commands(&self) -> Vec<Command<'_>> {
-        let mut params = self.params();
-        let Some((worker, draw)) = &self.in_lanes else { return vec![Command::new(Self::TEXT, params)] };
-        params.extend([param(&**worker), param(*draw)]);
-        vec![Command::new(IN_LANES, params)]
-    }
-
     fn params(&self) -> Vec<Param<'_>> {
-        vec![param(&self.kinds), param(self.priority_floor), param(&self.skip), param(self.suspect)]
+        vec![
+            param(&self.kinds),
+            param(self.priority_floor),
+            param(&self.skip),
+            param(self.suspect),
+            param(&*self.worker),
+            param(self.draw),
+        ]
     }
 
     fn read(&self, rows: &[Row]) -> Result<Self::Output, ReadError> {

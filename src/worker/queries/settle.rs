@@ -32,7 +32,7 @@ pub(super) fn brief(template: &str) -> String {
 }
 
 /// Fills in the reply of a brief settlement.
-pub(super) fn with_accepted(template: &str) -> String {
+fn with_accepted(template: &str) -> String {
     with_part(template, "{accepted}", include_str!("parts/accepted.sql"))
 }
 

@@ -6,7 +6,7 @@
 --   $9 discard bool         delete completed jobs, with payload and journal, instead of keeping them in finished
 --   $10 unstarted bool[]    the handler never began, so the job keeps its deadline
 --   $11 waits json[]        what a paused job waits for
---   $12 suspects bool[]     the job becomes a suspect, as claim.sql has them
+--   $12 suspects bool[]     the job becomes a suspect
 --   $13 deferred bool[]     its error has named the delay, so no duplicate ends it
 --   $14 batch_limits int[]  the most jobs in its next batch (6, 7; NULL: any number)
 --   $15 spared bool[]       the retry does not count as a failure

@@ -26,11 +26,14 @@ pub(crate) struct Run {
     /// Set if the run has failed together with other jobs of its batch.
     pub(super) failed_call: Option<FailedCall>,
     /// Failures before this run.
-    pub(super) failure_count: i32,
+    pub(in crate::worker) failure_count: i32,
     /// It has stored a new step, and its kind counts only failures in a row.
     pub(super) has_reset_failures: bool,
     /// The job may have ended a worker, or made its batch panic.
-    pub(super) suspect: bool,
+    pub(in crate::worker) suspect: bool,
+    /// As in [`ClaimedJob`].
+    pub(in crate::worker) has_key: bool,
+    pub(in crate::worker) fills_limit: bool,
     /// The job that waits for the end of this one.
     pub(crate) parent: Option<i64>,
     pub(crate) has_lane: bool,
@@ -120,6 +123,8 @@ impl Run {
             failure_count: job.failure_count,
             has_reset_failures: false,
             suspect: job.suspect,
+            has_key: job.has_key,
+            fills_limit: job.fills_limit,
             parent: job.parent,
             has_lane: job.has_lane(),
             has_children: false,

@@ -242,7 +242,7 @@ fn the_cancel_of_a_running_child_returns_when_no_earlier_reply_counts() {
 }
 
 #[test]
-fn a_few_children_are_claimed_without_a_search_by_any_worker_of_their_kind() {
+fn a_few_children_are_claimed_at_once_by_any_worker_of_their_kind() {
     let mut world = World::new(1);
     world.behave(|_, _| Behaviour::stuck());
     world.enqueue_many("a", 1);
@@ -250,8 +250,6 @@ fn a_few_children_are_claimed_without_a_search_by_any_worker_of_their_kind() {
         world.add(config(8), vec![kind(name)]);
     }
     world.run_until(ms(2_500));
-    let searches = |world: &World| [0, 1].map(|node| world.nodes[node].searches.len());
-    let before = searches(&world);
     let jobs = Vec::from(["a", "a", "b", "b"].map(samples::job)).into();
     let _stored = request(&mut world, 1, |sender| HandlerRequest::StoreChildren {
         name: "all".into(),
@@ -261,5 +259,5 @@ fn a_few_children_are_claimed_without_a_search_by_any_worker_of_their_kind() {
         sender,
     });
     world.run_until(ms(2_550));
-    assert_eq!(([0, 1].map(|node| world.claimed_by(node)), searches(&world)), ([3, 2], before));
+    assert_eq!([0, 1].map(|node| world.claimed_by(node)), [3, 2]);
 }

@@ -121,7 +121,7 @@ fn health(world: &World, node: usize) -> String {
 
 #[test]
 fn a_duty_that_has_failed_for_a_minute_shows_in_the_health_and_the_log() {
-    let others = ["advance_mark", "peers", "relay"];
+    let others = ["advance_mark", "peers", "watch_busy_kinds"];
     for blocked in DUTIES.concat().into_iter().chain(others) {
         for obstacle in [Obstacle::Lock, Obstacle::Error] {
             let (mut world, case) = (busy(blocked, obstacle), format!("{obstacle:?} in {blocked}"));

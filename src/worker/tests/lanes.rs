@@ -347,8 +347,8 @@ fn in_a_stream_a_lane_that_waits_for_its_rate_outlives_the_worker_that_has_found
         for tick in 0..800 {
             world.commit_job("b");
             if tick == 300 || tick == 330 {
-                let job = world.server.enqueue_new(&NewJob { lane: Some("x".to_owned()), ..new_job("a") }).id;
-                world.announce_with_commit("a", job);
+                world.server.enqueue_new(&NewJob { lane: Some("x".to_owned()), ..new_job("a") });
+                world.announce_with_commit("a", Duration::ZERO);
             } else if tick == 500 {
                 world.kill(killed);
             }

@@ -20,7 +20,7 @@ use crate::sql::notify::ShowInterest;
 use crate::sql::statement::{AnyStatement, Reply};
 use crate::worker::engine::Engine;
 use crate::worker::queries::claim::Claim;
-use crate::worker::queries::claim_reply::ClaimReply;
+use crate::worker::queries::claim_reply::{ClaimReply, Rest};
 use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
 use crate::worker::queries::next_work::{NextWork, WorkAhead};
 use crate::worker::queries::renew::Renew;
@@ -193,12 +193,14 @@ impl Server {
 
     fn claim(&mut self, claim: &Claim) -> ClaimReply {
         let jobs = self.jobs(usize::try_from(claim.want).unwrap());
-        ClaimReply { looked: jobs.len() as u64, jobs, ..ClaimReply::default() }
+        ClaimReply { rest: Rest { ready: vec![KIND.to_owned()], ..Rest::default() }, jobs, ..ClaimReply::default() }
     }
 
     fn jobs(&mut self, count: usize) -> Vec<ClaimedJob> {
         let job = |id| ClaimedJob {
             suspect: false,
+            has_key: false,
+            fills_limit: false,
             expired: false,
             needs_record: false,
             slot_wait: Duration::ZERO,

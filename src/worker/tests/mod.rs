@@ -3,6 +3,7 @@
 #![allow(clippy::type_complexity, reason = "a table of cases is read once")]
 
 mod batches;
+mod busy_kinds;
 mod claim_checks;
 mod claiming;
 mod contract;
@@ -21,7 +22,6 @@ mod isolation;
 mod lanes;
 mod lost_commits;
 mod measuring;
-mod outbox;
 mod output;
 mod reliability;
 mod renaming;

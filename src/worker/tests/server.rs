@@ -1,6 +1,6 @@
 //! A model of the database without SQL. It does what the heads of the SQL files say.
 
-mod by_id;
+mod choosing;
 pub(crate) mod claiming;
 mod control;
 mod keyed;
@@ -35,11 +35,11 @@ use crate::sql::statement::{AnyStatement, Reply};
 use crate::text::Json;
 use crate::worker::promotion::queries::{Promote, Promoted};
 use crate::worker::queries::advance_mark::AdvanceMark;
+use crate::worker::queries::busy_kinds::{WatchBusyKinds, Watched};
 use crate::worker::queries::exchange::{Exchanged, SettleAndClaim};
 use crate::worker::queries::next_work::{NextWork, WorkAhead};
 use crate::worker::queries::own_claims::OwnClaims;
 use crate::worker::queries::peers::{HoldRank, ListPeers};
-use crate::worker::queries::relay::{OutboxState, RelayNotifications};
 use crate::worker::queries::renew::Renew;
 use crate::worker::queries::window::{CheckWindow, RecordStarts, RecordWait};
 use crate::worker::recovery::queries::{Recover, Stale};
@@ -175,8 +175,6 @@ pub(crate) struct Server {
     /// The conditions of some kinds that a worker must know to claim them.
     pub(crate) kind_needs: BTreeMap<String, i32>,
     pub(crate) claims: Vec<(Duration, RunId, String, Priority)>,
-    /// The jobs that the next claim finds in the outbox.
-    pub(crate) relayed: Vec<i64>,
     pub(crate) marks: marks::Marks,
     /// Live rows that other transactions have locked. A handler that completes its job in a transaction does this.
     pub(crate) locked: BTreeSet<i64>,
@@ -372,8 +370,11 @@ impl Server {
             Reply::new::<Notify>(true)
         } else if statement.is::<ShowInterest>() {
             Reply::new::<ShowInterest>(Vec::new())
-        } else if statement.is::<RelayNotifications>() {
-            Reply::new::<RelayNotifications>(OutboxState::Over)
+        } else if let Some(WatchBusyKinds { kinds, horizon, .. }) = statement.get() {
+            // The world knows which kinds are busy.
+            let is_due = kinds.iter().any(|kind| self.due(kind).next().is_some());
+            let next_due = if is_due { Some(0.0) } else { self.next_due(kinds).filter(|seconds| seconds <= horizon) };
+            Reply::new::<WatchBusyKinds>(Watched { next_due, ..Watched::default() })
         } else if statement.is::<ListPeers>() {
             Reply::new::<ListPeers>(Vec::new())
         } else if statement.is::<HoldRank>() {

@@ -10,7 +10,6 @@ use crate::job::limits::Limits;
 use crate::job::submit::NewJob;
 use crate::job::task::Priority;
 use crate::worker::kinds::KindRule;
-use crate::worker::queries::relay::RelayNotifications;
 
 fn service(workers: usize, slots: usize) -> World {
     let mut world = World::new(1);
@@ -22,61 +21,67 @@ fn service(workers: usize, slots: usize) -> World {
     world
 }
 
-/// The searches of all workers for one job, and the number of all their statements.
-fn cost(world: &mut World, kind: &'static str, lane: Option<&str>) -> (Vec<(usize, bool)>, usize) {
-    for node in &mut world.nodes {
-        node.searches.clear();
-        node.statements.clear();
-    }
-    let job = world.server.enqueue_new(&NewJob { lane: lane.map(str::to_owned), ..new_job(kind) }).id;
-    world.announce_job(kind, job);
-    world.run_until(world.time + ms(200));
+/// The number of kinds in each claim that the workers send during this action.
+fn claims_for(world: &mut World, action: impl FnOnce(&mut World)) -> Vec<usize> {
+    world.nodes.iter_mut().for_each(|node| node.claims.clear());
+    action(world);
+    world.nodes.iter().flat_map(|node| node.claims.clone()).collect()
+}
+
+fn run_one_job(world: &mut World, kind: &'static str, lane: Option<&str>) {
+    world.server.enqueue_new(&NewJob { lane: lane.map(str::to_owned), ..new_job(kind) });
+    world.announce_job(kind);
+    world.run_until(world.time + ms(1_000));
     assert!(world.all_finished());
-    let claims = world.nodes.iter().flat_map(|node| node.searches.clone()).collect();
-    (claims, world.nodes.iter().map(|node| node.sent_for_jobs()).sum())
 }
 
 #[test]
-fn a_single_job_needs_no_search_with_or_without_a_lane() {
+fn a_single_job_costs_each_worker_one_claim_of_its_kind() {
     for (kind, lane) in [("a", None), ("b", Some("x")), ("limited", Some("x")), ("limited", Some("/shared"))] {
-        assert_eq!(cost(&mut service(1, 16), kind, lane), (vec![], 2), "{kind}, {lane:?}");
-        assert_eq!(cost(&mut service(8, 16), kind, lane).0, [], "{kind}, {lane:?}");
+        for workers in [1, 8] {
+            let claims = claims_for(&mut service(workers, 16), |world| run_one_job(world, kind, lane));
+            assert_eq!(claims, vec![1; workers], "{kind}, {lane:?}");
+        }
+    }
+    for limits in [Limits::none().in_all(40), Limits::none().rate_in_all(100, ms(1_000))] {
+        assert_eq!(claims_for(&mut fleet_under(&limits), |world| run_one_job(world, "limited", None)), [1; 8]);
     }
 }
 
 #[test]
-fn a_notification_without_ids_searches_only_its_kind() {
-    let mut world = service(1, 16);
-    world.nodes[0].searches.clear();
-    world.enqueue_many("a", 2);
-    world.run_until(ms(2_000));
-    assert!(world.all_finished());
-    assert_eq!(world.nodes[0].searches, [(1, false)]);
+fn several_jobs_or_a_delayed_one_cost_one_claim_of_their_kind() {
+    let enqueues: [fn(&mut World); 2] =
+        [|world| world.enqueue_many("a", 2), |world| _ = world.enqueue("b", Priority::Normal, ms(500))];
+    for enqueue in enqueues {
+        let mut world = service(1, 16);
+        enqueue(&mut world);
+        assert_eq!(claims_for(&mut world, |world| world.run_until(ms(3_000))), [1]);
+        assert!(world.all_finished());
+    }
 }
 
 #[test]
-fn a_job_that_waits_for_an_hour_causes_no_search_for_other_lanes() {
+fn a_job_that_waits_for_an_hour_neither_delays_other_lanes_nor_causes_claims() {
     let mut world = fleet_under(&Limits::none().per_lane(3).rate_per_lane(1, ms(3_600_000)));
-    for lane in [0, 0].into_iter().chain(1..40) {
-        if lane == 5 {
-            world.nodes.iter_mut().for_each(|node| node.searches.clear());
-        }
-        let job = world.server.enqueue_new(&NewJob { lane: Some(lane.to_string()), ..new_job("limited") }).id;
-        world.announce_job("limited", job);
+    for (nth, lane) in [0].into_iter().chain(0..40).enumerate() {
+        world.server.enqueue_new(&NewJob { lane: Some(lane.to_string()), ..new_job("limited") });
+        world.announce_job("limited");
+        world.run_until(world.time + ms(5));
+        assert_eq!(world.starts.len(), nth.max(1));
         world.run_until(world.time + ms(300));
     }
-    assert_eq!(world.server.live.len(), 1);
-    assert_eq!(world.nodes.iter().map(|node| node.searches.len()).sum::<usize>(), 0);
+    world.run_until(ms(15_000));
+    assert_eq!(claims_for(&mut world, |world| world.run_until(ms(25_000))), [0; 0]);
 }
 
 #[test]
-fn a_bulk_overtakes_no_urgent_job_in_the_outbox() {
+fn a_bulk_overtakes_no_urgent_job_of_a_busy_kind() {
     let mut world = service(2, 2);
     world.behave(|_, _| Behaviour::takes(ms(10_000)));
-    world.relay(&RelayNotifications { opens: true });
+    world.renew_busy_kinds(&["b"]);
     world.run_until(ms(1_105));
     let urgent = world.server.enqueue_new(&NewJob { priority: Priority::High, ..new_job("b") }).id;
-    assert!(!world.announce_with_commit("b", urgent));
+    assert!(!world.announce_with_commit("b", Duration::ZERO));
     world.enqueue_many("a", 20);
     world.run_until(ms(2_000));
     assert!(world.server.claims.iter().any(|claim| claim.1.job == urgent));
@@ -110,40 +115,10 @@ fn a_bulk_overtakes_no_urgent_job_that_was_left_to_another_worker() {
         world.freeze(frozen);
         world.behave(|_, _| Behaviour::takes(ms(10_000)));
         let urgent = world.server.enqueue_new(&NewJob { priority: Priority::High, ..new_job(kind) }).id;
-        world.announce_job(kind, urgent);
+        world.announce_job(kind);
         world.enqueue_many("a", 20);
         world.run_until(ms(2_000));
         assert!(world.server.claims.iter().any(|claim| claim.1.job == urgent), "{kind}, {frozen}");
-    }
-}
-
-#[test]
-fn a_delayed_plain_job_needs_no_search() {
-    let mut world = service(1, 16);
-    world.nodes[0].searches.clear();
-    world.enqueue("b", Priority::Normal, ms(500));
-    world.run_until(ms(3_000));
-    assert!(world.all_finished());
-    assert_eq!(world.nodes[0].searches, []);
-}
-
-#[test]
-fn single_jobs_need_few_searches_and_an_old_job_still_starts_soon() {
-    for kind in ["a", "limited"] {
-        let mut world = service(1, 16);
-        let searches = |world: &World| world.nodes[0].searches.len();
-        let before = searches(&world);
-        for _ in 0..60 {
-            world.commit_job(kind);
-            world.run_until(world.time + ms(200));
-        }
-        assert!(searches(&world) <= before + 1, "{kind}: {}", searches(&world));
-
-        let of_long_transaction = world.server.enqueue_new(&new_job(kind)).id;
-        world.server.live.get_mut(&of_long_transaction).unwrap().created -= ms(3_000);
-        world.announce_job(kind, of_long_transaction);
-        world.run_until(world.time + ms(100));
-        assert!(world.all_finished(), "{kind}");
     }
 }
 
@@ -213,19 +188,12 @@ fn fleet_under(limits: &Limits) -> World {
 }
 
 #[test]
-fn a_job_under_a_limit_that_has_capacity_needs_no_search() {
-    for limits in [Limits::none().in_all(40), Limits::none().rate_in_all(100, ms(1_000))] {
-        assert_eq!(cost(&mut fleet_under(&limits), "limited", None).0, [], "{limits}");
-    }
-}
-
-#[test]
 fn a_single_job_that_a_limit_holds_back_starts_soon_after_the_end_of_any_other() {
-    for (is_outbox_open, ends_after) in [false, true].into_iter().flat_map(|it| [10, 60, 150, 900].map(|ms| (it, ms))) {
+    for (is_busy, ends_after) in [false, true].into_iter().flat_map(|it| [10, 60, 150, 900].map(|ms| (it, ms))) {
         let mut world = fleet_under(&Limits::none().in_all(2));
         let mut limited = 0;
         for tick in 0..500 {
-            if is_outbox_open {
+            if is_busy {
                 world.commit_job("a");
             }
             // The first run ends that long after the third job has come.
@@ -240,7 +208,7 @@ fn a_single_job_that_a_limit_holds_back_starts_soon_after_the_end_of_any_other()
         }
         let is_limited = |id: i64| world.server.live.get(&id).is_some_and(|row| row.kind == "limited");
         let last = world.server.claims.iter().rfind(|claim| is_limited(claim.1.job)).unwrap().0;
-        assert!((ms(3_000 + ends_after)..ms(3_250 + ends_after)).contains(&last), "{is_outbox_open}: {last:?}");
+        assert!((ms(3_000 + ends_after)..ms(3_250 + ends_after)).contains(&last), "{is_busy}: {last:?}");
     }
 }
 
@@ -250,37 +218,38 @@ fn workers_use_time_slices_under_a_rate_again_soon_after_a_slow_moment() {
     world.enqueue_many("limited", 2_000);
     world.take_server_away(ms(300));
     world.run_until(ms(6_000));
-    let searches = |world: &World| world.nodes.iter().map(|node| node.searches.len()).sum::<usize>();
-    let (before, starts) = (searches(&world), world.starts.len());
-    world.run_until(ms(10_000));
-    let (searches, starts) = (searches(&world) - before, world.starts.len() - starts);
-    assert!(searches <= 110 && starts >= 360, "{searches} searches for {starts} starts");
+    let before = world.starts.len();
+    let claims = claims_for(&mut world, |world| world.run_until(ms(10_000))).len();
+    let starts = world.starts.len() - before;
+    assert!(claims <= 110 && starts >= 360, "{claims} claims for {starts} starts");
 }
 
 #[test]
-fn searches_end_soon_after_a_bulk_although_the_outbox_always_has_jobs() {
+fn workers_use_time_slices_for_a_busy_kind_again_soon_after_a_bulk() {
     let mut world = World::new(1);
     world.latency = ms(5);
     world.behave(|_, id| Behaviour::takes(ms(id.job.unsigned_abs() * 37 % 200)));
     for _ in 0..8 {
         world.add(config(16), vec![kind("a"), kind("b")]);
     }
-    let mut searches = 0;
-    for tick in 0..5_000 {
-        world.run_until(ms(1_000 + 2 * tick));
-        world.commit_job("a");
-        match tick % 1_000 {
-            500 => world.enqueue_many("b", 20),
-            600 => world.nodes.iter_mut().for_each(|node| node.searches.clear()),
-            999 => searches += world.nodes.iter().map(|node| node.searches.len()).sum::<usize>(),
-            _ => {}
+    let commit_jobs = |world: &mut World, jobs| {
+        for _ in 0..jobs {
+            world.run_until(world.time + ms(2));
+            world.commit_job("a");
         }
+    };
+    let mut claims = 0;
+    for _ in 0..5 {
+        commit_jobs(&mut world, 500);
+        world.enqueue_many("b", 20);
+        commit_jobs(&mut world, 100);
+        claims += claims_for(&mut world, |world| commit_jobs(world, 400)).len();
     }
-    assert!(searches < 150, "{searches} searches for 2,000 jobs");
+    assert!(claims < 400, "{claims} claims for 2,000 jobs");
 }
 
 #[test]
-fn a_lane_that_waits_for_its_rate_does_not_slow_a_backlog_of_its_kind_while_the_outbox_is_open() {
+fn a_lane_that_waits_for_its_rate_does_not_slow_a_backlog_of_its_kind_while_another_is_busy() {
     let mut world = World::new(1);
     world.behave(|_, _| Behaviour::takes(ms(1)));
     let limited = KindRule { limits: Limits::none().rate_per_lane(1, ms(3_600_000)), ..kind("limited") };
@@ -305,7 +274,7 @@ fn a_job_in_a_lane_that_is_left_to_a_frozen_worker_starts_although_the_server_is
     world.latency = ms(120);
     for _ in 0..3 {
         let job = world.server.enqueue_new(&NewJob { lane: Some("x".to_owned()), ..new_job("b") }).id;
-        world.announce_job("b", job);
+        world.announce_job("b");
         world.run_until(world.time + ms(2_000));
         assert!(world.all_finished(), "{job}");
     }

@@ -107,7 +107,7 @@ fn a_single_job_starts_beside_a_busy_worker_as_soon_as_a_slot_is_free() {
         world.run_until(end + ms(53));
     }
     let (parts, _) = average(&mut world, S(4));
-    assert!(parts[0] > 14.5, "the busy worker has its slots back: {parts:?}");
+    assert!(parts[0] > 13.5, "the busy worker has its slots back: {parts:?}");
 }
 
 #[test]
@@ -130,8 +130,7 @@ fn a_worker_that_is_gone_gives_its_slots_back() {
         world.run_until(S(2));
         assert_eq!(running(&world), [4, 4]);
         go(&mut world);
-        world.run_until(world.time + ms(300));
-        assert_eq!(world.handlers(1), 8, "the first worker is {how}");
+        assert!(world.run_while(world.time + ms(300), |world| world.handlers(1) < 8), "the first worker is {how}");
     }
 }
 

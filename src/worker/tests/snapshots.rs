@@ -144,7 +144,7 @@ fn the_mark_begins_anew_after_the_servers_clock_was_set() {
 }
 
 #[test]
-fn announced_jobs_of_any_age_need_no_search() {
+fn announced_jobs_of_any_age_start_at_once() {
     let mut world = busy(Config { poll_max: S(1_000), ..config(16) });
     for nth in 0..60 {
         world.at(S(8) + ms(333 * nth), move |world| {
@@ -154,7 +154,6 @@ fn announced_jobs_of_any_age_need_no_search() {
     }
     world.run_until(S(40));
     assert!(waits(&world, S(8)).iter().all(|wait| *wait < ms(5)), "{:?}", waits(&world, S(8)));
-    assert_eq!(searches(&world, S(8)), 0);
 }
 
 #[test]
@@ -295,8 +294,7 @@ mod slow {
             }
             world.run_until(S(55));
             assert!(world.all_finished(), "seed {seed}: {} jobs are left", world.server.live.len());
-            let statements =
-                |world: &World| world.nodes.iter().map(|it| it.searches.len() + it.sent("claim_by_id")).sum::<usize>();
+            let statements = |world: &World| world.nodes.iter().map(|it| it.claims.len()).sum::<usize>();
             world.run_until(S(70));
             let before = statements(&world);
             world.run_until(S(90));

@@ -145,8 +145,8 @@ fn the_only_worker_with_free_slots_delivers_a_whole_rate() {
     assert!(world.entries("completed") >= 95, "{}", world.entries("completed"));
 }
 
-/// The jobs of about 100 ms that eight workers run under this limit in five seconds, and their searches.
-/// The first `singles` go to different workers.
+/// The jobs of about 100 ms that eight workers run under this limit in five seconds, and their
+/// claims. The first `singles` go to different workers.
 fn under_limit(in_all: u32, singles: usize) -> (usize, usize) {
     let mut world = World::new(1);
     world.behave(|_, id| Behaviour::takes(ms(60 + id.job.unsigned_abs() * 37 % 80)));
@@ -160,13 +160,13 @@ fn under_limit(in_all: u32, singles: usize) -> (usize, usize) {
     }
     world.enqueue_many("a", 55 * in_all as usize);
     world.run_until(S(6));
-    (world.starts.len(), world.nodes.iter().map(|node| node.searches.len()).sum())
+    (world.starts.len(), world.nodes.iter().map(|node| node.claims.len()).sum())
 }
 
 #[test]
-fn a_wide_limit_is_refilled_in_time_slices_and_a_narrow_one_at_once() {
-    let (jobs, searches) = under_limit(40, 40);
-    assert!(jobs >= 1_700 && searches < jobs / 4, "{jobs} jobs, {searches} searches");
+fn the_results_under_a_wide_limit_share_claims_and_a_narrow_one_is_refilled_at_once() {
+    let (jobs, claims) = under_limit(40, 40);
+    assert!(jobs >= 1_700 && claims < jobs * 2 / 3, "{jobs} jobs, {claims} claims");
     let jobs = [40, 1].map(|limit| under_limit(limit, 0).0);
     assert!(jobs[0] >= 1_650 && jobs[1] >= 49, "{jobs:?}");
 }

@@ -31,7 +31,6 @@ use crate::handler::report::RunEnd;
 use crate::job::backoff::{Backoff, mix};
 use crate::job::id::RunId;
 use crate::job::limits::Limits;
-use crate::job::submit::NewJob;
 use crate::job::task::Priority;
 use crate::schema::check::CheckVersion;
 use crate::schema::setup::CheckSetup;
@@ -42,6 +41,7 @@ use crate::worker::engine::Engine;
 use crate::worker::kinds::KindRule;
 use crate::worker::promotion::queries::Promote;
 use crate::worker::queries::any_startable::AnyStartable;
+use crate::worker::queries::busy_kinds::WatchBusyKinds;
 use crate::worker::queries::cancellations::Cancellations;
 use crate::worker::queries::claim::Claim;
 use crate::worker::queries::exchange::SettleAndClaim;
@@ -58,7 +58,7 @@ use crate::worker::{ConnectionId, Input, Output, Rules};
 
 use tokio_postgres::error::SqlState;
 
-use super::server::{Server, State, new_job};
+use super::server::{Server, State};
 use audit::Audit;
 use handlers::Handler;
 use lost_commits::LostCommits;
@@ -176,8 +176,8 @@ pub(super) struct Node {
     unsure: bool,
     wake_at: Option<Instant>,
     pub(super) statements: Vec<(Duration, &'static str)>,
-    /// For each search: how many names it has, and whether it goes through lanes.
-    pub(super) searches: Vec<(usize, bool)>,
+    /// How many names each of its claims has had.
+    pub(super) claims: Vec<usize>,
     pub(super) events: Vec<Event>,
     pub(super) cancels: Vec<(Duration, RunId, CancelReason)>,
     /// The states of the shutdown: when each began, and how many futures and threads were running.
@@ -205,7 +205,7 @@ impl Node {
     /// How many statements it has sent, without those that come once in a while, whatever happens.
     pub(super) fn sent_for_jobs(&self) -> usize {
         let others =
-            ["advance_mark", "cleanup_once", "add_throughput", "wake", "check_setup", "relay", "take_turns", "peers"];
+            ["advance_mark", "cleanup_once", "add_throughput", "wake", "check_setup", "watch_busy_kinds", "peers"];
         self.statements.len() - others.into_iter().map(|name| self.sent(name)).sum::<usize>()
     }
 }
@@ -217,7 +217,7 @@ pub(super) struct World {
     pub(super) time: Duration,
     pub(super) server: Server,
     pub(super) server_up: bool,
-    outbox: notifications::Outbox,
+    enqueues: notifications::Enqueues,
     /// By how much the server's clock is ahead of the time here.
     pub(super) server_ahead: Duration,
     /// The server accepts statements and connections but never replies, like a stopped process.
@@ -289,7 +289,7 @@ impl World {
             time: Duration::ZERO,
             server: Server::default(),
             server_up: true,
-            outbox: notifications::Outbox::default(),
+            enqueues: notifications::Enqueues::default(),
             server_ahead: Duration::ZERO,
             hung: false,
             locked: false,
@@ -367,7 +367,7 @@ impl World {
             retries_beside_threads: false,
             wake_at: None,
             statements: Vec::new(),
-            searches: Vec::new(),
+            claims: Vec::new(),
             events: Vec::new(),
             cancels: Vec::new(),
             states: Vec::new(),
@@ -647,15 +647,7 @@ impl World {
         lock_wait: LockWait,
     ) {
         self.nodes[node].statements.push((self.time, statement.name()));
-        match claim_of(&statement) {
-            Some(Claim { by_id: Some(by_id), .. }) => {
-                self.count(if by_id.empties_outbox { "claims that empty the outbox" } else { "claims by ID" })
-            }
-            Some(claim) => {
-                self.nodes[node].searches.push((claim.kinds.len(), claim.round.is_some()));
-            }
-            None => {}
-        }
+        self.nodes[node].claims.extend(claim_of(&statement).map(|claim| claim.kinds.len()));
         self.audit_fetch_ahead(node, &statement);
         self.audit_rate(node);
         let epoch = self.nodes[node].connected.get(&connection).copied();
@@ -701,8 +693,7 @@ impl World {
 
     /// How long the statement steps over deleted rows.
     fn search_time(&self, statement: &AnyStatement) -> Duration {
-        let is_search = claim_of(statement).is_some_and(|claim| claim.by_id.is_none());
-        if is_search || statement.is::<NextWork>() || statement.is::<Promote>() {
+        if claim_of(statement).is_some() || statement.is::<NextWork>() || statement.is::<Promote>() {
             self.server.time_for_dead_rows()
         } else if statement.get::<Sweep>().is_some_and(|batch| batch.from.is_infinite()) {
             self.full_searches_take
@@ -770,22 +761,11 @@ impl World {
     pub(super) fn enqueue(&mut self, kind: &'static str, priority: Priority, delay: Duration) -> i64 {
         let id = self.server.enqueue(kind, priority, delay);
         if delay.is_zero() {
-            self.announce_job(kind, id);
+            self.announce_job(kind);
         } else {
             self.announce(kind, delay);
         }
         id
-    }
-
-    /// An application enqueues a job for later in a transaction, and commits it after the time `open`.
-    pub(super) fn enqueue_in_transaction(&mut self, kind: &'static str, delay: Duration, open: Duration) {
-        let enqueued = self.server.now;
-        let due = (enqueued + delay).as_millis();
-        let text = format!("{};at={due}", crate::sql::notification::encode(&[kind], delay));
-        self.at(self.time + open, move |world| {
-            world.server.commit_late(&NewJob { delay: delay.as_secs_f64(), ..new_job(kind) }, enqueued);
-            world.broadcast(&text);
-        });
     }
 
     /// A queue cancels running jobs and notifies their workers.
@@ -908,6 +888,7 @@ fn writes(statement: &AnyStatement) -> bool {
         || statement.is::<NextReady>()
         || statement.is::<ListPeers>()
         || statement.is::<HoldRank>()
+        || statement.is::<WatchBusyKinds>()
         || statement.is::<FindDueSchedules>()
         || statement.is::<Sweep>()
         || statement.is::<CleanupOnce>()

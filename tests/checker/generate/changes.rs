@@ -48,7 +48,7 @@ impl Generator {
         }
     }
 
-    /// So many transactions open the outbox. The actions behind them then meet the relay.
+    /// So many transactions make their kind busy. The jobs of the next actions are then silent.
     fn add_frequent_commits(&mut self, workload: &mut Workload) {
         if self.uses(F::FrequentCommits, 100) {
             let commits = Batch { count: 60, via: Some(Via::Sql), ..self.empty_task() };

@@ -1,4 +1,5 @@
-//! Adds requests that enqueue a job or two while the workers rest. So each job is claimed by its ID, and meets one rule there.
+//! Adds requests that enqueue a job or two while the workers rest. So each job is claimed alone,
+//! and meets one rule.
 
 use super::super::workload::{Action, Batch, Caps, Kind, NEVER, Op, Rate, Via, Workload};
 use super::{F, Generator};
@@ -27,9 +28,9 @@ impl Generator {
         }
         for first_lane in 900..903 {
             let job = Batch { kind: self.kind(), first_lane, ..Batch::default() };
-            // Only a worker that listens empties the outbox.
+            // Only a worker that listens knows which kinds are busy.
             let is_heard = !self.on.contains(&F::NoNotifications);
-            let scene = self.pick(&Scene::ALL).actions(job, self.kind(), is_heard && self.uses(F::OpenOutbox, 70));
+            let scene = self.pick(&Scene::ALL).actions(job, self.kind(), is_heard && self.uses(F::BusyKinds, 70));
             let index = if self.chance(70) { 0 } else { self.below(workload.actions.len()) };
             workload.actions.insert(index, Action::Repeat(1, scene));
         }
@@ -52,14 +53,14 @@ impl Scene {
     ];
 
     /// `job` has the kind and the lane. `sharer` is the other kind of a shared lane.
-    pub(in super::super) fn actions(self, job: Batch, sharer: Kind, opens_outbox: bool) -> Vec<Action> {
+    pub(in super::super) fn actions(self, job: Batch, sharer: Kind, is_silent: bool) -> Vec<Action> {
         let kind = job.kind;
         let mut actions = Vec::from([kind, sharer].map(|kind| Action::Limit(kind, None, Some(self.caps()))));
         actions.extend((self == Self::Pause).then_some(Action::Pause(kind)));
-        // New limits make the workers search.
+        // New limits make the workers claim.
         actions.extend([Action::Wait(300), Action::Rest]);
         for request in self.requests(Batch { count: 1, lanes: 1, via: Some(Via::Commit), ..job }, sharer) {
-            actions.extend(opens_outbox.then_some(Action::OpenOutbox));
+            actions.extend(is_silent.then_some(Action::MakeBusy(request.kind)));
             actions.extend([Action::Enqueue(request), Action::Wait(100), Action::Rest]);
         }
         actions.extend([Action::OpenGate, Action::Rest, Action::OpenGate, Action::Resume(kind)]);

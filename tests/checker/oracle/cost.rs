@@ -53,7 +53,7 @@ pub(super) fn judge_end(history: &History, since: Time, cost: Cost, found: &mut 
         + requeued(history) / 2.0
         + checks_for_other_kinds(history, since);
     let counts = [
-        (Check::Statements, cost.statements, EACH.statements * units + relay_rounds(history, since)),
+        (Check::Statements, cost.statements, EACH.statements * units + time_slices(history, since)),
         (Check::Rows, cost.rows, EACH.rows * reads),
         (Check::Buffers, cost.buffers, buffers * reads),
     ];
@@ -72,18 +72,18 @@ pub(in super::super) fn judge_idle(
     // Workers end late jobs without a run. Behind a slow rate, `rest` does not wait for that.
     let late = ended.iter().filter(|job| history.runs_of(**job).next().is_none()).count() as f64;
     let units = looks(history, since) + work(history, since) + lane_checks(history);
-    let most = STATEMENTS_OF_AN_IDLE_LOOK * units + EACH.statements * late + relay_rounds(history, since);
+    let most = STATEMENTS_OF_AN_IDLE_LOOK * units + EACH.statements * late + time_slices(history, since);
     (statements > most)
         .then(|| Check::Idle.broken(format!("{statements} statements, with a budget of {most:.0}: {calls:?}")))
 }
 
-/// The outbox stays open for two seconds after frequent commits. A worker that knows of no others
-/// has 50 time slices a second.
-fn relay_rounds(history: &History, since: Time) -> f64 {
+/// A kind stays busy for up to three seconds after frequent commits. A worker that knows of no
+/// others then claims 50 times a second, and asks 10 times which kinds are busy.
+fn time_slices(history: &History, since: Time) -> f64 {
     let commits = history.tasks.iter().filter(|task| matches!(task.batch.via, Some(Via::Sql | Via::Commit)));
     let recent = commits.filter(|task| task.ended + Duration::from_secs(5) >= since).count();
-    let openings = history.actions.iter().filter(|(at, it)| *it == Action::OpenOutbox && *at >= since).count();
-    (100 * history.workers.len() * recent.min(1) + 50 * openings) as f64
+    let openings = history.actions.iter().filter(|(at, it)| matches!(it, Action::MakeBusy(_)) && *at >= since).count();
+    (60 * history.workers.len() * (3 * recent.min(1) + 2 * openings)) as f64
 }
 
 /// Runs, their lines, their children, and the pages of large results.

@@ -104,7 +104,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     queue.pause_kind("held")?;
     queue.enqueue(Held)?;
 
-    // These come last, so that the workers have no time to give jobs back, or to empty the outbox.
+    // These come last, so that the workers have no time to give jobs back, or to claim a silent
+    // one.
     let mut client = postgres::Client::connect(&std::env::var("DATABASE_URL")?, postgres::NoTls)?;
     queue.enqueue_many((0..80).map(Import))?;
     let fetching = Worker::builder(Hand { is_old: true, effects: effects.clone() }).database(database.clone());
@@ -112,7 +113,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     thread::spawn(|| fetching.run(CancellationToken::new()));
     done.iter().find(|effect| effect == "hangs");
     let mut transaction = client.transaction()?;
-    transaction.batch_execute("SELECT frozen_schema.relay_notifications(true)")?;
+    transaction.batch_execute("SELECT frozen_schema.watch_busy_kinds('{}', '{chore}', 0)")?;
     queue.enqueue_with(&mut transaction, chore("in the outbox", 0))?;
     transaction.commit()?;
     Ok(())

@@ -67,7 +67,6 @@ impl Operation for ChangePending {
         !self.touch.patient
     }
 
-    /// It names no IDs, because the jobs may have moved to where searches have been already.
     fn announce(&self, reply: &Self::Output, notifications: &mut PendingNotifications) {
         for (kind, due_in) in &reply.changed {
             notifications.add_job(kind, *due_in);

@@ -51,5 +51,5 @@ fn a_cooldown_reaches_a_name_that_its_kind_gets_later() {
         db.value::<String>(&format!("SELECT waits_for FROM {{schema}}.jobs WHERE id = {job}")),
         "cooldown of kind"
     );
-    assert!(db.claim(Claim { kinds: vec!["b"], ..in_lanes(ME) }).jobs.is_empty());
+    assert!(db.claim(Claim { kinds: vec!["b"], ..claim_a(ME) }).jobs.is_empty());
 }

@@ -2,9 +2,8 @@
 #![allow(clippy::disallowed_methods, clippy::cast_possible_truncation, reason = "the bans are for the library")]
 
 mod backlog;
-mod by_id;
-mod by_id_in_lanes;
 mod deployments;
+mod ends;
 mod floods;
 mod names;
 mod nights;
@@ -25,18 +24,13 @@ fn in_lane(lane: &str) -> NewJob {
     NewJob { lane: Some(lane.to_owned()), ..job("a") }
 }
 
-/// A claim of the kinds "a" and "b" through lanes.
+/// A claim of the kinds "a" and "b".
 fn of_both() -> Claim {
-    Claim { round: Some(Round::default()), spare: 0, ..claim(ME) }
+    Claim { spare: 0, ..claim(ME) }
 }
 
 fn for_slots(want: i32) -> Claim {
-    Claim { want, ..in_lanes(ME) }
-}
-
-/// A claim by ID of a worker that knows of no waiting job in the kind "a".
-fn unblocked(ids: &[i64]) -> Claim {
-    Claim { by_id: Some(ById { ids: ids.to_vec(), unblocked: vec!["a"], ..ById::default() }), ..claim(ME) }
+    Claim { want, ..claim_a(ME) }
 }
 
 impl Db {
@@ -44,9 +38,9 @@ impl Db {
         self.ask(SetLimits { kind: kind.to_owned(), lane: lane.to_owned(), limits, replaces: true });
     }
 
-    /// Claims this many jobs through lanes, and returns their lanes.
+    /// Claims this many jobs, and returns their lanes.
     fn lanes(&mut self, want: i32) -> Vec<String> {
-        let reply = self.claim(Claim { want, ..in_lanes(ME) });
+        let reply = self.claim(Claim { want, ..claim_a(ME) });
         reply.jobs.iter().map(|job| job.lane.as_deref().unwrap().to_owned()).collect()
     }
 
@@ -54,9 +48,9 @@ impl Db {
     fn start(&mut self) -> Vec<RunId> {
         let mut runs = Vec::new();
         for _ in 0..100 {
-            let reply = self.claim(in_lanes(ME));
+            let reply = self.claim(claim_a(ME));
             runs.extend(reply.jobs.iter().map(|job| job.id));
-            if !reply.lanes.unwrap().more {
+            if !reply.has_more() {
                 return runs;
             }
         }
@@ -84,7 +78,7 @@ fn lanes_take_turns_however_many_jobs_each_has() {
     let mut lanes = db.lanes(4);
     lanes.sort_unstable();
     assert_eq!(lanes, ["", "many", "one", "two"]);
-    let reply = db.claim(Claim { want: 5, ..in_lanes(ME) });
+    let reply = db.claim(Claim { want: 5, ..claim_a(ME) });
     let lanes: Vec<&str> = reply.jobs.iter().filter_map(|job| job.lane.as_deref()).collect();
     assert_eq!(lanes.iter().filter(|lane| **lane == "two").count(), 1, "{lanes:?}");
     assert_eq!(lanes.len(), 5, "the others use the free slots");
@@ -133,19 +127,15 @@ fn a_kind_without_lanes_may_have_a_limit_and_a_rate() {
 }
 
 #[test]
-fn a_claim_without_lanes_leaves_limited_kinds_and_jobs_in_lanes_alone() {
-    let mut db = Db::new();
-    db.enqueue(vec![in_lane("x"), job("a"), job("b")]);
-    db.limit("b", "", Limits::none().in_all(1));
-    let mut named = db.claim(Claim { finds_lanes: true, ..claim(ME) }).lane_kinds;
-    // A kind may be named for its limits, and for their change.
-    named.sort();
-    named.dedup();
-    assert_eq!(named, ["a", "b"]);
-    let kinds: Vec<String> = db.claim(claim(ME)).jobs.into_iter().map(|job| job.kind).collect();
-    assert_eq!(kinds, ["a"]);
-    db.ask(ResetLimits { kind: "b".into(), lane: String::new() });
-    assert_eq!(db.claim(claim(ME)).jobs.len(), 1, "without limits it is an ordinary kind again");
+fn a_claim_says_whether_a_limit_in_all_holds_jobs_back() {
+    for (jobs, full) in [(2, vec![]), (3, vec!["a".to_owned()])] {
+        let mut db = Db::new();
+        db.limit("a", "", Limits::none().in_all(2));
+        db.enqueue(vec![job("a"); jobs]);
+        let reply = db.claim(claim_a(ME));
+        assert_eq!(Vec::from_iter(reply.jobs.iter().map(|job| job.fills_limit)), [false, true]);
+        assert_eq!((reply.rest.ready, reply.rest.full), (vec![], full));
+    }
 }
 
 #[test]
@@ -164,7 +154,7 @@ fn eight_sessions_that_race_never_run_more_jobs_of_a_lane_than_allowed() {
             scope.spawn(move || {
                 let (mut client, worker) = (session(), format!("w{worker}"));
                 while done.load(std::sync::atomic::Ordering::SeqCst) < all.len() {
-                    let claim = Some(Claim { want: 4, ..in_lanes(&worker) });
+                    let claim = Some(Claim { want: 4, ..claim_a(&worker) });
                     let reply = ask(&mut client, texts, &SettleAndClaim { settle: None, claim });
                     let reply = reply.claim.unwrap();
                     let rows: Vec<_> = reply.jobs.iter().map(|job| bare(job.id, JournalEvent::Completed)).collect();
@@ -203,7 +193,7 @@ fn limits_of_lanes_leave_jobs_without_a_lane_alone() {
             in_lane("x"),
             job("a"),
         ]);
-        let first = db.claim(Claim { want: 3, ..in_lanes(ME) }).jobs;
+        let first = db.claim(Claim { want: 3, ..claim_a(ME) }).jobs;
         assert_eq!(first.len(), 3, "{limits}");
         let runs: Vec<RunId> = first.iter().map(|job| job.id).collect();
         assert_eq!(db.start().len(), 3, "{limits}: four without a lane, and one of each lane");
@@ -212,7 +202,7 @@ fn limits_of_lanes_leave_jobs_without_a_lane_alone() {
             db.ended(run, JournalEvent::Dead, 0.0);
         }
         db.enqueue(vec![job("a"); 2]);
-        let reply = db.claim(in_lanes(ME));
+        let reply = db.claim(claim_a(ME));
         assert_eq!(reply.jobs.iter().filter(|job| job.lane.as_deref() == Some("")).count(), 2, "{limits}");
     }
 }
@@ -277,7 +267,7 @@ fn several_kinds_share_the_permits_of_a_shared_lane() {
     db.limit("b", "", Limits::none().per_lane(2));
     let shared = |kind: &str, lane: &str| NewJob { lane: Some(lane.to_owned()), ..job(kind) };
     db.enqueue(vec![shared("a", "/customer/1"), shared("a", "own"), shared("b", "/customer/1"), shared("b", "own")]);
-    let claim = |kind: &'static str| Claim { kinds: vec![kind], ..in_lanes(ME) };
+    let claim = |kind: &'static str| Claim { kinds: vec![kind], ..claim_a(ME) };
     assert_eq!(db.claim(claim("b")).jobs.len(), 2);
     let of_a: Vec<_> = db.claim(claim("a")).jobs.into_iter().filter_map(|job| job.lane).collect();
     assert_eq!(of_a.len(), 1, "a job of the other kind runs in the shared lane");
@@ -388,8 +378,8 @@ fn a_locked_job_holds_up_only_its_own_ordered_lane() {
         let mut other = session();
         let lock = format!("BEGIN; SELECT FROM {{schema}}.live WHERE id = {} FOR UPDATE", all[0]);
         other.batch_execute(&db.render(&lock)).unwrap();
-        let first = db.claim(Claim { want: 1, ..in_lanes(ME) });
-        let second = db.claim(Claim { want: 1, ..in_lanes(ME) });
+        let first = db.claim(Claim { want: 1, ..claim_a(ME) });
+        let second = db.claim(Claim { want: 1, ..claim_a(ME) });
         let expected: Vec<i64> = expected.into_iter().map(|nth| all[nth]).collect();
         assert_eq!([ids(&first), ids(&second)].concat(), expected, "{limits}");
     }
@@ -401,8 +391,8 @@ fn a_claim_that_has_too_many_lanes_to_lock_says_that_there_is_more() {
         let mut db = Db::new();
         db.limit("a", "", limits.clone());
         db.enqueue((0..600).map(|nth| in_lane(&nth.to_string())).collect());
-        let reply = db.claim(in_lanes(ME));
-        assert!(reply.jobs.len() < 600 && reply.lanes.unwrap().more, "{limits}");
+        let reply = db.claim(claim_a(ME));
+        assert!(reply.jobs.len() < 600 && reply.has_more(), "{limits}");
     }
 }
 
@@ -437,19 +427,4 @@ fn a_lane_that_goes_on_after_a_dead_job_is_not_reported_as_resumed() {
     let run = db.start()[0];
     db.ended(run, JournalEvent::Dead, 0.0);
     assert!(!db.ask(ResumeLane { kind: "a".into(), lane: "x".into() }));
-}
-
-#[test]
-fn a_claim_that_finds_the_first_lane_says_so_and_takes_nothing() {
-    let mut db = Db::new();
-    db.enqueue(vec![job("a"); 2]);
-    let claim = Claim { want: 1, finds_lanes: true, ..claim(ME) };
-    let run = db.claim(claim.clone()).jobs[0].id;
-    db.enqueue(vec![in_lane("x")]);
-    let exchange = brief(vec![bare(run, JournalEvent::Completed)], false);
-    let exchanged = db.ask(SettleAndClaim { claim: Some(claim.clone()), ..exchange });
-    assert_eq!(exchanged.settled.len(), 1);
-    for reply in [exchanged.claim.unwrap(), db.claim(claim)] {
-        assert!(!reply.lane_kinds.is_empty() && reply.size() == 0, "{reply:?}");
-    }
 }

@@ -65,8 +65,6 @@ empty AS (
     WHERE e.since IS NULL AND e.checked_at < now() - interval '1 minute'
       -- Beside an old snapshot, a lane without its turn would step over all its earlier ones.
       AND (TABLE start) = '-infinity'
-      -- A claim by ID stores a turn without a list, and renews it only every few jobs.
-      AND (e.job_ids IS NOT NULL OR e.checked_at < now() - interval '5 minutes')
     ORDER BY e.checked_at LIMIT $2::int FOR UPDATE OF e SKIP LOCKED))
   RETURNING 1),
 cooled AS (

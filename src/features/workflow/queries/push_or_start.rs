@@ -52,7 +52,7 @@ impl Operation for PushOrStart {
 
     fn announce(&self, output: &Self::Output, notifications: &mut PendingNotifications) {
         match output {
-            (SignalOutcome::Started, Some(job)) => notifications.add_with_id(&self.job.kind, *job, 0.0),
+            (SignalOutcome::Started, Some(_)) => notifications.add_one_job(&self.job.kind, 0.0),
             _ => self.signal.announce(output, notifications),
         }
     }

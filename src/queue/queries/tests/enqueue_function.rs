@@ -449,7 +449,7 @@ fn workers_hear_of_it_when_the_transaction_commits_and_never_of_what_is_rolled_b
     while heard.last().is_none_or(|last| last != "v1;*;0") {
         let next = notifications.timeout_iter(Duration::from_secs(20)).next().unwrap().unwrap();
         assert_eq!(next.channel(), db.schema.as_str());
-        heard.push(next.payload().replace(";commits=1", "").split(";job=").next().unwrap().to_owned());
+        heard.push(next.payload().split(";lot=").next().unwrap().to_owned());
     }
     let (first, others) = heard.split_first().unwrap();
     assert_eq!(others, ["v1;later;0", "v1;later;0", "v1;*;0"]);

@@ -200,7 +200,7 @@ fn the_tables_refuse_what_no_statement_writes() {
 
 /// What workers hear when this is stored in a transaction of the caller's.
 fn heard(db: &mut Db, rows: Vec<NewJob>) -> Vec<String> {
-    let enqueue = InsertJobs { calls: vec![NewJobs::new(rows)], notify: true, keeps_ids: false };
+    let enqueue = InsertJobs { calls: vec![NewJobs::new(rows)], notify: true };
     db.run("LISTEN {schema}");
     let mut transaction = db.client.transaction().unwrap();
     ask_inside(&mut transaction, &db.texts, &enqueue).unwrap();
@@ -210,7 +210,7 @@ fn heard(db: &mut Db, rows: Vec<NewJob>) -> Vec<String> {
     let mut notifications = db.client.notifications();
     let mut arriving = notifications.timeout_iter(Duration::from_millis(100));
     while let Some(notification) = postgres::fallible_iterator::FallibleIterator::next(&mut arriving).unwrap() {
-        heard.push(notification.payload().replace(";commits=1", ""));
+        heard.push(notification.payload().split(";lot=").next().unwrap().to_owned());
     }
     heard
 }
@@ -220,7 +220,7 @@ fn workers_hear_of_a_callers_jobs_with_the_commit_and_when_the_first_is_due() {
     test_support::not_on_citus!("workers are also notified of jobs that are merged or due later");
     let mut db = Db::new();
     let later = |kind: &str, delay| NewJob { delay, ..job(kind) };
-    assert_eq!(heard(&mut db, vec![job("a")]), ["v1;a;0;job=1"]);
+    assert_eq!(heard(&mut db, vec![job("a")]), ["v1;a;0"]);
     let told = heard(&mut db, vec![later("b", 9.0), later("a", 1.5), later("b", 7.0)]);
     let at = told[0].strip_prefix("v1;a,b;1500;at=").unwrap();
     let first = "SELECT extract(epoch FROM min(visible_at))::float8 * 1000 FROM {schema}.live WHERE state = 1";
@@ -230,7 +230,7 @@ fn workers_hear_of_a_callers_jobs_with_the_commit_and_when_the_first_is_due() {
     assert!(told.len() == 2 && told[0] == "v1;a,b;0" && told[1].starts_with("v1;a,b;60000;at="), "{told:?}");
     assert!(heard(&mut db, vec![later("a;b", 1e12)])[0].starts_with("v1;*;3153600000000;at="));
     let past = UNIX_EPOCH;
-    assert!(heard(&mut db, vec![NewJob { due_at: Some(past), ..job("a") }])[0].starts_with("v1;a;0;job="));
+    assert_eq!(heard(&mut db, vec![NewJob { due_at: Some(past), ..job("a") }]), ["v1;a;0"]);
     let soon = UNIX_EPOCH + Duration::from_secs(4_102_444_800);
     let told = heard(&mut db, vec![NewJob { due_at: Some(soon), ..job("a") }]);
     assert!(told[0].ends_with(";at=4102444800000"), "{told:?}");

@@ -95,14 +95,14 @@ fn claimed(reply: &ClaimReply) -> Vec<Line> {
         let ClaimedJob { id, kind, priority, failure_count, suspect, expired, payload, carry, trace, .. } = job;
         let text = format!(
             "claimed {nth}: {id} {kind} {priority:?} failures {failure_count} suspect {suspect} \
-             expired {expired} {payload} {carry:?} {trace:?} needs a record {}",
-            job.needs_record
+             expired {expired} {payload} {carry:?} {trace:?} needs a record {} has a key {}",
+            job.needs_record, job.has_key
         );
         line(text, [since_1970(job.created_at), since_1970(job.visible_at)])
     };
-    let ClaimReply { malformed, looked, left, .. } = reply;
-    let left = Vec::from_iter(left.iter().map(|job| (job.id, job.reason)));
-    let rest = format!("looked at {looked}, malformed: {malformed:?}, left: {left:?}");
+    let is_left = |kind: &&str| reply.rest.ready.iter().any(|it| it == kind);
+    let rest =
+        format!("malformed: {:?}, left: {:?}", reply.malformed, Vec::from_iter(["a", "b"].into_iter().filter(is_left)));
     reply.jobs.iter().enumerate().map(one).chain([plain(rest)]).collect()
 }
 

@@ -195,13 +195,9 @@ pub(super) struct Claim {
     pub(super) priority_floor: u8,
     pub(super) want: u8,
     pub(super) spare: u8,
-    #[serde(default)]
-    pub(super) past: u8,
     pub(super) skip: Vec<u8>,
     #[serde(default)]
-    pub(super) past_locked: bool,
-    #[serde(default)]
-    pub(super) passes_busy: bool,
+    pub(super) is_ahead: bool,
 }
 
 /// Which run, as the number among those of its sort.
@@ -354,23 +350,15 @@ impl Author {
     }
 
     fn claim(&mut self) -> Claim {
-        let claim = Claim {
+        Claim {
             kinds: self.kinds(),
             lease: self.lease(),
             capacities: [self.dice.pick(&[0, 1, 2, 100]), self.dice.pick(&[1, 2, 100, 100])],
             priority_floor: self.dice.pick(&[0, 0, 0, 1, 2]),
             want: self.dice.pick(&[1, 2, 3, 8]),
             spare: self.dice.pick(&[0, 1, 4]),
-            past: 0,
             skip: self.few(),
-            past_locked: false,
-            passes_busy: false,
-        };
-        let claim = Claim { passes_busy: (claim.want + claim.spare) % 2 == 1, ..claim };
-        match self.dice.roll(4) {
-            1 => Claim { past_locked: true, ..claim },
-            2 => Claim { past: 2, ..claim },
-            _ => claim,
+            is_ahead: self.dice.one_in(4),
         }
     }
 

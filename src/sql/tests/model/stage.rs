@@ -107,7 +107,7 @@ impl Stage<'_> {
             }
             Step::Recover(rows) => self.recover(rows),
             Step::KindNeeds { kind, more } => {
-                let (kind, needs) = (KINDS[usize::from(*kind)], KNOWN_NEEDS + i32::from(*more));
+                let (kind, needs) = (KINDS[usize::from(*kind)], 2 * i32::from(*more));
                 self.model.kind_needs.insert(kind.to_owned(), needs);
                 self.real.set_needs(kind, needs);
                 Ok(())
@@ -214,7 +214,7 @@ impl Stage<'_> {
         self.set_clock();
         let jobs = NewJobs::new(jobs.iter().map(|job| self.new_job(job)).collect());
         if !copied {
-            return self.both(&InsertJobs { calls: vec![jobs], notify: false, keeps_ids: false }.into());
+            return self.both(&InsertJobs { calls: vec![jobs], notify: false }.into());
         }
         let reserve = ReserveIds(i32::try_from(jobs.len()).unwrap()).into();
         let (model, server) = self.ask(&reserve, &reserve)?;
@@ -317,32 +317,19 @@ impl Stage<'_> {
 
     fn claim(&self, number: u8, it: &script::Claim) -> Claim {
         let kinds = kinds(it.kinds);
-        let claim = Claim {
+        Claim {
             worker: worker(number),
             leases: kinds.iter().map(|_| seconds(it.lease)).collect(),
             capacities: kinds.iter().zip(it.capacities).map(|(_, capacity)| capacity.into()).collect(),
             priority_floor: it.priority_floor.into(),
             want: it.want.into(),
             spare: it.spare.into(),
-            past: it.past.into(),
             skip: self.jobs(&it.skip),
-            round: None,
-            finds_lanes: true,
-            past_locked: it.past_locked,
-            passes_busy: it.passes_busy,
-            sharers: Vec::new(),
-            declared: Vec::new(),
             suspect: true,
-            by_id: None,
-            purpose: if it.passes_busy && it.want.is_multiple_of(2) { Purpose::Ahead } else { Purpose::Probe },
+            purpose: if it.is_ahead { Purpose::Ahead } else { Purpose::Probe },
             kinds,
-        };
-        let ids = self.model.live.keys().copied().filter(|id| id % 3 > 0).collect();
-        let by_id = ById { ids, unblocked: claim.kinds.clone(), ..ById::default() };
-        if it.want >= 3 && !it.passes_busy && it.priority_floor == 0 {
-            return Claim { by_id: Some(by_id), purpose: Purpose::FreeSlots, ..claim };
+            ..Claim::default()
         }
-        claim
     }
 
     fn complete(&mut self, number: u8, run: Run) -> Outcome {

@@ -57,9 +57,9 @@ impl Night {
         db.run("INSERT INTO {schema}.limits (kind, per_lane) VALUES ('a', 1)");
         let in_lane = |lane: &str| NewJob { lane: Some(lane.into()), ..job("a") };
         db.enqueue(["full", "full", "full"].map(in_lane).into());
-        assert_eq!(ids(&db.claim(in_lanes("me"))).len(), 1);
+        assert_eq!(ids(&db.claim(claim_a("me"))).len(), 1);
         db.enqueue(["first", "second"].map(in_lane).into());
-        assert_eq!(ids(&db.claim(Claim { want: 1, ..in_lanes("me") })).len(), 1);
+        assert_eq!(ids(&db.claim(Claim { want: 1, ..claim_a("me") })).len(), 1);
 
         db.run(OLD_JOBS);
         store_marks(&mut db);

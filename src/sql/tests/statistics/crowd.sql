@@ -28,8 +28,8 @@ INSERT INTO {schema}.declaration SELECT 'Z', n, '{Z}' FROM crowd WHERE n <= 2000
 INSERT INTO {schema}.policy SELECT 'Z' || n, 1, '{1}', 1, 0, NULL, false FROM crowd WHERE n <= 2000 ON CONFLICT DO NOTHING;
 INSERT INTO {schema}.schedule (name, kind, times) SELECT n, 'a', 'every 1h' FROM crowd WHERE n <= 2000 ON CONFLICT DO NOTHING;
 INSERT INTO {schema}.throughput SELECT '2020-01-01', n, 1, 0, 0 FROM crowd WHERE n <= 2000 ON CONFLICT DO NOTHING;
-INSERT INTO {schema}.turn (kind, lane, priority, due, since, running_since, checked_at, misses)
-  SELECT 'a', n, 1, CASE n % 2 WHEN 0 THEN later END, CASE n % 2 WHEN 0 THEN now() END, now(),
+INSERT INTO {schema}.turn (kind, lane, priority, due, since, checked_at, misses)
+  SELECT 'a', n, 1, CASE n % 2 WHEN 0 THEN later END, CASE n % 2 WHEN 0 THEN now() END,
     CASE n % 2 WHEN 0 THEN now() ELSE later END, 0
   FROM crowd WHERE n <= 4000;
 INSERT INTO {schema}.chain_link SELECT id, id - 1, now(), later, n % 2 = 0 FROM crowd WHERE n <= 2000 ON CONFLICT DO NOTHING;

@@ -42,8 +42,8 @@ FROM night, unnest('{a,""}'::text[]) kind;
 DELETE FROM {schema}.lane_change;
 
 INSERT INTO {schema}.turn (
-  due, since, passed_at, running_since, checked_at, priority, misses, kind, lane)
-SELECT due, due, due, at, at, n % 3, 0, 'a', lane
+  due, since, passed_at, checked_at, priority, misses, kind, lane)
+SELECT due, due, due, at, n % 3, 0, 'a', lane
 FROM night, LATERAL (VALUES (at, 'lane ' || n), (NULL, 'idle ' || n)) given (due, lane);
 
 DELETE FROM {schema}.turn;

@@ -26,11 +26,10 @@ use std::time::{Duration, Instant};
 use crate::job::claimed::ClaimedJob;
 use crate::worker::Rules;
 use crate::worker::capacity::Class;
-use crate::worker::claim::lanes_and_limits::lanes;
+use crate::worker::claim::kinds::indexes;
 use crate::worker::claim::priorities::priority_floor::PriorityFloor;
 use crate::worker::claim::priorities::priority_quotas::PriorityQuotas;
-use crate::worker::claim::readiness::State;
-use crate::worker::claim::{Claimer, PrioritiesBy, Scope};
+use crate::worker::claim::{Claimer, Scope};
 use crate::worker::prelude::*;
 use crate::worker::queries::claim::Purpose;
 use crate::worker::queries::claim_reply::ClaimReply;
@@ -54,14 +53,10 @@ const SLOW_CLAIM: Duration = Duration::from_millis(35);
 const FETCHES: usize = 3;
 
 /// The most jobs of one claim. Larger ones cost no less for each job.
-pub(in crate::worker::claim) const MAX_FETCH_SIZE: usize = 1_000;
-
-/// The same in lanes. Each job may need a lock, and the server can hold only some thousand of them
-/// for all sessions.
-const MAX_FETCH_SIZE_IN_LANES: usize = 100;
+pub(in crate::worker) const MAX_FETCH_SIZE: usize = 1_000;
 
 pub(in crate::worker::claim) struct FetchingAhead {
-    /// The last search of all priorities has left jobs behind.
+    /// The last claim of all priorities has left jobs behind.
     backlog_remains: bool,
     /// About the shortest time that the recent claims have taken. `None` before the first one.
     claim_time: Option<Duration>,
@@ -140,12 +135,7 @@ impl Claimer {
         if window == 0 || !has_kind {
             return None;
         }
-        Some(ideal_fetch_size(cx, window).min(self.max_fetch_size(cx)))
-    }
-
-    pub(in crate::worker) fn max_fetch_size(&self, cx: &WorkerContext) -> usize {
-        let in_lanes = (0..cx.rules.kinds.len()).any(|kind| self.searches_lanes(cx, kind));
-        if in_lanes { MAX_FETCH_SIZE_IN_LANES } else { MAX_FETCH_SIZE }
+        Some(ideal_fetch_size(cx, window).min(MAX_FETCH_SIZE))
     }
 
     /// The free slots that jobs from the window must not take.
@@ -171,13 +161,9 @@ impl Claimer {
         usize::from(has_capacity && needs_probe)
     }
 
-    /// The second connection only sends the simplest search: without lanes, and without any rule
-    /// for locked or yielding jobs.
+    /// The second connection knows nothing of the jobs that yield.
     pub(in crate::worker) fn second_may_fetch_ahead(&self, cx: &WorkerContext) -> bool {
-        let has_lanes = |kinds: Vec<usize>| kinds.into_iter().any(|kind| self.searches_lanes(cx, kind));
-        self.contention.has_no_misses()
-            && self.yielding.is_empty()
-            && self.granted_on_second(cx).is_some_and(|kinds| !has_lanes(kinds))
+        self.yielding.is_empty() && self.granted_on_second(cx).is_some()
     }
 
     /// The second connection would be idle during each probe. So its grant lasts a little longer,
@@ -206,8 +192,7 @@ impl Claimer {
         let grant = self.ahead.grants.get(priority_floor.index())?.as_ref()?;
         let mut granted = Vec::new();
         for kind in 0..cx.rules.kinds.len() {
-            let has_known_ids = matches!(self.readiness.state(kind, cx.now), State::KnownIds { .. });
-            if !has_known_ids && !self.has_backlog(cx, kind) {
+            if !self.kinds.of(kind).takes_part(cx.now) && !self.is_claiming(kind) {
                 continue;
             }
             if grant.kinds.contains(&kind) && self.may_wait(cx, kind) {
@@ -222,28 +207,28 @@ impl Claimer {
         (has_backlog && cx.since(grant.given_at) < lasts).then_some(granted)
     }
 
-    /// Learns from a search of the work connection. `leaves_backlog` says that old jobs are left
-    /// which may start.
-    pub(in crate::worker::claim) fn searched_for_window(
+    /// Learns from a claim of the work connection. `has_stopped_early` says that it has left jobs
+    /// which could have started.
+    pub(in crate::worker::claim) fn claimed_for_window(
         &mut self,
         cx: &WorkerContext,
         scope: &Scope,
         reply: &ClaimReply,
-        leaves_backlog: bool,
+        has_stopped_early: bool,
     ) {
         // Claims for reserved slots and for batches say nothing of the other kinds.
         if cx.rules.config.fetch_ahead == 0 || scope.class != Class::FreeSlots {
             return;
         }
-        if scope.purpose != Purpose::FreeSlots && scope.priorities_by == PrioritiesBy::Quotas {
+        if scope.purpose != Purpose::FreeSlots && !scope.is_boosted {
             self.count_fetch(cx, scope.priority_floor, scope.want, reply.size());
         }
-        // A search with a priority floor has not seen the more urgent jobs.
+        // A claim with a priority floor has not seen the more urgent jobs.
         if scope.priority_floor.is_none() {
-            self.ahead.backlog_remains = leaves_backlog;
+            self.ahead.backlog_remains = self.last_claim.was_full();
         }
         if scope.purpose == Purpose::Probe {
-            let grant = self.grant_of(cx, scope, reply);
+            let grant = self.grant_of(cx, scope, reply, has_stopped_early);
             self.ahead.was_refused = grant.is_none();
             if let Some(entry) = self.ahead.grants.get_mut(scope.priority_floor.index()) {
                 *entry = grant;
@@ -265,18 +250,17 @@ impl Claimer {
         self.ahead.priorities.fetched(priority_floor, paid, got, fetch_size);
     }
 
-    fn grant_of(&self, cx: &WorkerContext, scope: &Scope, reply: &ClaimReply) -> Option<Grant> {
+    fn grant_of(
+        &self,
+        cx: &WorkerContext,
+        scope: &Scope,
+        reply: &ClaimReply,
+        has_stopped_early: bool,
+    ) -> Option<Grant> {
         // An operator may have set a rate or an order of which only the server knows.
-        let mut excluded = Vec::new();
-        if let Some(seen) = &reply.lanes {
-            excluded.extend(lanes::indexes(cx, &seen.with_rate_or_order));
-        }
-        let mut kinds = Vec::new();
-        for searched in &scope.kinds {
-            if self.may_wait(cx, searched.kind) && !excluded.contains(&searched.kind) {
-                kinds.push(searched.kind);
-            }
-        }
+        let excluded: Vec<usize> = indexes(cx, &reply.rest.with_rate_or_order).collect();
+        let claimed = scope.kinds.iter().map(|claimed| claimed.kind);
+        let kinds: Vec<usize> = claimed.filter(|kind| self.may_wait(cx, *kind) && !excluded.contains(kind)).collect();
         // A job whose start has to be stored gains nothing in the window, because its slot waits
         // for the server all the same.
         let could_wait = |job: &ClaimedJob| {
@@ -284,23 +268,14 @@ impl Claimer {
             kind.is_some_and(|kind| kinds.contains(&kind) && !cx.rules.needs_record(kind, job))
         };
         // If the probe has taken all that there is, no job is left that could be overtaken.
-        let took_all = reply.size() < scope.want && !reply.saw_more();
+        let took_all = reply.size() < scope.want && !has_stopped_early;
         (reply.jobs.iter().any(could_wait) || took_all).then_some(Grant { given_at: cx.now, kinds })
     }
 
     /// True if the jobs of this kind may wait in the window. A slow kind may not, because it would
     /// block the slots for which the others wait.
     fn may_wait(&self, cx: &WorkerContext, kind: usize) -> bool {
-        cx.rules.may_fetch_ahead(kind) && self.may_claim(kind) && self.limits.of(kind).run_time < SLOW_RUN
-    }
-
-    fn searches_lanes(&self, cx: &WorkerContext, kind: usize) -> bool {
-        self.limits.of(kind).uses_lanes() && self.has_backlog(cx, kind)
-    }
-
-    fn has_backlog(&self, cx: &WorkerContext, kind: usize) -> bool {
-        // A search resets the state of its kinds until it is answered.
-        self.readiness.state(kind, cx.now) == State::Backlog || self.is_searching(kind)
+        cx.rules.may_fetch_ahead(kind) && self.may_claim(kind) && self.kinds.of(kind).run_time < SLOW_RUN
     }
 }
 

@@ -25,28 +25,22 @@ const TIMEOUT: Duration = Duration::from_millis(100);
 /// leaves behind would linger again.
 const LONGEST_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Under limits, a claim may always ask for this many jobs.
+/// Under a rate, a claim may always ask for this many jobs.
 const CAREFUL_CLAIM: usize = 16;
 
 impl Claimer {
-    /// For each open batch that can take more jobs, how many the next claim may ask for.
-    pub(in crate::worker::claim) fn open_batches<'a>(&self, cx: &'a WorkerContext) -> Vec<Capacity<'a>> {
-        let mut batches = Vec::new();
-        for (kind, open) in cx.runs.open_batches() {
-            if !self.may_claim(kind) {
-                continue;
-            }
+    /// An open batch whose kind is due, with the number of jobs that a claim may ask for.
+    pub(in crate::worker::claim) fn batch_to_fill<'a>(&self, cx: &'a WorkerContext) -> Option<Capacity<'a>> {
+        let mut due = cx.runs.open_batches().filter(|(kind, _)| self.kinds.of(*kind).is_due(cx.now));
+        due.find_map(|(kind, open)| {
             let mut jobs = open.capacity.min(cx.shutdown.claims_left());
             // Jobs that turn out not to fit are given back, but have used up starts of a rate. So
-            // under limits, a claim at most doubles its batch.
-            if self.limits.of(kind).uses_lanes() {
+            // under a rate, a claim at most doubles its batch.
+            if self.kinds.of(kind).may_have_rate {
                 jobs = jobs.min(open.len().max(CAREFUL_CLAIM));
             }
-            if jobs > 0 {
-                batches.push(Capacity::of_batch(cx, kind, jobs));
-            }
-        }
-        batches
+            (jobs > 0 && self.may_claim(kind)).then(|| Capacity::of_batch(cx, kind, jobs))
+        })
     }
 
     pub(in crate::worker::claim) fn start_late_batches(&self, cx: &WorkerContext) {

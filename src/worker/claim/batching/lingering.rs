@@ -8,9 +8,6 @@
 //! cooldowns and dedup keys still reach it. Instead of a claim, the worker sends a read-only
 //! *question*: when is the batch due (`batch_due.sql`)? Each worker asks in its own time slice, so
 //! one of them gets the whole batch.
-//!
-//! While the worker knows the IDs of all waiting jobs, a question reads only those rows. Otherwise
-//! it has to search the index.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -19,10 +16,11 @@ use crate::job::batch::Batch;
 use crate::job::claimed::ClaimedJob;
 use crate::worker::Rules;
 use crate::worker::capacity::Capacity;
-use crate::worker::claim::{Claimer, LastSearch, Searched};
+use crate::worker::claim::other_workers::announcer::Left;
+use crate::worker::claim::{Claimer, LastClaim};
 use crate::worker::prelude::*;
 use crate::worker::queries::batch_due::BatchDue;
-use crate::worker::time_slices::LONG_TIME_SLICE;
+use crate::worker::time_slices::{LONG_TIME_SLICE, TIME_SLICE};
 
 pub(in crate::worker::claim) struct Lingering {
     kinds: BTreeMap<usize, Linger>,
@@ -36,8 +34,6 @@ struct Linger {
     has_rate: bool,
     /// The last answer has said that its jobs wait for capacity in a shared lane.
     needs_shared_lane: bool,
-    /// The jobs that may wait, beyond those in `Readiness`. `None` if only a search can tell.
-    known: Option<Vec<i64>>,
     /// Until then, notifications cause no further question.
     asked: Timer,
     /// It has asked since the last exchange could be sent. So questions can't starve results and
@@ -52,7 +48,6 @@ impl Linger {
             is_due: false,
             has_rate: false,
             needs_shared_lane: false,
-            known: None,
             asked: Timer::default(),
             has_asked: false,
         }
@@ -95,7 +90,7 @@ impl Lingering {
         });
     }
 
-    /// The next search gives away capacity in shared lanes, so the kinds that wait for it take
+    /// The next claim gives away capacity in shared lanes, so the kinds that wait for it take
     /// part. A question would come too late, and find the lanes full again.
     pub(in crate::worker::claim) fn compete_for_shared_lanes(&mut self) {
         for linger in self.kinds.values_mut() {
@@ -106,23 +101,9 @@ impl Lingering {
         }
     }
 
-    /// This kind may have jobs whose IDs the worker does not know.
-    pub(in crate::worker::claim) fn forget_jobs(&mut self, kind: usize) {
-        if let Some(linger) = self.kinds.get_mut(&kind) {
-            linger.known = None;
-        }
-    }
-
-    /// A search has got these jobs of the kind.
-    pub(in crate::worker::claim) fn searched(&mut self, searched: &Searched, jobs: &[&ClaimedJob], may_be_more: bool) {
-        let Some(linger) = self.kinds.get_mut(&searched.kind) else { return };
-        if let Some(known) = &mut linger.known {
-            known.extend(&searched.known_ids);
-            // Only an answer shortens the list, and a backlog asks no question.
-            if known.len() / 4 > linger.batch.jobs {
-                linger.known = None;
-            }
-        }
+    /// A claim has got these jobs of the kind.
+    pub(in crate::worker::claim) fn claimed(&mut self, kind: usize, jobs: &[&ClaimedJob], may_be_more: bool) {
+        let Some(linger) = self.kinds.get_mut(&kind) else { return };
         if !may_be_more {
             linger.is_due = false;
         } else if let Some(shortest_wait) = jobs.iter().map(|job| job.waited()).min() {
@@ -138,7 +119,7 @@ impl Claimer {
     pub(in crate::worker) fn ask_for_batch(&mut self, cx: &WorkerContext) -> Option<(usize, BatchDue)> {
         // An open batch is filled without a question.
         let is_wanted =
-            |kind: usize| self.readiness.is_due(kind, cx.now) && cx.runs.open_batches().all(|(open, _)| open != kind);
+            |kind: usize| self.kinds.of(kind).is_due(cx.now) && cx.runs.open_batches().all(|(open, _)| open != kind);
         let mut kinds = self.lingering.kinds.iter_mut();
         let Some((&kind, linger)) = kinds.find(|(kind, it)| !it.is_due && !it.has_asked && is_wanted(**kind)) else {
             // The caller now sends an exchange, if it has one. Afterwards each kind may ask again.
@@ -148,17 +129,15 @@ impl Claimer {
             return None;
         };
         linger.has_asked = true;
-        linger.asked.set(cx.after(LONG_TIME_SLICE.min(linger.batch.linger)));
-        let announced = self.readiness.take_all(kind);
-        // The answer will list the waiting jobs. Until then, `known` only tells if that list is
-        // still complete.
-        let known = linger.known.replace(Vec::new());
+        // Nothing announces the jobs of a busy kind, so each question is followed by another.
+        let shortest = if self.kinds.of(kind).is_busy { TIME_SLICE } else { Duration::ZERO };
+        linger.asked.set(cx.after(linger.batch.linger.clamp(shortest, LONG_TIME_SLICE)));
         let question = BatchDue {
             names: cx.rules.kind(kind)?.names().collect(),
             size: cx.runs.full_batch(kind, linger.batch),
             linger: linger.batch.linger,
-            ids: known.map(|known| [known, announced].concat()),
         };
+        self.look_for_jobs(cx, kind);
         Some((kind, question))
     }
 
@@ -166,6 +145,7 @@ impl Claimer {
         &mut self,
         cx: &WorkerContext,
         kind: usize,
+        sent_at: Instant,
         reply: Replied<'_, BatchDue>,
     ) -> Handled {
         let Some(linger) = self.lingering.kinds.get_mut(&kind) else { return Ok(()) };
@@ -178,23 +158,19 @@ impl Claimer {
         linger.is_due = next.due_in == Some(Duration::ZERO);
         linger.has_rate = next.has_rate;
         linger.needs_shared_lane = next.needs_shared_lane;
-        // It is `None` if a notification without IDs has come meanwhile.
-        if linger.known.is_some() {
-            linger.known = next.ready;
-        }
         match next.due_in {
-            Some(Duration::ZERO) => self.readiness.search_at(kind, cx.now),
+            Some(Duration::ZERO) => self.expect_jobs_of(cx, kind),
             // The kind is still left out then, so that leads to another question.
             Some(wait) => {
                 let own_slice = cx.ranks.of_kind(kind).early_in_own_slice(cx, LONG_TIME_SLICE, cx.after(wait));
-                self.readiness.search_at(kind, own_slice);
+                self.kinds.change(kind, |it| it.retry_at(own_slice));
             }
             // No job may start until something changes, so there is nothing to announce.
-            None => self.announcer.forget_kind(kind),
+            None => self.announcer.claimed(cx, kind, sent_at, Left::NothingNew),
         }
         // The question has replaced a claim. The other parts wait to hear that this was empty.
         if !self.expects_jobs(cx) {
-            self.last_search = LastSearch::Partial;
+            self.last_claim = LastClaim::Partial;
             self.rescan.stop();
             cx.out.notice(Notice::Claimed { jobs: 0, may_be_more: false });
         }

@@ -1,7 +1,7 @@
 //! Lets the jobs of a stream of notifications share a claim.
 //!
-//! A producer that enqueues 1,000 jobs a second, one by one, would get a claim and a settlement for
-//! each. These cost the server twice as much as the enqueues.
+//! A queue that enqueues 1,000 jobs a second over its own connection, one by one, would get a claim
+//! and a settlement for each. These cost the server twice as much as the enqueues.
 //!
 //! So a claim that covers several notifications is followed by a pause of 5 ms. At that rate, the
 //! next claim then has 5 jobs, and so on. A claim for a single notification ends the stream, and
@@ -32,19 +32,19 @@ enum Heard {
 }
 
 impl Stream {
-    /// Returns when to claim a new job that is this worker's to claim.
-    pub(in crate::worker::claim) fn heard_of_job(&mut self, cx: &WorkerContext) -> Instant {
+    /// Returns when to claim new jobs that are this worker's to claim.
+    pub(in crate::worker::claim) fn heard_of_jobs(&mut self, cx: &WorkerContext) -> Instant {
         self.heard = match self.heard {
             Heard::Nothing => Heard::OneAt(cx.now),
-            // The jobs of one notification come at the same instant.
+            // The kinds of one notification come at the same instant.
             Heard::OneAt(first) if first >= cx.now => Heard::OneAt(first),
             Heard::OneAt(_) | Heard::Several => Heard::Several,
         };
-        cx.after(self.rest_of_pause(cx))
+        self.pause.after(cx.now).unwrap_or(cx.now)
     }
 
-    /// A claim by ID is sent now.
-    pub(in crate::worker::claim) fn claims_by_id(&mut self, cx: &WorkerContext) {
+    /// A claim is sent now.
+    pub(in crate::worker::claim) fn claims(&mut self, cx: &WorkerContext) {
         if self.heard == Heard::Several {
             self.pause.set(cx.after(PAUSE));
         } else {
@@ -53,12 +53,7 @@ impl Stream {
         self.heard = Heard::Nothing;
     }
 
-    /// A search takes the announced jobs, too.
-    pub(in crate::worker::claim) fn searches(&mut self) {
-        self.heard = Heard::Nothing;
-    }
-
-    pub(in crate::worker::claim) fn rest_of_pause(&self, cx: &WorkerContext) -> Duration {
-        self.pause.after(cx.now).map_or(Duration::ZERO, |end| end - cx.now)
+    pub(in crate::worker::claim) fn pause(&self) -> Timer {
+        self.pause
     }
 }

@@ -4,7 +4,7 @@
 //! and keeps its age. Say a worker has one slot, job 1 pauses in this way, and job 2 waits. Claims
 //! take the oldest job, so job 1 would get the slot each time, and job 2 would wait for its end.
 //!
-//! So this worker's claims skip job 1 until another job has ended, or until a search has found that
+//! So this worker's claims skip job 1 until another job has ended, or until a claim has found that
 //! no other job waits.
 
 use std::collections::BTreeSet;

@@ -5,123 +5,126 @@
 //!
 //! A worker is responsible for
 //!
-//! * a job that it has taken from the outbox or made ready, or whose ID falls to its rank;
+//! * a job that it has made ready, or whose lot falls to its rank;
 //! * the next job of a kind under a limit, if one of its runs has freed a permit.
 //!
-//! It *keeps* such a job or kind here, and forgets it when a claim has dealt with it. Otherwise it
-//! sends a notification. Say job 7 falls to worker A, whose 16 slots are busy. A announces job 7 to
-//! all workers at once, and B claims it.
+//! It *keeps* the kind of such a job here, and forgets it when a claim has left nothing new.
+//! Otherwise it sends a notification. Say a job of `mail` falls to worker A, whose 16 slots are
+//! taken. A announces `mail` to all workers at once, and B claims the job.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use crate::sql::notification::{ALL, Claimant};
+use crate::sql::notification::ALL;
 use crate::time::later;
 use crate::worker::prelude::*;
 
-/// How long a worker with a free slot keeps a job to itself. A limit may hold the job back, and
-/// another worker may free a permit.
-const KEEPS_JOB: Duration = Duration::from_millis(100);
+/// How long a worker with a free slot keeps a job to itself, as while the job lingers or is locked.
+const KEEPS_FOR: Duration = Duration::from_millis(100);
 
-/// How long a worker without a free slot keeps a kind. Under a steady load, it is full only for a
-/// moment.
-const FULL_KEEPS_KIND: Duration = Duration::from_millis(60);
-
-/// How long only this worker knows of a lane that has entered the round-robin. If the lane waits
-/// for a rate, others have to learn when to try it, in case this worker dies.
-const KEEPS_TURN: Duration = Duration::from_secs(1);
-
-/// The least time between two notifications of kinds, because each lets all their workers search.
+/// The least time between two notifications, because each lets all workers of its kinds claim.
 const ANNOUNCE_EVERY: Duration = Duration::from_millis(100);
 
 #[derive(Default)]
 pub(in crate::worker::claim) struct Announcer {
-    jobs: BTreeMap<i64, KeptJob>,
-    /// With the time since when they are kept.
-    kinds: BTreeMap<usize, Instant>,
-    /// For the kept kinds in which a lane has got a turn: when they are announced in any case.
-    new_turns: BTreeMap<usize, Timer>,
+    kinds: BTreeMap<usize, Kept>,
     /// Until then, it keeps a shared lane in which any kind may wait.
     shared_lane: Timer,
     /// The names that the next notifications carry.
     unsent: BTreeSet<String>,
-    /// Runs for `ANNOUNCE_EVERY` after a notification of a kind.
+    /// Runs for `ANNOUNCE_EVERY` after a notification.
     announced: Timer,
 }
 
-struct KeptJob {
-    kind: usize,
-    until: Timer,
+struct Kept {
+    /// When it has become responsible for the first and for the last of its jobs.
+    first: Instant,
+    last: Instant,
     known_to: KnownTo,
 }
 
 /// Who has heard of a job.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::worker::claim) enum KnownTo {
     ThisWorker,
-    /// The others check it in their next time slice.
+    /// The others claim it in their next time slices.
     AllWorkers,
 }
 
+/// What a claim has left of a kind.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::worker::claim) enum Left {
+    Ready,
+    Locked,
+    /// Jobs that this worker must not take, or the first ones that wait for a limit. Another worker
+    /// may free their permit, or may outlive this one.
+    ForOthers,
+    NothingNew,
+}
+
 impl Announcer {
-    pub(in crate::worker::claim) fn keep_job(&mut self, cx: &WorkerContext, kind: usize, job: i64, known_to: KnownTo) {
-        self.jobs.insert(job, KeptJob { kind, until: Timer::at(cx.after(KEEPS_JOB)), known_to });
+    pub(in crate::worker::claim) fn keep(&mut self, cx: &WorkerContext, kind: usize, known_to: KnownTo) {
+        self.keep_since(kind, known_to, cx.now);
     }
 
-    pub(in crate::worker::claim) fn has_job(&self, job: i64) -> bool {
-        self.jobs.contains_key(&job)
+    pub(in crate::worker::claim) fn keep_since(&mut self, kind: usize, known_to: KnownTo, at: Instant) {
+        let kept = self.kinds.entry(kind).or_insert(Kept { first: at, last: at, known_to });
+        kept.last = kept.last.max(at);
+        kept.known_to = kept.known_to.min(known_to);
     }
 
-    pub(in crate::worker::claim) fn forget_job(&mut self, job: i64) {
-        self.jobs.remove(&job);
+    /// A claim or a question that was sent at this time has left that of the kind.
+    pub(in crate::worker::claim) fn claimed(&mut self, cx: &WorkerContext, kind: usize, sent_at: Instant, left: Left) {
+        let Some(kept) = self.kinds.get_mut(&kind) else { return };
+        if matches!(left, Left::Ready | Left::Locked) {
+            return;
+        }
+        if left == Left::ForOthers && kept.known_to == KnownTo::ThisWorker {
+            self.unsent.extend(cx.rules.names_of(kind).map(str::to_owned));
+        }
+        // The claim has not seen the jobs that have come meanwhile.
+        kept.first = kept.last;
+        if kept.last <= sent_at {
+            self.kinds.remove(&kind);
+        }
     }
 
-    pub(in crate::worker::claim) fn keep_kind(&mut self, cx: &WorkerContext, kind: usize) {
-        self.kinds.entry(kind).or_insert(cx.now);
+    /// A claim has left the changes of a shared lane, or not. The next one will probably get it. If
+    /// all workers claimed all kinds at once, they would lock further lanes, and leave more.
+    pub(in crate::worker::claim) fn left_shared_lane(&mut self, cx: &WorkerContext, has_left: bool) {
+        if has_left { self.shared_lane.set_sooner(cx.after(KEEPS_FOR)) } else { self.shared_lane.stop() }
     }
 
-    pub(in crate::worker::claim) fn keep_new_turn(&mut self, cx: &WorkerContext, kind: usize) {
-        self.keep_kind(cx, kind);
-        self.new_turns.entry(kind).or_default().set_sooner(cx.after(KEEPS_TURN));
-    }
-
-    pub(in crate::worker::claim) fn forget_kind(&mut self, kind: usize) {
-        self.new_turns.remove(&kind);
-        self.kinds.remove(&kind);
-    }
-
-    pub(in crate::worker::claim) fn keep_shared_lane(&mut self, cx: &WorkerContext) {
-        self.shared_lane.set_sooner(cx.after(FULL_KEEPS_KIND));
-    }
-
-    pub(in crate::worker::claim) fn forget_shared_lane(&mut self) {
-        self.shared_lane.stop();
-    }
-
-    /// Lets the workers of this name search, or those of all kinds for [`ALL`].
+    /// Lets the workers of this name claim, or those of all kinds for [`ALL`].
     pub(in crate::worker::claim) fn announce(&mut self, name: &str) {
         self.unsent.insert(name.to_owned());
     }
 
     pub(in crate::worker::claim) fn is_empty(&self) -> bool {
-        self.jobs.is_empty() && self.kinds.is_empty() && !self.shared_lane.is_set() && self.unsent.is_empty()
+        self.kinds.is_empty() && !self.shared_lane.is_set() && self.unsent.is_empty()
     }
 
     pub(in crate::worker::claim) fn deadline(&self, cx: &WorkerContext) -> Option<Instant> {
-        let jobs = self.jobs.values().map(|job| job.until);
-        let kinds = self.kinds.values().map(|since| Timer::at(later(*since, FULL_KEEPS_KIND)));
-        let new_turns = self.new_turns.values().copied();
+        let kinds = self.kinds.values().map(|kept| Timer::at(later(kept.first, KEEPS_FOR)));
         let next_notification = if self.unsent.is_empty() { Timer::default() } else { self.announced };
-        cx.soonest(jobs.chain(kinds).chain(new_turns).chain([self.shared_lane, next_notification]))
+        cx.soonest(kinds.chain([self.shared_lane, next_notification]))
     }
 
-    /// `open` are the kinds for which this worker has a slot, and `skipped` the jobs that it must
-    /// not claim.
-    pub(in crate::worker::claim) fn tick(&mut self, cx: &WorkerContext, open: &[usize], skipped: &[i64]) {
-        self.pass_on_jobs(cx, open, skipped);
-        self.pass_on_kinds(cx, open);
+    /// `open` are the kinds for which this worker has a slot.
+    pub(in crate::worker::claim) fn tick(&mut self, cx: &WorkerContext, open: &[usize]) {
+        self.kinds.retain(|kind, kept| {
+            let has_slot = open.contains(kind);
+            if has_slot && cx.since(kept.first) < KEEPS_FOR {
+                return true;
+            }
+            // With a slot, it is no lack of workers that holds the job back. So nobody need hurry.
+            if !has_slot || kept.known_to == KnownTo::ThisWorker {
+                self.unsent.extend(cx.rules.names_of(*kind).map(str::to_owned));
+            }
+            false
+        });
         if self.shared_lane.has_expired(cx.now) || self.shared_lane.is_set() && !cx.is_running() {
-            self.forget_shared_lane();
+            self.shared_lane.stop();
             self.announce(ALL);
         }
         // A worker that stops can't wait for the end of the pause.
@@ -131,42 +134,5 @@ impl Announcer {
                 cx.out.notice(Notice::Announce(Announcement::Ready(name)));
             }
         }
-    }
-
-    fn pass_on_jobs(&mut self, cx: &WorkerContext, open: &[usize], skipped: &[i64]) {
-        self.jobs.retain(|job, kept| {
-            let announce = |claimant: Claimant| {
-                let names = cx.rules.names_of(kept.kind).collect();
-                cx.out.notice(Notice::Announce(Announcement::Job(names, *job, claimant)));
-            };
-            let could_start_here = open.contains(&kept.kind) && !skipped.contains(job);
-            if !could_start_here {
-                // Any other worker could probably start it, so all of them try at once.
-                announce(Claimant::All);
-                return false;
-            }
-            if kept.until.is_running(cx.now) {
-                return true;
-            }
-            // It has not started in spite of a free slot, so a limit holds it back. Nobody needs
-            // to hurry, but a worker that frees a permit has to know that a job waits.
-            if kept.known_to == KnownTo::ThisWorker {
-                announce(Claimant::None);
-            }
-            false
-        });
-    }
-
-    fn pass_on_kinds(&mut self, cx: &WorkerContext, open: &[usize]) {
-        self.kinds.retain(|kind, since| {
-            let may_search_soon = cx.is_running() && (open.contains(kind) || cx.since(*since) < FULL_KEEPS_KIND);
-            let has_old_turn = self.new_turns.get(kind).is_some_and(|until| !until.is_running(cx.now));
-            if may_search_soon && !has_old_turn {
-                return true;
-            }
-            self.new_turns.remove(kind);
-            self.unsent.extend(cx.rules.names_of(*kind).map(str::to_owned));
-            false
-        });
     }
 }

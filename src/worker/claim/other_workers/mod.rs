@@ -5,9 +5,9 @@
 //! is. These parts deal with the rest:
 //!
 //! * `announcer.rs` tells the others of a job that was left to this worker, which can't start it.
-//! * `contention.rs` gets a search past the rows that the others have locked.
+//! * `pacing.rs` says when this worker claims a kind whose rate all workers share.
 //! * `sharing.rs` takes slots from a pool that it shares with other workers of its program.
 
 pub(super) mod announcer;
-pub(crate) mod contention;
+pub(super) mod pacing;
 pub(super) mod sharing;

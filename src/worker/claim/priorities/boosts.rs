@@ -7,21 +7,16 @@
 //! So while slots stay free, a claim makes a *draw*, as in lottery scheduling. With the ratio 4,
 //! 12 of 16 draws change nothing, 3 boost Normal and Low, and 1 boosts Low.
 //!
-//! * A claim through lanes takes the boosted jobs first, if an earlier claim has passed them over.
-//!   It also takes any other job.
-//! * A plain claim can't sort that way. It gets a priority floor, which leaves more urgent jobs
-//!   out. It only draws after a kind was held back by its cap or its reserved slots, because it has
-//!   no other limits.
+//! The claim takes the boosted jobs first, if an earlier claim has passed them over. It also takes
+//! any other job.
 //!
 //! A claim for reserved slots, which is sent when no common slot is free, draws, too.
 
-use std::collections::BTreeSet;
 use std::time::SystemTime;
 
 use super::priority_floor::PriorityFloor;
-use crate::worker::capacity::{Capacity, Class};
+use crate::worker::capacity::Class;
 use crate::worker::claim::Fullness;
-use crate::worker::context::WorkerContext;
 use crate::worker::queries::claim::Boost;
 use crate::worker::queries::claim_reply::ClaimReply;
 
@@ -36,8 +31,6 @@ pub(in crate::worker::claim) struct Boosts {
     batches_begun: usize,
     /// When this worker last claimed a job, by the server's clock. Older jobs were passed over.
     last_start: Option<SystemTime>,
-    /// Kinds that had filled their cap or their reserved slots, and have not been claimed since.
-    were_full: BTreeSet<usize>,
 }
 
 impl Boosts {
@@ -45,52 +38,17 @@ impl Boosts {
     pub(in crate::worker::claim) fn new(ratio: Option<u32>, phase: u64) -> Self {
         let ratio = ratio.filter(|ratio| *ratio >= 2).map(u64::from);
         let draws = ratio.map_or(0, |ratio| phase % (ratio * ratio));
-        Self { ratio, draws, slots_stay_free: false, batches_begun: 0, last_start: None, were_full: BTreeSet::new() }
+        Self { ratio, draws, slots_stay_free: false, batches_begun: 0, last_start: None }
     }
 
-    /// Notes if the kind was at its cap, or had filled its reserved slots, until this run ended.
-    pub(in crate::worker::claim) fn handler_stopped(&mut self, cx: &WorkerContext, kind: usize) {
-        let Some(rule) = cx.rules.kind(kind) else { return };
-        let slots = match rule.cap {
-            Some(cap) => cap,
-            None if rule.reserved > 0 => rule.reserved,
-            None => return,
-        };
-        // The run is counted until its result is stored.
-        if cx.runs.of_kind(kind) >= slots {
-            self.were_full.insert(kind);
-        }
-    }
-
-    /// The boost for a claim through lanes. Such a claim takes other jobs, too, so the draw is not
-    /// used up until a job starts.
-    pub(in crate::worker::claim) fn in_lanes(&self, class: Class) -> Option<Boost> {
+    /// The boost for a claim. That takes other jobs, too, so the draw is not used up until a job
+    /// starts.
+    pub(in crate::worker::claim) fn next_claim(&self, class: Class) -> Option<Boost> {
         let priority_floor = self.draw(class)?;
         Some(Boost { priority_floor: priority_floor.code(), passed_at: self.last_start? })
     }
 
-    /// The draw for a plain claim, which may be `PriorityFloor::None`. Without a draw, it is
-    /// `None`.
-    pub(in crate::worker::claim) fn priority_floor(&mut self, capacity: &Capacity<'_>) -> Option<PriorityFloor> {
-        let mut was_held_back = false;
-        for kind in &capacity.kinds {
-            let was_full = self.were_full.remove(&kind.index);
-            // A kind that has filled its reserved slots may use the common ones, too. So it was
-            // only held back if none of those is free.
-            if was_full && (kind.rule.cap.is_some() || capacity.class == Class::Reserved) {
-                was_held_back = true;
-            }
-        }
-        // A priority floor costs a second claim, for the jobs that it leaves out.
-        if !was_held_back {
-            return None;
-        }
-        let priority_floor = self.draw(capacity.class)?;
-        self.advance();
-        Some(priority_floor)
-    }
-
-    /// Learns from a search for free slots whether those are the bottleneck.
+    /// Learns from a claim for free slots whether those are the bottleneck.
     pub(in crate::worker::claim) fn slots_claimed(&mut self, priority_floor: PriorityFloor, fullness: Fullness) {
         if fullness == Fullness::Full {
             self.slots_stay_free = false;

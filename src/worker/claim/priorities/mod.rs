@@ -7,7 +7,7 @@
 //! * If it is the worker's slots, `priority_quotas.rs` counts what each priority is owed.
 //! * If it is the permits under a limit or a cap, `boosts.rs` draws lots.
 //!
-//! Both can leave the more urgent jobs out of one claim (`priority_floor.rs`).
+//! A quota leaves the more urgent jobs out of one claim (`priority_floor.rs`).
 
 pub(super) mod boosts;
 pub(super) mod priority_floor;

@@ -2,25 +2,30 @@
 
 use crate::job::submit::NewJob;
 use crate::sql::tests::*;
-use crate::worker::queries::claim::CLAIM;
 
 const MANY: [&str; 12] = ["k0", "k1", "k2", "k3", "k4", "k5", "k6", "k7", "k8", "k9", "k10", "k11"];
 
-/// Of more kinds than rows that are looked at, or of as many: `spare` decides.
-fn of_many(want: i32, spare: i32) -> Claim {
+fn of_many(want: i32) -> Claim {
     let leases = vec![60.0; MANY.len()];
-    Claim { kinds: MANY.to_vec(), leases, capacities: vec![1_000; MANY.len()], want, spare, ..claim(ME) }
+    Claim { kinds: MANY.to_vec(), leases, capacities: vec![1_000; MANY.len()], want, spare: 0, ..claim(ME) }
 }
 
-/// Claims, and undoes that.
-fn tried(db: &mut Db, claim: Claim) -> (Vec<i64>, u64) {
-    let reply = db.claim(claim);
-    db.run("UPDATE {schema}.live SET state = 0, claimed_by = NULL, claim_expires_at = NULL WHERE state = 2");
-    (ids(&reply), reply.looked)
+/// What the claim should take, by a query that reads all jobs.
+fn first_jobs(db: &mut Db, claim: &Claim) -> Vec<i64> {
+    let sql = db.render(
+        "SELECT id FROM (
+           SELECT *, row_number() OVER (PARTITION BY kind ORDER BY priority, created_at, id) AS nth
+           FROM {schema}.live WHERE priority >= $1::int AND id <> ALL ($2)) job
+         WHERE nth <= ($3::int[])[array_position($4, kind)]
+         ORDER BY priority, created_at, id LIMIT $5::int",
+    );
+    let rows =
+        db.client.query(&sql, &[&claim.priority_floor, &claim.skip, &claim.capacities, &claim.kinds, &claim.want]);
+    rows.unwrap().iter().map(|row| row.get(0)).collect()
 }
 
 #[test]
-fn among_many_kinds_the_same_jobs_are_claimed_as_when_each_kind_is_looked_through() {
+fn among_many_kinds_the_most_urgent_and_oldest_jobs_are_claimed() {
     let mut db = Db::new();
     // The same in each run, and no order in it: kinds that have none, few or many, of all priorities and ages.
     db.run(
@@ -38,11 +43,11 @@ fn among_many_kinds_the_same_jobs_are_claimed_as_when_each_kind_is_looked_throug
     for want in 1..9 {
         for vary in variants {
             for skip in [Vec::new(), skip.clone()] {
-                let (pruned, whole) = (of_many(want, 2), of_many(want, 12));
-                let (pruned, whole) = [pruned, whole].map(|it| vary(Claim { skip: skip.clone(), ..it })).into();
-                let (pruned, whole) = (tried(&mut db, pruned), tried(&mut db, whole));
-                assert_eq!(pruned.0, whole.0, "{want}");
-                assert!(pruned.1 <= whole.1.min(u64::from(want.unsigned_abs()) + 2), "{pruned:?} {whole:?}");
+                let claim = vary(Claim { skip, ..of_many(want) });
+                assert_eq!(first_jobs(&mut db, &claim), ids(&db.claim(claim.clone())), "{claim:?}");
+                db.run(
+                    "UPDATE {schema}.live SET state = 0, claimed_by = NULL, claim_expires_at = NULL WHERE state = 2",
+                );
             }
         }
     }
@@ -53,27 +58,17 @@ fn paused_kinds_take_no_slot_among_many() {
     let mut db = Db::new();
     let all: Vec<i64> = MANY.iter().map(|kind| db.enqueue_one(kind)).collect();
     db.run("INSERT INTO {schema}.kind_state (kind, paused_at) SELECT 'k' || i, now() FROM generate_series(0, 8) i");
-    assert_eq!(ids(&db.claim(of_many(3, 0))), all[9..]);
+    assert_eq!(ids(&db.claim(of_many(3))), all[9..]);
 }
 
 #[test]
 fn a_worker_skips_kinds_that_need_more_than_it_knows() {
     let mut db = Db::new();
     let [ours, later] = ["a", "b"].map(|kind| db.enqueue_one(kind));
-    db.run(&format!(
-        "INSERT INTO {{schema}}.kind_state (kind, needs) VALUES ('a', {KNOWN_NEEDS}), ('b', {})",
-        KNOWN_NEEDS + 1
-    ));
-    let next = |kind: &str| NextReady {
-        kinds: vec![kind.into()],
-        priority_floor: 0,
-        skip: Vec::new(),
-        suspect: true,
-        in_lanes: None,
-    };
-    assert!(db.ask(next("b")).is_empty());
+    db.run("INSERT INTO {schema}.kind_state (kind, needs) VALUES ('a', 1), ('b', 2)");
+    assert!(db.ask(NextReady::of(&Claim { kinds: vec!["b"], ..claim(ME) })).is_empty());
     assert_eq!(ids(&db.claim(claim(ME))), [ours]);
-    assert!(!db.claim(claim(ME)).saw_more(), "a worker would look for it again and again");
+    assert!(db.claim(claim(ME)).rest.ready.is_empty(), "a worker would look for it again and again");
     // Pausing a kind and resuming it forgets nothing.
     db.ask(PauseKind("b".into()));
     db.ask(ResumeKind("b".into()));
@@ -90,21 +85,12 @@ fn among_many_kinds_few_are_looked_through() {
         "INSERT INTO {schema}.live (kind, payload, state) \
          SELECT 'k' || k, '1', 0 FROM generate_series(0, 11) k, generate_series(1, 40)",
     );
-    db.client.batch_execute(&format!("PREPARE claim AS {}", db.texts.sql(CLAIM))).unwrap();
-    let mut read = |spare: i32| {
-        let claim = format!(
-            "EXECUTE claim('w', '{{60}}', '{{{}}}', array_fill(9, '{{12}}'), 0, 8, {spare}, '{{}}', true, 0, true, false, false, '{{}}')",
-            MANY.join(",")
-        );
-        let rows = db.render("SELECT pg_stat_get_xact_tuples_fetched('{schema}.live_ready'::regclass)");
-        let mut trial = db.client.transaction().unwrap();
-        let before: i64 = trial.query_one(&rows, &[]).unwrap().get(0);
-        trial.batch_execute(&claim).unwrap();
-        trial.query_one(&rows, &[]).unwrap().get::<_, i64>(0) - before
-    };
-    let (many, whole) = (read(2), read(4));
-    assert!((106..=112).contains(&whole), "nine of each, its capacity: {whole}");
-    assert!((100..=104).contains(&many), "one of each, and nine of ten: {many}");
+    let rows = "SELECT pg_stat_get_xact_tuples_fetched('{schema}.live_ready'::regclass)";
+    db.run("BEGIN");
+    let before: i64 = db.value(rows);
+    ask_inside(&mut db.client, &db.texts, &SettleAndClaim { settle: None, claim: Some(of_many(2)) }).unwrap();
+    let read = db.value::<i64>(rows) - before;
+    assert!(read <= 12 + 4 + 3 + 2 + 1, "the head of each kind, and a few jobs of the first four: {read}");
 }
 
 #[test]
@@ -112,45 +98,11 @@ fn each_sort_of_claim_fails_without_the_declarations_that_it_names() {
     let mut db = Db::new();
     let exchanges = samples().into_iter().filter_map(|statement| statement.get::<SettleAndClaim>().cloned());
     let claims: Vec<_> = exchanges.filter_map(|exchange| Some((exchange.settle, exchange.claim?))).collect();
-    assert!(claims.len() >= 10);
+    assert!(claims.len() >= 4);
     for (settle, claim) in claims {
         let exchange = SettleAndClaim { settle, claim: Some(Claim { declared: vec!["a"], ..claim }) };
         let error = try_ask(&mut db.client, &db.texts, &exchange).unwrap_err();
         assert!(format!("{error:?}").contains("VT003"), "{error:?}");
-    }
-}
-
-/// The claim waits for a lock after it has taken its snapshot, and another worker is faster.
-#[test]
-fn a_claim_in_a_backlog_locks_no_row_that_was_claimed_after_its_snapshot() {
-    test_support::not_on_citus!("it calls a function on the coordinator that is meant for the node");
-    for kinds in ["{a}", "{a,b}"] {
-        let mut db = Db::new();
-        let all: Vec<i64> = (0..20).map(|_| db.enqueue_one("a")).collect();
-        let text = if kinds == "{a}" { "claim_locking" } else { "claim" };
-        let (mut slow, key) = (session(), format!("'{}.live'::regclass::oid::bigint", db.schema.quoted()));
-        let sql = db.texts.sql(named(text));
-        let filter = "given.kind <> ALL";
-        assert!(sql.contains(filter));
-        let sql = sql.replace(filter, &format!("(SELECT pg_advisory_xact_lock({key})) IS NOT NULL AND {filter}"));
-        slow.batch_execute(&format!("PREPARE it AS {sql}; BEGIN")).unwrap();
-        db.run(&format!("SELECT pg_advisory_lock({key})"));
-        let execute = format!(
-            "EXECUTE it('w', '{{60,60}}', '{kinds}', '{{9,9}}', 0, 2, 0, '{{}}', true, 0, true, true, false, '{{}}')"
-        );
-        let claimed = std::thread::scope(|scope| {
-            let claiming = scope.spawn(|| slow.query(&execute, &[]).unwrap());
-            let waits =
-                format!("SELECT FROM pg_locks WHERE locktype = 'advisory' AND objid::bigint = {key} AND NOT granted");
-            while db.client.query(&waits, &[]).unwrap().is_empty() && !claiming.is_finished() {
-                std::thread::yield_now();
-            }
-            assert_eq!(ids(&db.claim(Claim { want: 10, ..claim(ME) })), all[..10]);
-            db.run(&format!("SELECT pg_advisory_unlock({key})"));
-            claiming.join().unwrap()
-        });
-        assert_eq!(claimed.iter().skip(1).map(|row| row.get("id")).collect::<Vec<i64>>(), all[10..12], "{kinds}");
-        db.run("SELECT FROM {schema}.live WHERE state = 2 FOR UPDATE NOWAIT");
     }
 }
 
@@ -163,7 +115,7 @@ fn a_claim_in_a_backlog_takes_rows_whose_locks_have_ended() {
     // As a settlement does in the transaction of the claim.
     db.run(&format!("BEGIN; SELECT FROM {{schema}}.live WHERE id = {} FOR UPDATE", all[2]));
     db.run(&format!("UPDATE {{schema}}.live SET losses = 1 WHERE id = {}", all[2]));
-    assert_eq!(ids(&db.claim(Claim { passes_busy: true, ..claim(ME) })), all);
+    assert_eq!(ids(&db.claim(claim(ME))), all);
     db.run("COMMIT");
 }
 
@@ -245,7 +197,7 @@ fn scheduled_jobs_foreign_kinds_and_jobs_to_skip_are_left() {
     let taken = db.enqueue_one("a");
     let reply = db.claim(Claim { skip: vec![skipped], ..claim(ME) });
     assert_eq!(ids(&reply), [taken]);
-    assert_eq!(reply.looked, 1, "what is to be skipped was not a candidate");
+    assert_eq!(reply.rest, Rest::default(), "none of them is worth another claim");
 }
 
 #[test]
@@ -258,10 +210,10 @@ fn claims_at_the_same_time_take_different_jobs_and_never_wait() {
         ask(&mut open, &db.texts, &SettleAndClaim { settle: None, claim: Some(Claim { want: 2, ..claim(OTHER) }) });
     let first = first.claim.unwrap();
     assert_eq!(ids(&first), all[..2]);
-    let reply = db.claim(Claim { want: 2, spare: 4, ..claim(ME) });
-    assert_eq!((ids(&reply), reply.looked), (all[2..4].to_vec(), 6));
-    let reply = db.claim(Claim { want: 2, spare: 1, ..claim(ME) });
-    assert_eq!((ids(&reply), reply.looked), (vec![all[4]], 3), "short, although there is more: look deeper");
+    assert_eq!(ids(&db.claim(Claim { want: 3, spare: 0, ..claim(ME) })), all[2..5]);
+    let reply = db.claim(claim(ME));
+    assert!(ids(&reply) == all[5..] && reply.has_more());
+    assert!(db.claim(claim(ME)).is_locked(), "the other claim may be rolled back");
     open.commit().unwrap();
 }
 
@@ -299,7 +251,7 @@ fn a_row_without_its_payload_is_malformed_and_its_neighbours_are_not() {
 #[test]
 fn an_empty_claim_says_nothing() {
     let reply = Db::new().claim(claim(ME));
-    assert!(reply.jobs.is_empty() && reply.malformed.is_empty() && reply.looked == 0);
+    assert!(reply.size() == 0 && reply.rest == Rest::default());
 }
 
 fn large() -> String {
@@ -337,57 +289,19 @@ fn drain(texts: &Texts, worker: usize) -> Vec<i64> {
         let reply = ask(&mut client, texts, &SettleAndClaim { settle: None, claim: Some(claim) });
         let reply = reply.claim.unwrap();
         taken.extend(ids(&reply));
-        if reply.looked == 0 {
+        if reply.rest.ready.is_empty() {
             return taken;
         }
     }
 }
 
-fn left(reply: &ClaimReply) -> Vec<(i64, LeftAs)> {
-    reply.left.iter().map(|job| (job.id, job.reason)).collect()
-}
-
 #[test]
-fn a_claim_by_id_takes_those_of_its_jobs_that_are_not_skipped_or_locked() {
+fn a_cap_that_names_share_goes_to_the_most_urgent_job() {
     let mut db = Db::new();
-    let [first, second, skipped, locked, foreign, _] = ["b", "a", "a", "a", "c", "a"].map(|kind| db.enqueue_one(kind));
-    let mut other = session();
-    other
-        .batch_execute(&format!("BEGIN; SELECT FROM {}.live WHERE id = {locked} FOR UPDATE", db.schema.quoted()))
-        .unwrap();
-    let reply =
-        db.claim(Claim { skip: vec![skipped], ..by_id(&[second, first, first, skipped, locked, foreign, -5], false) });
-    assert_eq!(ids(&reply), [first, second]);
-    assert_eq!(left(&reply), [(skipped, LeftAs::NeedsSearch), (locked, LeftAs::Locked)]);
-    assert_eq!(db.claim(by_id(&[first], false)).size(), 0);
-}
-
-#[test]
-fn a_claim_by_id_obeys_each_rule_or_leaves_the_job_to_a_search() {
-    let cases = [
-        ("UPDATE {schema}.live SET losses = 2", Some(LeftAs::NeedsSearch)),
-        ("UPDATE {schema}.live SET state = 1", None),
-        ("INSERT INTO {schema}.kind_state (kind, paused_at) VALUES ('a', now())", None),
-        ("INSERT INTO {schema}.kind_state (kind, needs) VALUES ('a', 2)", None),
-        ("INSERT INTO {schema}.limits (kind, in_all) VALUES ('a', 1)", Some(LeftAs::NeedsLanes)),
-        ("UPDATE {schema}.live SET state = -1, lane = 'x', losses = 2", Some(LeftAs::NeedsLanes)),
-    ];
-    for (cause, reason) in cases {
-        let mut db = Db::new();
-        let job = db.enqueue_one("a");
-        db.run(cause);
-        let reply = db.claim(by_id(&[job], false));
-        assert_eq!((reply.size(), left(&reply).pop()), (0, reason.map(|reason| (job, reason))), "{cause}");
-    }
-}
-
-#[test]
-fn a_claim_by_id_gives_a_cap_that_names_share_to_the_most_urgent_job() {
-    let mut db = Db::new();
-    let [older, urgent] = ["a", "b"].map(|kind| db.enqueue_one(kind));
+    let [_, urgent] = ["a", "b"].map(|kind| db.enqueue_one(kind));
     db.run("UPDATE {schema}.live SET priority = 0 WHERE kind = 'b'");
-    let reply = db.claim(Claim { capacities: vec![1, 1], sharers: vec!["b"], ..by_id(&[older, urgent], false) });
-    assert_eq!((ids(&reply), left(&reply)), (vec![urgent], vec![(older, LeftAs::NeedsSearch)]));
+    let reply = db.claim(Claim { capacities: vec![1, 1], sharers: vec!["b"], ..claim(ME) });
+    assert_eq!((ids(&reply), reply.rest.ready), (vec![urgent], vec!["a".to_owned()]));
 }
 
 #[test]
@@ -396,7 +310,8 @@ fn the_buffers_of_a_plain_claim_do_not_depend_on_the_jobs_and_limits_of_other_ki
     let buffers = |db: &mut Db| {
         let fetched = "SELECT sum(pg_stat_get_xact_blocks_fetched(oid))::bigint FROM pg_class \
                        WHERE relnamespace = to_regnamespace(E'{schema_in_text}')";
-        let claim = Some(by_id(&[db.enqueue_one("a")], false));
+        db.enqueue_one("a");
+        let claim = Some(claim(ME));
         db.run("BEGIN");
         let before = db.value::<i64>(fetched);
         let reply = ask_inside(&mut db.client, &db.texts, &SettleAndClaim { settle: None, claim });
@@ -412,5 +327,5 @@ fn the_buffers_of_a_plain_claim_do_not_depend_on_the_jobs_and_limits_of_other_ki
          SELECT 'k' || n % 20, '1', CASE WHEN n % 2 = 0 THEN n END, n % 2 - 1 FROM generate_series(1, 4000) n",
     );
     let among_others = buffers(&mut db);
-    assert!(among_others <= alone + 15, "only the indexes are deeper: {alone} and {among_others} buffers");
+    assert!(among_others <= alone + 30, "only the indexes are deeper: {alone} and {among_others} buffers");
 }

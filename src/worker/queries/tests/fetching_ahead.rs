@@ -13,7 +13,7 @@ fn job_in(lane: Option<&str>) -> NewJob {
 
 impl Db {
     fn fetch_ahead(&mut self, lane: Option<&str>) -> ClaimReply {
-        let claim = if lane.is_some() { in_lanes(ME) } else { claim(ME) };
+        let claim = if lane.is_some() { claim_a(ME) } else { claim(ME) };
         self.claim(Claim { want: 100, capacities: vec![100; claim.kinds.len()], purpose: Purpose::Ahead, ..claim })
     }
 
@@ -46,11 +46,10 @@ fn a_lost_job_keeps_its_attempts_and_its_deadline_until_its_start_is_recorded() 
 #[test]
 fn a_later_claim_for_a_free_slot_is_not_spared() {
     let mut db = Db::new();
-    let id = db.enqueue_one("a");
+    db.enqueue_one("a");
     let run = db.fetch_ahead(None).jobs[0].id;
     db.settle_one(ME, bare(run, JournalEvent::Released));
-    let by_id = ById { ids: vec![id], ..ById::default() };
-    let run = db.claim(Claim { by_id: Some(by_id), ..claim(ME) }).jobs[0].id;
+    let run = db.claim(claim(ME)).jobs[0].id;
     db.lose(run);
     assert_eq!(db.value::<i16>("SELECT status FROM {schema}.finished"), 4);
 }
@@ -130,7 +129,7 @@ fn a_probe_names_the_kinds_with_a_rate_or_an_order() {
     for (lane, limits, is_named) in cases {
         let mut db = Db::new();
         db.ask(SetLimits { kind: "a".into(), lane: lane.into(), limits: limits.clone(), replaces: true });
-        let seen = db.claim(Claim { purpose: Purpose::Probe, ..in_lanes(ME) }).lanes.unwrap();
+        let seen = db.claim(Claim { purpose: Purpose::Probe, ..claim_a(ME) }).rest;
         assert_eq!(seen.with_rate_or_order == ["a"], is_named, "{limits}");
     }
 }

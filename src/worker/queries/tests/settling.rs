@@ -346,11 +346,11 @@ fn a_brief_settlement_and_a_claim_are_one_statement_that_tells_them_apart() {
             settle: Some(Settle { worker: ME.into(), rows, discard, brief: true }),
             claim: Some(Claim { want: 2, kinds: vec!["a"], leases: vec![60.0], capacities: vec![9], ..claim(ME) }),
         };
-        assert_eq!(exchange.commands().len(), if discard { 2 } else { 1 });
+        assert_eq!(exchange.commands().len(), 1);
         let Exchanged { settled, claim: Some(claimed), .. } = db.ask(exchange) else { panic!() };
         assert_eq!(settled, [(ours, Settled::Accepted)]);
         assert_eq!((ids(&claimed), claimed.malformed.len()), (next[..2].to_vec(), 0));
-        assert_eq!(claimed.looked, 3);
+        assert!(claimed.has_more());
         let kept = db.value::<i64>("SELECT count(*) FROM {schema}.finished");
         assert_eq!(kept, i64::from(!discard));
     }

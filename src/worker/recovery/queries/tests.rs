@@ -54,7 +54,7 @@ fn a_job_whose_worker_died_is_put_back_with_a_failure_and_an_entry() {
             kind: "a".into(),
             status: JobStatus::Pending,
             delay: 100.0,
-            vacated: None,
+            vacated: Some("a".into()),
             parent: None
         }]
     );
@@ -91,7 +91,14 @@ fn a_job_that_was_asked_to_be_cancelled_is_cancelled_when_its_lease_runs_out() {
         let rows = recover(&mut db, vec![ClaimRecovery { dead, ..decided(run) }]);
         assert_eq!(
             rows,
-            [Recovered { id: run, kind: "a".into(), status: JobStatus::Cancelled, delay: 0.0, vacated: None, parent }]
+            [Recovered {
+                id: run,
+                kind: "a".into(),
+                status: JobStatus::Cancelled,
+                delay: 0.0,
+                vacated: Some("a".into()),
+                parent
+            }]
         );
         let row = db.job(run.job);
         assert_eq!((row.status.as_str(), row.outcome.as_deref()), ("cancelled", Some("stale-recovered")));

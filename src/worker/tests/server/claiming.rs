@@ -1,5 +1,6 @@
 //! Claims and recovery.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
 
 use crate::features::schedule::queries::FireSchedules;
@@ -7,49 +8,23 @@ use crate::job::claimed::ClaimedJob;
 use crate::job::id::RunId;
 use crate::job::info::JobStatus;
 use crate::job::lost_claim::{ClaimRecovery, LostClaim};
-use crate::job::task::Priority;
 use crate::sql::statement::AnyStatement;
-use crate::sql::text::KNOWN_NEEDS;
 use crate::worker::queries::claim::{Claim, Purpose};
-use crate::worker::queries::claim_reply::{ClaimReply, LanesReply};
+use crate::worker::queries::claim_reply::ClaimReply;
 use crate::worker::queries::exchange::SettleAndClaim;
 use crate::worker::queries::next_ready::NextReady;
 use crate::worker::recovery::queries::{Recover, Recovered, Stale};
 
-use super::{Entry, Flaw, Row, Server, State, json};
-
-/// The jobs that a claim takes.
-struct Chosen {
-    looked: u64,
-    jobs: Vec<i64>,
-    lanes: Option<LanesReply>,
-}
+use super::{Entry, Row, Server, State, json};
 
 impl Server {
     pub(super) fn claim(&mut self, claim: &Claim) -> ClaimReply {
         self.offered.retain(|id| self.live.get(id).is_some_and(Row::is_offered));
         let claim = &self.with_skips(claim);
         self.live.queue_ready();
-        let mut reply = ClaimReply::default();
-        if let Some(by_id) = &claim.by_id {
-            reply.left = self.choose_by_id(claim, by_id).1;
-        } else if claim.round.is_none() {
-            let lane_kinds = claim.kinds.iter().filter(|kind| claim.finds_lanes && self.has_lanes(&[kind]));
-            reply.lane_kinds = lane_kinds.map(ToString::to_string).collect();
-            if !reply.lane_kinds.is_empty() {
-                return reply;
-            }
-        }
-        let Chosen { looked, jobs, lanes } = self.choose(claim);
-        let jobs: Vec<_> = jobs.into_iter().map(|id| self.take(id, &claim.worker, claim)).collect();
-        let lanes = lanes.map(|lanes| {
-            let wakes = self.store_turns(claim);
-            let used_up = jobs.iter().filter_map(|job| self.free_in(&job.kind, job.lane.as_deref()?));
-            let waiting = claim.kinds.iter().filter(|kind| self.ready(kind, 0, &claim.skip).next().is_some());
-            let waiting = Some(waiting.map(ToString::to_string).collect());
-            LanesReply { free_in: used_up.chain(lanes.free_in).reduce(f64::min), waiting, wakes, ..lanes }
-        });
-        ClaimReply { jobs, looked, lanes, ..reply }
+        let mut jobs = Vec::from_iter(self.choose(claim).into_iter().map(|id| self.take(id, &claim.worker, claim)));
+        jobs.sort_by_key(|job| (job.priority, job.created_at, job.id));
+        ClaimReply { rest: self.find_rest(claim, &jobs), jobs, ..ClaimReply::default() }
     }
 
     /// Like the SQL function `require_declarations`.
@@ -82,7 +57,7 @@ impl Server {
         } else if self.unreadable.is_empty() {
             false
         } else if let Some(SettleAndClaim { claim: Some(claim), .. }) = statement.get() {
-            self.choose(&self.with_skips(claim)).jobs.iter().any(|id| self.unreadable.contains(id))
+            self.choose(&self.with_skips(claim)).iter().any(|id| self.unreadable.contains(id))
         } else if let Some(recover) = statement.get::<Recover>() {
             recover.rows.iter().any(|row| self.unreadable.contains(&row.id.job))
         } else {
@@ -92,54 +67,7 @@ impl Server {
 
     /// How many jobs this claim would take now.
     pub(crate) fn would_claim(&self, claim: &Claim) -> usize {
-        self.choose(claim).jobs.len()
-    }
-
-    fn choose(&self, claim: &Claim) -> Chosen {
-        if let Some(by_id) = &claim.by_id {
-            return Chosen { looked: 0, jobs: self.choose_by_id(claim, by_id).0, lanes: None };
-        }
-        if let Some(round) = &claim.round {
-            let (jobs, lanes) = self.choose_in_lanes(claim, round);
-            return Chosen { looked: u64::try_from(jobs.len()).unwrap(), jobs, lanes: Some(lanes) };
-        }
-        let (spare, past) = if claim.locks_at_once() { (0, 0) } else { (claim.spare, claim.past) };
-        let depth = claim.want + spare + past;
-        let mut seen: Vec<(Priority, Duration, i64)> = Vec::new();
-        for (kind, capacity) in claim.kinds.iter().zip(&claim.capacities).filter(|(kind, _)| self.is_open(kind)) {
-            let capacity = if self.flaw == Some(Flaw::IgnoresCapacity) { i32::MAX } else { *capacity };
-            seen.extend(self.first_ready(claim, kind, usize::try_from(capacity.min(depth)).unwrap()));
-        }
-        seen.sort_unstable();
-        seen.truncate(usize::try_from(depth).unwrap());
-        seen.drain(..seen.len().min(usize::try_from(past).unwrap()));
-        let looked = u64::try_from(seen.len()).unwrap();
-        let mut jobs: Vec<i64> = seen.into_iter().map(|(_, _, id)| id).collect();
-        let is_suspect = |id: &i64| self.live[id].losses > 1;
-        let suspect = jobs.iter().copied().filter(is_suspect).min();
-        jobs.retain(|id| Some(*id) == suspect || !is_suspect(id));
-        jobs.retain(|id| !self.locked.contains(id));
-        jobs.truncate(usize::try_from(claim.want).unwrap());
-        Chosen { looked, jobs, lanes: None }
-    }
-
-    /// The first rows of a kind that the claim sees.
-    fn first_ready(&self, claim: &Claim, kind: &'static str, most: usize) -> Vec<(Priority, Duration, i64)> {
-        let is_seen = |&(id, row): &(&i64, &Row)| {
-            row.state == State::Ready
-                && row.kind == kind
-                && i32::from(row.priority.code()) >= claim.priority_floor
-                && !claim.skip.contains(id)
-                && !self.needs_lanes(row)
-                && !((claim.locks_at_once() || claim.passes_busy) && self.locked.contains(id))
-                && (claim.suspect || row.losses < 2)
-        };
-        let queued = self.live.queued(kind, claim.priority_floor).filter(is_seen).take(most);
-        let rows = queued.chain(self.live.loose().filter(is_seen));
-        let mut first: Vec<_> = rows.map(|(id, row)| (row.priority, row.created, *id)).collect();
-        first.sort_unstable();
-        first.truncate(most);
-        first
+        self.choose(claim).len()
     }
 
     /// The ready rows of a kind, in no order.
@@ -159,35 +87,41 @@ impl Server {
 
     /// Returns true if workers of this version may claim jobs of the kind.
     pub(super) fn is_open(&self, kind: &str) -> bool {
-        !self.paused_kinds.contains(kind) && self.kind_needs.get(kind).is_none_or(|needs| *needs <= KNOWN_NEEDS)
+        !self.paused_kinds.contains(kind) && self.kind_needs.get(kind).is_none_or(|needs| *needs <= 1)
     }
 
     pub(super) fn next_ready(&self, search: &NextReady) -> Option<i64> {
-        let ready = search.kinds.iter().flat_map(|kind| self.ready(kind, search.priority_floor, &search.skip));
-        let ready = ready.filter(|(_, row)| search.in_lanes.is_some() || !self.needs_lanes(row));
-        let free = ready.filter(|(id, row)| !self.locked.contains(id) && (search.suspect || row.losses < 2));
-        free.map(|(id, row)| (row.priority, row.created, id)).min().map(|(_, _, id)| id)
+        let is_asked = |kind: &&str| search.kinds.iter().any(|it| it == kind);
+        let kinds = Vec::from_iter(BTreeSet::from_iter(self.live.values().map(|row| row.kind).filter(is_asked)));
+        let claim = Claim {
+            capacities: vec![1; kinds.len()],
+            kinds,
+            want: 1,
+            priority_floor: search.priority_floor,
+            skip: search.skip.clone(),
+            suspect: search.suspect,
+            draw: search.draw,
+            ..Claim::default()
+        };
+        self.choose(&claim).pop()
     }
 
     fn take(&mut self, id: i64, worker: &str, claim: &Claim) -> ClaimedJob {
         let (now, at) = (self.now, self.clock());
         let version = self.next_version();
-        let is_counted = claim.round.is_some() || claim.by_id.is_some() && self.is_marked(self.live[&id].kind);
         let row = self.live.get_mut(&id).unwrap();
         let kind = claim.kinds.iter().position(|kind| *kind == row.kind).unwrap();
         row.run_count += 1;
         row.version = version;
         row.claimed = now;
         row.ahead_run = (claim.purpose == Purpose::Ahead).then_some(row.run_count);
-        row.lane = row.lane.take().or(is_counted.then(String::new));
+        let lane = row.lane.get_or_insert_default().clone();
         row.state =
             State::Claimed { by: worker.to_owned(), expires: now + Duration::from_secs_f64(claim.leases[kind]) };
         let id = RunId { job: id, run: row.run_count };
         self.claims.push((now, id, worker.to_owned(), row.priority));
-        if let Some(lane) = row.lane.clone() {
-            let kind = row.kind;
-            self.count_start(kind, &lane);
-        }
+        let kind = row.kind;
+        self.count_start(kind, &lane);
         let row = &self.live[&id.job];
         ClaimedJob {
             id,
@@ -200,6 +134,8 @@ impl Server {
             lane: row.lane.as_deref().map(Into::into),
             failure_count: row.failures,
             suspect: row.losses > 1,
+            has_key: row.key.is_some(),
+            fills_limit: ["", &lane].into_iter().any(|lane| self.room(kind, lane).permits == 0),
             expired: row.is_too_late(),
             needs_record: claim.purpose != Purpose::FreeSlots && (row.start_by.is_some() || row.losses > 0),
             slot_wait: Duration::ZERO,

@@ -8,10 +8,7 @@ impl Server {
         let in_all = self.lanes.limits.get(&(asked.names[0].to_owned(), String::new())).and_then(|it| it.in_all);
         let enough = in_all.map_or(asked.size, |most| asked.size.min(most as usize));
         let ready = asked.names.iter().flat_map(|name| self.ready(name, 0, &[]));
-        let ready = ready.filter(|(id, _)| asked.ids.as_ref().is_none_or(|ids| ids.contains(id)));
-        let (ids, mut rows): (Vec<i64>, Vec<&Row>) = ready.unzip();
-        let are_too_many = asked.ids.is_none() && ids.len() >= enough || ids.len() / 2 > asked.size;
-        rows.truncate(enough);
+        let rows: Vec<&Row> = ready.map(|(_, row)| row).take(enough).collect();
         let due = |row: &&Row| match row.start_by {
             _ if rows.len() == enough || row.losses > 1 => self.now,
             Some(deadline) => row.visible + asked.linger.min(deadline.saturating_sub(row.visible) / 2),
@@ -21,7 +18,6 @@ impl Server {
             due_in: rows.iter().map(due).min().map(|at| at.saturating_sub(self.now)),
             has_rate: false,
             needs_shared_lane: false,
-            ready: (!are_too_many).then_some(ids),
         }
     }
 }

@@ -85,13 +85,12 @@ fn try_seeds(first: u64, seeds: u64, progress: bool) -> Result<Figures, String> 
 const MANY: u64 = 2_000;
 
 /// All of these must happen in one of [`MANY`] stories. Otherwise the stories test less than they seem to.
-const EXPECTED: [&str; 36] = [
+const EXPECTED: [&str; 35] = [
     "limits set",
     "claims forgotten",
     "ends forgotten",
     "batches",
-    "claims that empty the outbox",
-    "claims by ID",
+    "silent enqueues",
     "completed",
     "dead",
     "cancelled",

@@ -55,7 +55,7 @@ fn behaviour(dice: &mut Dice, run: i32) -> Behaviour {
     }
 }
 
-/// Short gaps open the outbox. Returns the time of the last job.
+/// Short gaps make the kinds busy. Returns the time of the last job.
 fn enqueue(dice: &mut Dice, world: &mut World) -> Duration {
     let (lanes, gap, mut at) = (dice.pick(&[2, 5, 40]), dice.pick(&[20, 50, 300]), ms(1_000));
     for _ in 0..JOBS {
@@ -64,9 +64,9 @@ fn enqueue(dice: &mut Dice, world: &mut World) -> Duration {
         let priority = dice.pick(&[Priority::High, Priority::Normal, Priority::Normal, Priority::Low]);
         let job = NewJob { lane: any_lane(dice, lanes), priority, ..new_job(name) };
         world.at(at, move |world| {
-            let id = world.server.enqueue_new(&job).id;
+            world.server.enqueue_new(&job);
             if is_announced {
-                world.announce_with_commit(name, id);
+                world.announce_with_commit(name, Duration::ZERO);
             } else {
                 world.announce(name, Duration::ZERO);
             }

@@ -176,7 +176,7 @@ pub(super) struct Worker {
     pub(super) fetch_ahead: usize,
     /// The connections for claims and settlements.
     pub(super) connections: usize,
-    /// The cap of one kind. In odd workers that is "slow", whose former name leads claims through lanes.
+    /// The cap of one kind. In odd workers that is "slow", which shares it with a former name.
     pub(super) cap: Option<usize>,
     /// The size of batches and how long they linger. They are for each kind without a cap.
     #[serde(default)]

@@ -21,7 +21,6 @@ use crate::job::submit::NewJob;
 use crate::job::task::Priority;
 use crate::queue::queries::keyed::{Decision, KeyedAnswer, KeyedJob, Stance};
 use crate::worker::kinds::KindRule;
-use crate::worker::queries::relay::RelayNotifications;
 use crate::worker::tests::seeds::Figures;
 use crate::worker::tests::server::{self, Flaw, json};
 use crate::worker::tests::world::clock::Clock;
@@ -324,12 +323,12 @@ fn enqueued(world: &mut World, cast: &Rc<RefCell<Cast>>, job: Job, id: i64, tell
     cast.jobs.insert(job.job, id);
     match job.job % 8 {
         _ if !tell => {}
-        way if way >= 6 || !job.delay().is_zero() => world.announce(job.kind(), job.delay()),
+        6 | 7 => world.announce(job.kind(), job.delay()),
         way => {
             if way == 0 {
-                world.relay(&RelayNotifications { opens: true });
+                world.renew_busy_kinds(&[job.kind()]);
             }
-            world.announce_with_commit(job.kind(), id);
+            world.announce_with_commit(job.kind(), job.delay());
         }
     }
     cast.plays.entry(id).or_insert(job);

@@ -13,8 +13,8 @@ use crate::worker::shutdown_report::ShutdownReport;
 use crate::worker::tests::server::Entry;
 
 /// How many statements a worker may send in a second without a reason. Due jobs are not counted as reasons, and each causes
-/// four. Nor are the 50 time slices of an open outbox.
-const IDLE_STATEMENTS: usize = 110;
+/// four. Nor are the 50 time slices of busy kinds, with a question for each that lingers.
+const IDLE_STATEMENTS: usize = 170;
 
 /// How many more it may send for each reason: the start or end of a run, a notification, or a failure.
 const STATEMENTS_PER_STIR: usize = 6;

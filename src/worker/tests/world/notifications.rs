@@ -1,18 +1,18 @@
 //! Delivers notifications to sessions that listen. They are only sent if a worker is interested.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use crate::job::submit::NewJob;
 use crate::sql::notification;
 use crate::sql::notify::{Listen, Notify, ShowInterest};
 use crate::sql::statement::{AnyStatement, Reply};
-use crate::worker::queries::exchange::SettleAndClaim;
+use crate::worker::queries::busy_kinds::{WatchBusyKinds, Watched};
 use crate::worker::queries::peers::{HoldRank, ListPeers, Peer};
-use crate::worker::queries::relay::{OutboxState, RelayNotifications};
 use crate::worker::tests::server::new_job;
 use crate::worker::{ConnectionId, Input};
 
-use super::{Happening, TRIP, World, claim_of};
+use super::{Happening, TRIP, World, ms};
 
 /// The channel of all nodes.
 pub(super) const CHANNEL: &str = "venturi";
@@ -26,12 +26,13 @@ pub(super) struct Session {
     interest: BTreeSet<i64>,
 }
 
-/// The tables `outbox` and `relay`, for transactions that take no time.
+/// The application's transactions, and the table `busy_kinds`.
 #[derive(Debug, Default)]
-pub(super) struct Outbox {
-    open_until: Duration,
-    commits: usize,
-    notifications: Vec<(i64, String)>,
+pub(super) struct Enqueues {
+    last_lot: u64,
+    busy_until: BTreeMap<&'static str, Duration>,
+    /// The kind and the end of each silent transaction that takes time.
+    silent: Vec<(&'static str, Duration)>,
 }
 
 impl World {
@@ -43,10 +44,9 @@ impl World {
             let (refused, taken): (Vec<i64>, Vec<i64>) = keys.iter().partition(|key| self.contested.contains(key));
             self.in_session(node, epoch, |session| session.interest.extend(taken));
             Some(Reply::new::<ShowInterest>(refused))
-        } else if let Some(round) = statement.get() {
-            Some(Reply::new::<RelayNotifications>(self.relay(round)))
-        } else if claim_of(statement).and_then(|claim| claim.by_id.as_ref()).is_some_and(|by_id| by_id.empties_outbox) {
-            Some(self.claim_from_outbox(statement))
+        } else if let Some(watch) = statement.get() {
+            let watched = self.server.execute(statement).take::<WatchBusyKinds>().unwrap();
+            Some(Reply::new::<WatchBusyKinds>(self.watch_busy_kinds(watch, watched)))
         } else if let Some(HoldRank { has_rank, .. }) = statement.get() {
             self.in_session(node, epoch, |session| session.has_rank = *has_rank);
             self.deliver(&notification::encode_peers());
@@ -92,75 +92,77 @@ impl World {
     }
 
     /// A queue notifies workers of the only job that it has stored.
-    pub(in crate::worker::tests) fn announce_job(&mut self, kind: &str, job: i64) {
-        let notify = Notify::new(CHANNEL, &[kind], Duration::ZERO, &[]);
-        let payload = notification::with_job(&notify.payload, job);
-        self.notify(&Notify { payload, ..notify }, None);
+    pub(in crate::worker::tests) fn announce_job(&mut self, kind: &str) {
+        self.notify(&Notify { has_lot: true, ..Notify::new(CHANNEL, &[kind], Duration::ZERO, &[]) }, None);
     }
 
-    /// A transaction enqueues a job. Returns true if it has sent the notification itself.
+    /// A transaction enqueues a job. Returns true if it has sent a notification.
     pub(in crate::worker::tests) fn commit_job(&mut self, kind: &'static str) -> bool {
-        let job = self.server.enqueue_new(&new_job(kind)).id;
-        self.announce_with_commit(kind, job)
+        self.server.enqueue_new(&new_job(kind));
+        self.announce_with_commit(kind, Duration::ZERO)
     }
 
-    /// Works like `announce_ids`.
-    pub(in crate::worker::tests) fn announce_with_commit(&mut self, kind: &str, job: i64) -> bool {
-        let notification = notification::with_job(&notification::encode(&[kind], Duration::ZERO), job);
-        let notifies = self.time >= self.outbox.open_until;
-        if notifies {
-            self.broadcast(&format!("{notification};commits=1"))
-        } else {
-            self.outbox.notifications.push((job, notification))
+    /// Works like `announce_jobs`.
+    pub(in crate::worker::tests) fn announce_with_commit(&mut self, kind: &'static str, delay: Duration) -> bool {
+        let news = self.news_of_transaction(kind, delay);
+        news.inspect(|news| self.broadcast(news)).is_some()
+    }
+
+    /// An application enqueues a job in a transaction, and commits it after the time `open`.
+    pub(in crate::worker::tests) fn enqueue_in_transaction(
+        &mut self,
+        kind: &'static str,
+        delay: Duration,
+        open: Duration,
+    ) {
+        let (enqueued, news) = (self.server.now, self.news_of_transaction(kind, delay));
+        self.enqueues.silent.extend(news.is_none().then_some((kind, self.time + open)));
+        self.at(self.time + open, move |world| {
+            world.server.commit_late(&NewJob { delay: delay.as_secs_f64(), ..new_job(kind) }, enqueued);
+            news.inspect(|news| world.broadcast(news));
+        });
+    }
+
+    /// `None` if the enqueue is silent.
+    fn news_of_transaction(&mut self, kind: &'static str, delay: Duration) -> Option<String> {
+        if self.is_busy(kind) {
+            self.count("silent enqueues");
+            return None;
         }
-        notifies
+        let (news, due) = (notification::encode(&[kind], delay), (self.server.now + delay).as_millis());
+        Some(format!("{news};at={due};lot={};commit", self.next_lot()))
     }
 
-    /// Works like `take_notifications`. Also returns whether the outbox is open for another second.
-    fn take_notifications(&mut self, opens: bool) -> (Vec<(i64, String)>, bool) {
-        let it = &mut self.outbox;
-        it.commits += it.notifications.len();
-        let is_busy = self.time < it.open_until && it.commits >= 20;
-        let renews = (opens || is_busy) && it.open_until < self.time + Duration::from_millis(750);
-        if renews {
-            (it.open_until, it.commits) = (self.time + Duration::from_secs(1), 0);
-        }
-        (std::mem::take(&mut it.notifications), renews)
+    fn next_lot(&mut self) -> u64 {
+        self.enqueues.last_lot += 1;
+        self.enqueues.last_lot
     }
 
-    fn outbox_state(&self) -> OutboxState {
-        if self.time < self.outbox.open_until { OutboxState::Open } else { OutboxState::Over }
+    pub(in crate::worker::tests) fn is_busy(&self, kind: &str) -> bool {
+        self.enqueues.busy_until.get(kind).is_some_and(|until| self.time < *until)
     }
 
-    /// Works like `relay_notifications`.
-    pub(in crate::worker::tests) fn relay(&mut self, round: &RelayNotifications) -> OutboxState {
-        let (taken, renews) = self.take_notifications(round.opens);
-        for (_, notification) in &taken {
-            self.broadcast(notification);
-        }
-        if renews || !taken.is_empty() {
-            let no_jobs = notification::encode(&[], notification::NEVER);
-            self.broadcast(&format!("{no_jobs};relay=;commits={}", taken.len()));
-        }
-        self.outbox_state()
-    }
-
-    /// Works like `claim_named` when it empties the outbox.
-    fn claim_from_outbox(&mut self, statement: &AnyStatement) -> Reply {
-        let (taken, _) = self.take_notifications(false);
-        self.server.relayed = taken.iter().map(|(job, _)| *job).collect();
-        let mut exchanged = self.server.execute(statement).take::<SettleAndClaim>().unwrap();
-        self.server.relayed.clear();
-        let reply = exchanged.claim.as_mut().unwrap();
-        reply.outbox = Some(self.outbox_state());
-        for (job, notification) in taken {
-            if !reply.jobs.iter().any(|it| it.id.job == job)
-                && !reply.left.iter().any(|it| it.id == job && it.is_untold)
-            {
-                self.broadcast(&notification);
+    /// Works like the SQL function of this name.
+    pub(in crate::worker::tests) fn renew_busy_kinds(&mut self, renewed: &[&'static str]) {
+        for kind in renewed {
+            if !self.is_busy(kind) {
+                self.broadcast(&format!("{};busy", notification::encode(&[kind], notification::NEVER)));
+            }
+            let until = self.enqueues.busy_until.entry(kind).or_default();
+            if *until < self.time + ms(1_250) {
+                *until = self.time + ms(2_000);
             }
         }
-        Reply::new::<SettleAndClaim>(exchanged)
+        let Enqueues { busy_until, silent, .. } = &mut self.enqueues;
+        silent.retain(|(_, end)| *end >= self.time);
+        busy_until.retain(|kind, until| self.time < *until || silent.iter().any(|(of, _)| of == kind));
+    }
+
+    fn watch_busy_kinds(&mut self, watch: &WatchBusyKinds, watched: Watched) -> Watched {
+        self.renew_busy_kinds(&watch.renewed);
+        let listed = watch.kinds.iter().filter(|kind| self.enqueues.busy_until.contains_key(*kind));
+        let (busy, closing) = listed.map(ToString::to_string).partition(|kind| self.is_busy(kind));
+        Watched { busy, closing, ..watched }
     }
 
     /// Works like `notify.sql`. Returns false if the notification was not sent.
@@ -168,7 +170,10 @@ impl World {
         let others = (0..self.nodes.len()).filter(|node| Some(*node) != by);
         let mut interests = others.filter_map(|node| self.heard_by(node)).map(|session| &session.interest);
         let told = notify.keys.is_empty() || interests.any(|it| notify.keys.iter().any(|key| it.contains(key)));
-        if told {
+        if told && notify.has_lot {
+            let lot = self.next_lot();
+            self.broadcast(&format!("{};lot={lot}", notify.payload));
+        } else if told {
             self.broadcast(&notify.payload);
         }
         told

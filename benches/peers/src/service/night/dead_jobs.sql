@@ -42,8 +42,8 @@ BEGIN
 
   -- Some of them have waited, so their lane has had a turn, and then an idle one.
   WITH turns AS (
-    INSERT INTO venturi.turn (due, since, running_since, checked_at, priority, misses, kind, lane)
-    SELECT own.due, own.due, created_at, own.checked_at, 1, 0, kind, lane
+    INSERT INTO venturi.turn (due, since, checked_at, priority, misses, kind, lane)
+    SELECT own.due, own.due, own.checked_at, 1, 0, kind, lane
     FROM venturi.live,
       LATERAL (VALUES (created_at, created_at), (NULL, created_at + pause)) own (due, checked_at)
     WHERE id BETWEEN first_id AND last_id AND lane IS NOT NULL AND id % 11 = 0
@@ -81,5 +81,14 @@ BEGIN
   WHERE id BETWEEN first_id AND last_id AND state + 0 < 2;
 
   DELETE FROM venturi.live WHERE id BETWEEN first_id AND last_id;
+END
+$$;
+
+-- A baseline with schema 51 needs a value in this column.
+DO $$
+BEGIN
+  ALTER TABLE venturi.turn ALTER running_since SET DEFAULT '-infinity';
+EXCEPTION WHEN undefined_column THEN
+  NULL;
 END
 $$;

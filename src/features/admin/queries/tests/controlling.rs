@@ -256,7 +256,7 @@ fn jobs_of_a_paused_kind_are_not_claimed_and_not_told_of_as_ready() {
     assert!(!switch(&mut db, PauseKind("a".into())), "it is paused already");
     let reply = db.claim(claim(ME));
     assert_eq!(self::ids(&reply), [ids[1]]);
-    assert!(!reply.saw_more(), "or a worker would ask for ever");
+    assert!(reply.rest.ready.is_empty(), "or a worker would ask for ever");
     assert!(db.ask(ListPausedKinds).len() == 1);
     assert!(switch(&mut db, ResumeKind("a".into())));
     assert!(!switch(&mut db, ResumeKind("a".into())));
@@ -412,7 +412,7 @@ fn cancelling_beside_claims_and_settlements_loses_and_doubles_no_job() {
             let take = Claim { want: 7, ..claim(OTHER) };
             let reply = ask(&mut client, &texts, &SettleAndClaim { settle: None, claim: Some(take) }).claim.unwrap();
             let rows: Vec<_> = reply.jobs.iter().map(|job| bare(job.id, JournalEvent::Completed)).collect();
-            if rows.is_empty() && reply.looked == 0 {
+            if rows.is_empty() && reply.rest.ready.is_empty() {
                 return done;
             }
             let mut left = rows;

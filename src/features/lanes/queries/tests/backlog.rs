@@ -70,8 +70,7 @@ impl Db {
     fn shares(&mut self, claims: i64, want: i32) -> BTreeMap<String, i64> {
         let mut shares = BTreeMap::new();
         for draw in 1..=claims {
-            let round = Some(Round { draw, ..Round::default() });
-            let jobs = self.claim(Claim { want, round, ..of_both() }).jobs;
+            let jobs = self.claim(Claim { want, draw, ..of_both() }).jobs;
             for job in &jobs {
                 *shares.entry(format!("{} {}", job.kind, job.lane.as_deref().unwrap())).or_default() += 1;
             }
@@ -111,7 +110,7 @@ fn no_less_urgent_job_overtakes_a_long_lane_among_short_ones() {
     db.enqueue(vec![NewJob { priority: Priority::Low, ..job("a") }; 9]);
     let reply = db.claim(for_slots(16));
     assert!(reply.jobs.iter().all(|job| job.priority == Priority::Normal), "{reply:?}");
-    assert!(reply.size() == 16 || reply.lanes.unwrap().more);
+    assert!(reply.size() == 16 || reply.has_more());
 }
 
 #[test]
@@ -123,8 +122,8 @@ fn a_claim_gets_past_thousands_of_locked_jobs_and_says_that_they_are_left() {
         other.batch_execute(&db.render("BEGIN; SELECT FROM {schema}.live FOR UPDATE")).unwrap();
         let free = db.enqueue(vec![job]);
         assert_eq!(numbers(&db.start()), free);
-        let seen = db.claim(for_slots(1)).lanes.unwrap();
-        assert!(seen.busy || seen.more || seen.free_in.is_some(), "{seen:?}");
+        let seen = db.claim(for_slots(1)).rest;
+        assert!(!seen.ready.is_empty() || !seen.timed.is_empty(), "{seen:?}");
     }
 }
 
@@ -135,10 +134,10 @@ fn a_claim_does_not_wait_for_another_one_that_holds_its_kind() {
     db.enqueue(vec![job("a"); 2]);
     let mut other = session();
     other.batch_execute("BEGIN").unwrap();
-    let claim = Some(Claim { want: 1, ..in_lanes(OTHER) });
+    let claim = Some(Claim { want: 1, ..claim_a(OTHER) });
     ask_inside(&mut other, &db.texts, &SettleAndClaim { settle: None, claim }).unwrap();
     let of_other_kind = db.enqueue(vec![job("b")]);
     let reply = db.claim(of_both());
     assert_eq!(ids(&reply), of_other_kind);
-    assert!(reply.lanes.unwrap().free_in.is_some_and(|wait| wait < 1.0));
+    assert!(reply.has_more() && db.claim(of_both()).is_locked());
 }

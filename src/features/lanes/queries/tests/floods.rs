@@ -17,7 +17,7 @@ impl Db {
     fn claim_in_flight(&mut self) -> Client {
         let mut other = session();
         other.batch_execute("BEGIN").unwrap();
-        let claim = Some(Claim { want: 1, ..in_lanes(OTHER) });
+        let claim = Some(Claim { want: 1, ..claim_a(OTHER) });
         ask_inside(&mut other, &self.texts, &SettleAndClaim { settle: None, claim }).unwrap();
         other
     }
@@ -77,7 +77,7 @@ fn few_claims_take_the_changes_of_many_bulks_to_the_same_lanes() {
         db.enqueue((0..300).map(|nth| in_lane(&nth.to_string())).collect());
     }
     for _ in 0..8 {
-        db.claim(in_lanes(ME));
+        db.claim(claim_a(ME));
     }
     assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.lane_change"), 0);
 }
@@ -162,7 +162,7 @@ fn one_claim_takes_many_changes_of_a_few_lanes_and_keeps_the_oldest_job_of_each(
          UPDATE {schema}.lane_change SET since = '2020-01-01'
          WHERE lane = '7' AND xid = (SELECT xid FROM {schema}.lane_change WHERE lane = '7' ORDER BY xid OFFSET 40 LIMIT 1)",
     );
-    db.claim(in_lanes(ME));
+    db.claim(claim_a(ME));
     assert_eq!(db.value::<i64>("SELECT count(*) FROM {schema}.lane_change"), 0);
     assert_eq!(db.value::<String>("SELECT string_agg(lane, '') FROM {schema}.turn WHERE since = '2020-01-01'"), "7");
 }
@@ -176,7 +176,7 @@ fn an_old_change_moves_no_lane_before_those_that_waited_at_its_last_turn() {
     let mut late = session();
     late.batch_execute(&db.render("BEGIN; SELECT {schema}.enqueue('a', lane => 'x')")).unwrap();
     db.enqueue(vec![in_lane("x"), in_lane("x"), in_lane("y")]);
-    let first = db.claim(Claim { want: 1, ..in_lanes(ME) }).jobs.remove(0);
+    let first = db.claim(Claim { want: 1, ..claim_a(ME) }).jobs.remove(0);
     assert_eq!(first.lane.as_deref(), Some("x"));
     late.batch_execute("COMMIT").unwrap();
     db.ended(first.id, JournalEvent::Completed, 0.0);

@@ -6,14 +6,7 @@ use super::*;
 /// Each test leaves over 1,000 pages of dead rows in the way.
 const FEW_BUFFERS: i64 = 400;
 
-const SEARCH: &str = "SELECT id FROM {schema}.claim_jobs('w', '{a}', '{3600}', '{9}', 9) WHERE id > 0";
-
-fn by_id(job: i64) -> String {
-    format!(
-        "SELECT id FROM {{schema}}.claim_named('w', '{{3600}}', '{{a}}', '{{9}}', 9, '{{{job}}}', '{{}}', false, '{{a}}', '{{}}')
-         WHERE run_count > 0"
-    )
-}
+const CLAIM: &str = "SELECT id FROM {schema}.claim_jobs('w', '{a}', '{3600}', '{9}', 9) WHERE id > 0";
 
 impl Dump {
     /// Leaves the entries of an hour of jobs in this lane. Each was ready, ran and was retried.
@@ -87,18 +80,14 @@ fn assert_long_run_counts(limits: Limits, lane: &str) {
     dump.add_old_job(lane, true);
     dump.pass_night(lane);
     let jobs = dump.db.enqueue(vec![in_lane(lane); 2]);
-    assert_eq!(dump.claims(SEARCH), jobs[..1]);
-    assert_eq!(dump.claims(&by_id(jobs[0])), jobs[..1]);
-    assert_eq!(dump.claims(&by_id(jobs[1])), [0; 0]);
-    dump.db.run(&by_id(jobs[0]));
-    assert_eq!(dump.claims(&by_id(jobs[1])), [0; 0]);
+    assert_eq!(dump.claims(CLAIM), jobs[..1]);
+    dump.db.run(CLAIM);
+    assert_eq!(dump.claims(CLAIM), [0; 0]);
     assert_ne!(dump.db.waits_for(jobs[1]), Some(WaitsFor::FreeWorker));
 
     // The mark of a census that has not reached the long run yet.
     dump.db.run("UPDATE {schema}.mark SET older = '{}', pages_left = 1, xid = txid_current()");
-    for claim in [&by_id(jobs[1]), SEARCH] {
-        assert_eq!(dump.db.value::<i64>(&format!("SELECT count(*) FROM ({claim}) claimed")), 0);
-    }
+    assert_eq!(dump.db.value::<i64>(&format!("SELECT count(*) FROM ({CLAIM}) claimed")), 0);
 }
 
 #[test]
@@ -122,10 +111,10 @@ fn an_old_retry_holds_up_its_ordered_lane_without_the_ended_ones_being_read() {
     dump.add_old_job("x", false);
     dump.pass_night("x");
     let job = dump.db.enqueue(vec![in_lane("x")])[0];
-    assert_eq!((dump.claims(SEARCH), dump.claims(&by_id(job))), (vec![], vec![]));
+    assert_eq!(dump.claims(CLAIM), [0; 0]);
     assert_eq!(dump.reason(job), "earlier job");
     dump.db.run("DELETE FROM {schema}.live WHERE state = 1");
-    assert_eq!((dump.claims(SEARCH), dump.claims(&by_id(job))), (vec![job], vec![job]));
+    assert_eq!(dump.claims(CLAIM), [job]);
 }
 
 #[test]
@@ -135,11 +124,11 @@ fn a_blocked_lane_is_found_without_the_dead_entries_of_other_lanes() {
     let job = dump.db.enqueue(vec![in_lane("y")])[0];
     assert_eq!(dump.db.start(), []);
     dump.pass_night("x");
-    assert_eq!(dump.cheaply::<Vec<i64>>("SELECT ready FROM {schema}.next_batch('{a}', 9, 0, NULL)"), [job]);
+    assert!(dump.cheaply::<bool>("SELECT due IS NULL FROM {schema}.next_batch('{a}', 9, 0)"));
     assert!(dump.cheaply::<bool>("SELECT {schema}.needs_worker_since('a', now()) IS NULL"));
     for lane in ["y", ""] {
         dump.db.limit("a", lane, Limits::none().per_lane(2));
-        assert_eq!(dump.claims(SEARCH), [job], "{lane}");
+        assert_eq!(dump.claims(CLAIM), [job], "{lane}");
         dump.db.limit("a", lane, Limits::none().per_lane(1));
         assert_eq!(dump.db.start(), []);
         dump.db.run("DELETE FROM {schema}.limits WHERE lane > ''");
@@ -148,7 +137,7 @@ fn a_blocked_lane_is_found_without_the_dead_entries_of_other_lanes() {
 }
 
 #[test]
-fn a_search_steps_over_the_ended_jobs_of_an_import() {
+fn a_claim_steps_over_the_ended_jobs_of_an_import() {
     for lane in ["'x'", "NULL"] {
         let mut dump = evening(Limits::none().rate_in_all(100_000, SECOND).burst(100));
         dump.store_marks();
@@ -157,23 +146,21 @@ fn a_search_steps_over_the_ended_jobs_of_an_import() {
                SELECT 'a', -num_nonnulls({lane}), {lane}, to_json(repeat('x', 400)) FROM generate_series(1, 20100)"
         ));
         dump.db.run("DELETE FROM {schema}.live WHERE id IN (SELECT id FROM {schema}.live ORDER BY id LIMIT 20000)");
-        dump.db.run(SEARCH);
+        dump.db.run(CLAIM);
         dump.store_marks();
-        assert_eq!(dump.claims(SEARCH).len(), 9, "{lane}");
+        assert_eq!(dump.claims(CLAIM).len(), 9, "{lane}");
     }
 }
 
 #[test]
 fn a_claim_replaces_a_mark_from_before_the_clock_was_set_back() {
     let mut dump = evening(Limits::none().ordered());
-    for lane in ["by ID", "search"] {
-        dump.store_marks();
-        dump.db.run("UPDATE {schema}.mark SET at = now() + '1 h', xid = txid_current()");
-        let job = dump.db.enqueue(vec![in_lane(lane)])[0];
-        dump.db.run("BEGIN; SET LOCAL synchronous_commit = on");
-        assert_eq!(dump.db.value::<i64>(&if lane == "search" { SEARCH.to_owned() } else { by_id(job) }), job);
-        assert_eq!(dump.db.value::<String>("SHOW synchronous_commit"), "on");
-        dump.db.run("COMMIT");
-        assert!(dump.db.value::<bool>("SELECT at <= now() FROM {schema}.mark"), "{lane}");
-    }
+    dump.store_marks();
+    dump.db.run("UPDATE {schema}.mark SET at = now() + '1 h', xid = txid_current()");
+    let job = dump.db.enqueue(vec![in_lane("x")])[0];
+    dump.db.run("BEGIN; SET LOCAL synchronous_commit = on");
+    assert_eq!(dump.db.value::<i64>(CLAIM), job);
+    assert_eq!(dump.db.value::<String>("SHOW synchronous_commit"), "on");
+    dump.db.run("COMMIT");
+    assert!(dump.db.value::<bool>("SELECT at <= now() FROM {schema}.mark"));
 }

@@ -45,8 +45,8 @@ fn the_claim_that_uses_up_a_rate_says_when_the_next_start_is_free() {
         db.limit("a", "", rate(Limits::none(), 4, 4 * 86_400 * SECOND).burst(burst));
         db.enqueue(vec![in_lane("x"); 5]);
         for jobs in [burst as usize, 0] {
-            let reply = db.claim(in_lanes(ME));
-            let days = reply.lanes.unwrap().free_in.unwrap() / 86_400.0;
+            let reply = db.claim(claim_a(ME));
+            let days = reply.opens_in().unwrap() / 86_400.0;
             assert!(reply.jobs.len() == jobs && (days - wait).abs() < 0.01, "burst {burst}: {days} days");
         }
     }
@@ -103,7 +103,7 @@ fn no_period_sees_more_starts_than_its_rate_however_many_workers_there_are() {
             scope.spawn(move || {
                 let (mut client, worker) = (session(), format!("w{worker}"));
                 while started.load(Ordering::Relaxed) < 40 && Instant::now() < deadline {
-                    let claim = SettleAndClaim { settle: None, claim: Some(in_lanes(&worker)) };
+                    let claim = SettleAndClaim { settle: None, claim: Some(claim_a(&worker)) };
                     started.fetch_add(
                         ask(&mut client, texts, &claim).claim.map_or(0, |it| it.jobs.len()),
                         Ordering::Relaxed,
@@ -148,7 +148,7 @@ fn rates_that_were_used_up_before_the_turns_stay_so() {
     migrate(&mut db.client, &db.schema).unwrap();
     let reply = db.claim(of_both());
     assert_eq!(ids(&reply), [4, 5]);
-    assert!(reply.lanes.unwrap().free_in.is_some_and(|wait| (3_000.0..3_601.0).contains(&wait)));
+    assert!(reply.opens_in().is_some_and(|wait| (3_000.0..3_601.0).contains(&wait)));
 }
 
 #[test]
@@ -204,7 +204,7 @@ fn a_rate_goes_on_and_holds_after_the_clock_was_ahead() {
             assert_eq!(db.start().len(), 1);
             clock_was_ahead(&mut db);
             assert_eq!(db.start().len(), 1, "{names:?}");
-            let wait = db.claim(in_lanes(ME)).lanes.unwrap().free_in.unwrap();
+            let wait = db.claim(claim_a(ME)).opens_in().unwrap();
             assert!((300.0..=601.0).contains(&wait), "{names:?}: {wait}");
         }
     }

@@ -109,47 +109,19 @@ fn the_buffers_under_the_rate_of_a_lane_stay_flat() {
 }
 
 #[test]
-fn an_old_job_with_a_limit_is_claimed_without_reading_the_dead_rows_behind_it() {
-    let mut dump = Dump::begin(Limits::none().in_all(4).rate_in_all(100, SECOND));
-    let old = dump.db.enqueue_one("a");
-    dump.leave_dead_rows(30_000, 0, "NULL");
-    let (buffers, reply) = dump.buffers(&SettleAndClaim { settle: None, claim: Some(unblocked(&[old])) });
-    assert_eq!(ids(&reply.claim.unwrap()), [old]);
-    let (of_search, _) = dump.buffers(&SettleAndClaim { settle: None, claim: Some(in_lanes(ME)) });
-    assert!(5 * buffers < of_search, "{buffers} buffers by ID, and {of_search} in a search");
-}
-
-#[test]
 fn a_claim_looks_once_for_jobs_that_lack_their_lane_however_many_ordered_lanes_it_serves() {
     let mut dump = Dump::begin(Limits::none().ordered());
     dump.db.run("UPDATE {schema}.limits SET declared = true");
     dump.db.lanes(1);
     dump.leave_dead_rows(30_000, 0, "NULL");
     dump.leave_dead_rows(30_000, 1, "NULL");
-    let jobs = dump.db.enqueue((0..10).map(|lane| in_lane(&lane.to_string())).collect());
-    for claim in [unblocked(&jobs), in_lanes(ME)] {
-        let [for_one, for_all] = [1, 10].map(|want| {
-            let (buffers, reply) =
-                dump.buffers(&SettleAndClaim { settle: None, claim: Some(Claim { want, ..claim.clone() }) });
-            assert_eq!(reply.claim.unwrap().jobs.len().try_into(), Ok(want));
-            buffers
-        });
-        assert!(for_all < 2 * for_one, "{for_one} buffers for one lane, and {for_all} for ten");
-    }
-}
-
-#[test]
-fn a_question_for_a_lingering_batch_reads_no_dead_rows_once_its_jobs_are_known() {
-    let mut dump = Dump::begin(Limits::none().in_all(400));
-    let jobs = dump.db.enqueue(vec![job("a"), in_lane("1")]);
-    dump.leave_dead_rows(10_000, 0, "NULL");
-    dump.leave_dead_rows(10_000, -1, "n % 100");
-    let search = BatchDue { names: vec!["a"], size: 100, linger: 3_600 * SECOND, ids: None };
-    let (of_search, found) = dump.buffers(&search);
-    let (by_id, again) = dump.buffers(&BatchDue { ids: found.ready, ..search });
-    assert_eq!(again.ready, Some(jobs));
-    assert!(again.due_in > Some(3_000 * SECOND) && again.due_in <= found.due_in);
-    assert!(by_id < 30 && of_search > 300, "{by_id} buffers by ID, and {of_search} in a search");
+    dump.db.enqueue((0..10).map(|lane| in_lane(&lane.to_string())).collect());
+    let [for_one, for_all] = [1, 10].map(|want| {
+        let (buffers, reply) = dump.buffers(&SettleAndClaim { settle: None, claim: Some(for_slots(want)) });
+        assert_eq!(reply.claim.unwrap().jobs.len().try_into(), Ok(want));
+        buffers
+    });
+    assert!(for_all < 2 * for_one, "{for_one} buffers for one lane, and {for_all} for ten");
 }
 
 /// Leaves a kind with `in_all(4)`, one running job, and many ended and ready ones.
@@ -177,7 +149,7 @@ fn a_claim_that_commits_after_in_all_has_come_back_is_counted() {
     assert_eq!(dump.db.lanes(1).len(), 1);
     let mut late = connect_to(&dump.server);
     late.batch_execute("BEGIN").unwrap();
-    let claim = Some(Claim { want: 1, ..in_lanes(OTHER) });
+    let claim = Some(Claim { want: 1, ..claim_a(OTHER) });
     ask_inside(&mut late, &dump.db.texts, &SettleAndClaim { settle: None, claim }).unwrap();
     dump.db.limit("a", "", Limits::none().per_lane(9).in_all(5));
     assert_eq!(dump.db.lanes(1).len(), 1);
@@ -203,10 +175,13 @@ mod repeats {
 }
 
 #[test]
-fn the_buffers_of_claims_by_id_stay_flat_in_a_lane() {
+fn the_buffers_of_single_jobs_stay_flat_in_a_lane() {
     test_support::not_on_citus!("it reads counters or sizes on the coordinator");
     let mut dump = Dump::begin(Limits::none().ordered());
     dump.db.start();
+    // As later in the night. Until then, an ordered lane steps over the few rows of its ended jobs.
+    dump.db
+        .run("CREATE OR REPLACE FUNCTION {schema}.has_few_dead_rows() RETURNS boolean LANGUAGE sql AS 'SELECT false'");
     for lane in ["x", "/shared"] {
         let mut buffers = Vec::new();
         for nth in 0..200 {
@@ -215,8 +190,8 @@ fn the_buffers_of_claims_by_id_stay_flat_in_a_lane() {
             }
             // Each row has a page nearly to itself, as among the jobs of many lanes.
             dump.leave_dead_rows(50, 0, "NULL");
-            let by_id = ById { ids: dump.db.enqueue(vec![in_lane(lane)]), ..ById::default() };
-            let claim = Claim { by_id: Some(by_id), ..claim(ME) };
+            dump.db.enqueue(vec![in_lane(lane)]);
+            let claim = claim_a(ME);
             buffers.push(dump.buffers(&SettleAndClaim { settle: None, claim: Some(claim.clone()) }).0);
             let run = dump.db.claim(claim).jobs[0].id;
             dump.db.ask(brief(vec![bare(run, JournalEvent::Completed)], false));

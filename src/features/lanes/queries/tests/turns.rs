@@ -53,9 +53,9 @@ fn one_slot_goes_to_a_free_lane_and_no_claim_reads_the_blocked_ones() {
         }
         let free = db.enqueue(vec![in_lane("free")]);
         for expected in [free, Vec::new()] {
-            let (reply, reads) = db.reads(Claim { want: 1, ..in_lanes(ME) });
+            let (reply, reads) = db.reads(Claim { want: 1, ..claim_a(ME) });
             assert!(ids(&reply) == expected && reads < 40, "{block:?}: {reads} reads for {reply:?}");
-            assert!(reply.lanes.is_some_and(|it| !it.more && !it.busy), "{block:?}");
+            assert!(reply.size() == 1 || reply.rest.ready.is_empty(), "{block:?}");
         }
     }
 }
@@ -98,7 +98,7 @@ fn a_slot_that_a_locked_job_leaves_goes_to_the_next_lane_of_the_round() {
     db.limit("a", "", Limits::none().per_lane(1));
     db.start();
     db.enqueue((0..20).map(|nth| in_lane(&(nth % 10).to_string())).collect());
-    let first = db.claim(Claim { want: 1, ..in_lanes(ME) }).jobs[0].id;
+    let first = db.claim(Claim { want: 1, ..claim_a(ME) }).jobs[0].id;
     let mut other = session();
     other.batch_execute(&db.render("BEGIN; SELECT FROM {schema}.live WHERE lane = '1' FOR UPDATE")).unwrap();
     db.ended(first, JournalEvent::Completed, 0.0);
@@ -167,10 +167,10 @@ fn a_job_that_ends_while_another_claim_blocks_its_lane_is_not_missed() {
         let next = db.enqueue(vec![in_lane(lane)]);
         let mut other = session();
         other.batch_execute("BEGIN").unwrap();
-        ask_inside(&mut other, &db.texts, &SettleAndClaim { settle: None, claim: Some(in_lanes(OTHER)) }).unwrap();
+        ask_inside(&mut other, &db.texts, &SettleAndClaim { settle: None, claim: Some(claim_a(OTHER)) }).unwrap();
         let exchange = brief(vec![bare(run, JournalEvent::Completed)], false);
-        let reply = db.ask(SettleAndClaim { claim: Some(in_lanes(ME)), ..exchange }).claim.unwrap();
-        assert!(reply.jobs.is_empty() && reply.lanes.unwrap().busy);
+        let reply = db.ask(SettleAndClaim { claim: Some(claim_a(ME)), ..exchange }).claim.unwrap();
+        assert!(reply.jobs.is_empty() && reply.is_locked());
         other.batch_execute("COMMIT").unwrap();
         assert_eq!(numbers(&db.start()), next);
     }
@@ -183,7 +183,7 @@ fn two_claims_serve_a_lane_without_limits_at_the_same_time() {
     db.lanes(1);
     let mut other = session();
     other.batch_execute("BEGIN").unwrap();
-    let claim = Some(Claim { want: 3, ..in_lanes(OTHER) });
+    let claim = Some(Claim { want: 3, ..claim_a(OTHER) });
     ask_inside(&mut other, &db.texts, &SettleAndClaim { settle: None, claim }).unwrap();
     assert_eq!(db.lanes(3).len(), 3);
     other.batch_execute("ROLLBACK").unwrap();
@@ -206,7 +206,7 @@ fn capacity_in_a_shared_lane_goes_to_the_most_urgent_job_and_other_kinds_hear_of
     let second = exchange(first);
     assert_eq!(ids(&second), [urgent]);
     let third = exchange(second.jobs[0].id);
-    assert_eq!(exchange(third.jobs[0].id).lanes.unwrap().wakes, ["c"]);
+    assert_eq!(exchange(third.jobs[0].id).rest.wakes, ["c"]);
 }
 
 #[test]
@@ -299,7 +299,7 @@ fn changes_do_not_pile_up_under_a_name_that_was_rolled_back() {
     db.ask(declaration(ME, &["a"], limits()));
     db.ask(Leave("new".into()));
     db.enqueue(vec![in_lane("x"); 20]);
-    let claim = || Claim { kinds: vec!["a"], leases: vec![60.0], capacities: vec![10], ..in_lanes(ME) };
+    let claim = || Claim { kinds: vec!["a"], leases: vec![60.0], capacities: vec![10], ..claim_a(ME) };
     for nth in 0..20 {
         let run = (0..5).find_map(|_| db.claim(claim()).jobs.pop()).unwrap().id;
         if nth == 19 {
@@ -336,9 +336,9 @@ fn the_names_of_a_kind_have_one_round_and_hear_of_each_others_capacity() {
     let runs = [0; 4].map(|_| db.claim(Claim { want: 1, ..of_both() }).jobs[0].id);
     assert_eq!(numbers(&runs), [large[0], small[0], large[1], small[1]]);
     let exchange = brief(vec![bare(runs[0], JournalEvent::Completed)], false);
-    let reply = db.ask(SettleAndClaim { claim: Some(in_lanes(ME)), ..exchange }).claim.unwrap();
-    assert_eq!(reply.lanes.unwrap().wakes, ["*"]);
-    assert!(db.claim(in_lanes(ME)).lanes.unwrap().wakes.is_empty());
+    let reply = db.ask(SettleAndClaim { claim: Some(claim_a(ME)), ..exchange }).claim.unwrap();
+    assert_eq!(reply.rest.wakes, ["*"]);
+    assert!(db.claim(claim_a(ME)).rest.wakes.is_empty());
 }
 
 #[test]
@@ -362,8 +362,7 @@ fn a_choice_between_queues_reads_few_turns_for_each_job() {
         db.run("BEGIN");
         let before = db.value::<i64>(read);
         for draw in 0..100 {
-            let round = Some(Round { draw, ..Round::default() });
-            let claim = Some(Claim { want, capacities: vec![1, 1], round, ..of_both() });
+            let claim = Some(Claim { want, capacities: vec![1, 1], draw, ..of_both() });
             let reply = ask_inside(&mut db.client, &db.texts, &SettleAndClaim { settle: None, claim });
             assert_eq!(reply.unwrap().claim.unwrap().size(), 1);
         }
@@ -397,11 +396,11 @@ fn suspects_keep_their_round_and_their_priority_beside_locked_ones() {
     let mut other = session();
     other.batch_execute(&db.render("BEGIN; SELECT FROM {schema}.live WHERE lane = 'locked' FOR UPDATE")).unwrap();
     for expected in ["x", "y"].repeat(3) {
-        let reply = db.claim(Claim { suspect: true, ..in_lanes(ME) });
+        let reply = db.claim(Claim { suspect: true, ..claim_a(ME) });
         let jobs: Vec<_> = reply.jobs.iter().map(|job| (job.lane.as_deref().unwrap(), job.priority)).collect();
         assert_eq!(jobs, [(expected, Priority::Normal)]);
         for _ in 0..2 {
-            assert!(db.claim(Claim { suspect: false, ..in_lanes(OTHER) }).jobs.is_empty());
+            assert!(db.claim(Claim { suspect: false, ..claim_a(OTHER) }).jobs.is_empty());
         }
         db.run("UPDATE {schema}.turn SET due = '3000-01-01' WHERE misses > 0 AND lane <> 'locked'");
     }
