@@ -60,8 +60,9 @@ impl Claimer {
             Notice::Ready(kind) => self.expect_jobs_of(cx, kind),
             Notice::Claimable | Notice::Rescan => self.expect_any_job(cx),
             Notice::Silence { kind, goes_on } => {
+                let has_slice = goes_on || self.kinds.of(kind).is_busy;
                 self.kinds.change(kind, |it| it.is_busy = goes_on);
-                self.expect_jobs_by(cx, kind, if goes_on { next_slice(cx, kind) } else { cx.now });
+                self.expect_jobs_by(cx, kind, if has_slice { next_slice(cx, kind) } else { cx.now });
             }
             Notice::Declared(kind) => _ = self.undeclared.remove(&kind),
             Notice::Undeclared(kind) if cx.rules.kind(kind).is_some_and(KindRule::needs_declaration) => {

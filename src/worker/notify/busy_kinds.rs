@@ -103,7 +103,7 @@ impl Duty for BusyKinds {
                     self.commits.push_front((cx.now, lot));
                     self.commits.truncate(ENOUGH as usize);
                 }
-                kinds.iter().for_each(|kind| self.hear_of_commit(cx, *kind));
+                kinds.iter().for_each(|kind| self.hear_of_commit(cx, *kind, lot));
             }
             Notice::BecameBusy(kind) => self.set(cx, kind, State::Busy),
             Notice::ClaimedWhileBusy(kind) => {
@@ -129,16 +129,17 @@ impl BusyKinds {
         }
     }
 
-    fn hear_of_commit(&mut self, cx: &WorkerContext, index: usize) {
+    fn hear_of_commit(&mut self, cx: &WorkerContext, index: usize, lot: u64) {
         let is_recent = |at: Instant| cx.since(at) <= PERIOD;
         // The commits of busy kinds are not heard, but they were frequent.
         let are_frequent = self.commits.get(ENOUGH as usize - 1).is_some_and(|(first, _)| is_recent(*first))
             || self.busy().next().is_some();
         let Some(kind) = self.kinds.get_mut(index) else { return };
         let is_repeated = kind.heard_at.replace(cx.now).is_some_and(is_recent);
-        if are_frequent && is_repeated && kind.state != State::Busy {
+        // All workers hear the same, and one is enough.
+        if are_frequent && is_repeated && kind.state != State::Busy && cx.ranks.of_kind(index).owns(lot) {
             kind.state = State::Wanted;
-            self.next_call.set_sooner(cx.ranks.of_kind(index).next_slice(cx, TIME_SLICE, cx.now));
+            self.next_call.set(cx.now);
         }
     }
 
