@@ -54,6 +54,9 @@ impl Claimer {
         match *notice {
             Notice::FewReady { kind, lot } => self.hear_of_few_jobs(cx, kind, lot),
             Notice::MadeReady(kind) => {
+                // The earlier jobs may be gone. If this one waits for a limit, the others have to
+                // hear of it, because only they may have the runs that end.
+                self.kinds.change(kind, |it| it.is_full = false);
                 self.keep(cx, kind, KnownTo::ThisWorker);
                 self.expect_jobs_by(cx, kind, cx.now);
             }
