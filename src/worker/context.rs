@@ -82,7 +82,7 @@ impl WorkerContext {
         for (_, name) in jobs {
             match self.rules.kind_index(name) {
                 Some(kind) if are_few => self.out.notice(Notice::MadeReady(kind)),
-                None if are_few => self.out.notice(Notice::Announce(Announcement::ForOthers(name.clone()))),
+                None if are_few => self.out.notice(Notice::Announce(Announcement::FewReady(name.clone()))),
                 _ => _ = others.insert(name),
             }
         }

@@ -134,7 +134,7 @@ pub(crate) enum Outage {
 pub(crate) enum Announcement {
     Ready(String),
     /// A few ready jobs of a kind that this worker does not have.
-    ForOthers(String),
+    FewReady(String),
     Due(String, Instant),
     /// Jobs of an unknown kind are ready.
     Any,

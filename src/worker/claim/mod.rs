@@ -88,7 +88,7 @@ pub(super) struct Claimer {
     /// The claim of the work connection.
     in_flight: Option<Scope>,
     last_claim: LastClaim,
-    /// The last jobs that it has got had waited long, so the time slices don't keep up.
+    /// Its latest jobs have waited long, so one claim in each time slice is not enough.
     is_behind: bool,
     /// The priority floor of the claim that has begun the open batches. So a batch that has begun
     /// on the quota of a low priority is filled with that priority.

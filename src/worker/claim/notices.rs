@@ -57,8 +57,8 @@ impl Claimer {
                 // The earlier jobs may be gone. If this one waits for a limit, the others have to
                 // hear of it, because only they may have the runs that end.
                 self.kinds.change(kind, |it| it.is_full = false);
-                self.keep(cx, kind, KnownTo::ThisWorker);
-                self.expect_jobs_by(cx, kind, cx.now);
+                self.keep(kind, KnownTo::ThisWorker, cx.now);
+                self.expect_jobs_of(cx, kind);
             }
             Notice::Ready(kind) => self.expect_jobs_of(cx, kind),
             Notice::Claimable | Notice::Rescan => self.expect_any_job(cx),
@@ -91,16 +91,17 @@ impl Claimer {
         }
         // The others rely on this worker, so it has to tell them if it can't start the jobs.
         if !rank.is_alone() {
-            self.keep(cx, kind, KnownTo::AllWorkers);
+            self.keep(kind, KnownTo::AllWorkers, cx.now);
         }
         let due = self.stream.heard_of_jobs(cx);
         self.expect_jobs_by(cx, kind, due);
     }
 
-    /// This worker answers for new jobs of the kind, unless all look for them in their time slices.
-    pub(super) fn keep(&mut self, cx: &WorkerContext, kind: usize, known_to: KnownTo) {
+    /// Makes this worker responsible for new jobs of the kind. A busy kind needs nobody for that,
+    /// because all workers claim it in their time slices.
+    pub(super) fn keep(&mut self, kind: usize, known_to: KnownTo, since: Instant) {
         if !self.kinds.of(kind).is_busy {
-            self.announcer.keep(cx, kind, known_to);
+            self.announcer.keep(kind, known_to, since);
         }
     }
 

@@ -144,8 +144,8 @@ impl Claimer {
                 // know.
                 let names = if it.is_full || it.shares_lanes { vec![ALL] } else { cx.rules.names_of(kind).collect() };
                 names.into_iter().for_each(|name| self.announcer.announce(name));
-            } else if it.is_full && !it.is_busy {
-                self.announcer.keep_since(kind, KnownTo::ThisWorker, sent_at);
+            } else if it.is_full {
+                self.keep(kind, KnownTo::ThisWorker, sent_at);
             }
             // No claim has seen whether the jobs of a kind that lingers wait for a limit.
             if self.lingering.holds(kind) {
@@ -178,9 +178,7 @@ impl Claimer {
                 self.announcer.announce(name);
                 continue;
             };
-            if !self.kinds.of(kind).is_busy {
-                self.announcer.keep_since(kind, KnownTo::ThisWorker, sent_at);
-            }
+            self.keep(kind, KnownTo::ThisWorker, sent_at);
             // A claim in the same exchange has seen the freed lane.
             if connection == ConnectionId::Second || !self.is_claiming(kind) {
                 self.expect_jobs_of(cx, kind);

@@ -81,7 +81,7 @@ impl Notifier {
             Kinds::All => (0..cx.rules.kinds.len()).collect(),
         };
         if let (Some(lot), true) = (notification.lot, notification.is_commit) {
-            // It can't be made busy by its name if the text does not have that.
+            // A notification for all kinds does not say which of them is frequent.
             let kinds = if notification.kinds == Kinds::All { BTreeSet::new() } else { kinds.clone() };
             cx.out.notice(Notice::Committed { lot, kinds });
         }
@@ -139,7 +139,7 @@ impl Unsent {
     fn add(&mut self, announcement: &Announcement) {
         match announcement {
             Announcement::Ready(kind) => _ = self.ready.insert(kind.clone()),
-            Announcement::ForOthers(kind) => _ = self.few.insert(kind.clone()),
+            Announcement::FewReady(kind) => _ = self.few.insert(kind.clone()),
             Announcement::Due(kind, at) => {
                 self.due.entry(kind.clone()).and_modify(|first| *first = *at.min(first)).or_insert(*at);
             }

@@ -63,17 +63,13 @@ pub(in crate::worker::claim) enum Left {
 }
 
 impl Announcer {
-    pub(in crate::worker::claim) fn keep(&mut self, cx: &WorkerContext, kind: usize, known_to: KnownTo) {
-        self.keep_since(kind, known_to, cx.now);
-    }
-
-    pub(in crate::worker::claim) fn keep_since(&mut self, kind: usize, known_to: KnownTo, at: Instant) {
+    pub(in crate::worker::claim) fn keep(&mut self, kind: usize, known_to: KnownTo, at: Instant) {
         let kept = self.kinds.entry(kind).or_insert(Kept { first: at, last: at, known_to });
         kept.last = kept.last.max(at);
         kept.known_to = kept.known_to.min(known_to);
     }
 
-    /// A claim or a question that was sent at this time has left that of the kind.
+    /// Learns what a claim or a question, sent at `sent_at`, has left of the kind.
     pub(in crate::worker::claim) fn claimed(&mut self, cx: &WorkerContext, kind: usize, sent_at: Instant, left: Left) {
         let Some(kept) = self.kinds.get_mut(&kind) else { return };
         if matches!(left, Left::Ready | Left::Locked) {
@@ -117,7 +113,7 @@ impl Announcer {
             if has_slot && cx.since(kept.first) < KEEPS_FOR {
                 return true;
             }
-            // With a slot, it is no lack of workers that holds the job back. So nobody need hurry.
+            // If it had a slot, other workers could not start the job either.
             if !has_slot || kept.known_to == KnownTo::ThisWorker {
                 self.unsent.extend(cx.rules.names_of(*kind).map(str::to_owned));
             }
